@@ -1,7 +1,7 @@
 ------------------------------ MODULE Adaptive ------------------------------
 \* How an adaptive campaign provisionally accepts one trusted node's answers until other nodes have checked them.
 \* Voting is modelled in Replication and assumed correct here. Implementation:
-\* packages/requester/src/coordinator/provisional.ts.
+\* packages/requester/src/coordinator/verification/provisional.ts.
 EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS

@@ -1,6 +1,6 @@
 ---------------------------- MODULE Replication ----------------------------
 \* How the answer to one task is decided: leases, commitments, reveals and f+1 equal answers. The actions are named
-\* after the events and effects in packages/requester/src/coordinator/events.ts.
+\* after the events and effects in packages/requester/src/coordinator/state/events.ts.
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS

@@ -5,7 +5,7 @@ import { DAY, HOUR, MIB, MINUTE } from '@askee/core/units'
 import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { JobEnd } from '../../packages/simulator/src/mesh/requester.ts'
 import { runScenario } from '../../packages/simulator/src/mesh/scenario.ts'
-import { SeededRandom } from '../../packages/simulator/src/random.ts'
+import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 import { WRONG_RESULT_LIMITS } from './collusion.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { benchmarkSize } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { TRUST_MIGRATIONS } from '@askee/trust'
-import { EventQueue } from '../../packages/simulator/src/queue.ts'
+import { EventQueue } from '../../packages/simulator/src/shared/queue.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))

@@ -9,12 +9,12 @@ import { type Database, openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import { EMPTY_MODULE } from '../../packages/compute/bench/coordination.ts'
 import { taskIdOf } from '../../packages/compute-protocol/src/task-id.ts'
-import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../../packages/requester/src/coordinator/machine.ts'
 import { serializeStateRecords } from '../../packages/requester/src/coordinator/records.ts'
-import type { StateRecordKey } from '../../packages/requester/src/coordinator/types.ts'
-import { createJournal } from '../../packages/requester/src/journal.ts'
-import { JOURNAL_MIGRATIONS } from '../../packages/requester/src/migrations.ts'
+import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/state/events.ts'
+import type { StateRecordKey } from '../../packages/requester/src/coordinator/state/types.ts'
+import { createJournal } from '../../packages/requester/src/journal/journal.ts'
+import { JOURNAL_MIGRATIONS } from '../../packages/requester/src/journal/migrations.ts'
 
 const slotsOf = (index: number): number => 2 ** (index % 3)
 const isOffline = (index: number): boolean => index % 10 === 9

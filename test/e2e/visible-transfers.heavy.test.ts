@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import { afterAll, afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
-import { createProgressFormatter } from '../../apps/cli/src/commands/waiting.ts'
+import { createProgressFormatter } from '../../apps/cli/src/commands/jobs/waiting.ts'
 import { askee } from './askee.ts'
 import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { findProblemsInAllLooks, openDashboardPage } from './browser/window.ts'

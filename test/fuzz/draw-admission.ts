@@ -1,7 +1,7 @@
 import { SECOND } from '@askee/core/units'
 import type { AdmissionPlan, Outsider } from '../../packages/simulator/src/mesh/admission.ts'
 import type { Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
-import { SeededRandom } from '../../packages/simulator/src/random.ts'
+import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 
 /** Separates these draws from those of the rest of the scenario, so that neither changes the other. */
 const STREAM = 0x61646d74

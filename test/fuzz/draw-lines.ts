@@ -1,7 +1,7 @@
 import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import type { LineInit } from '../../packages/simulator/src/mesh/line.ts'
 import type { Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
-import type { SeededRandom } from '../../packages/simulator/src/random.ts'
+import type { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 import { simpleDuration, transferTime } from './cost.ts'
 import { ASSURANCES, drawFaults, TIME_LIMIT } from './draw-scenario.ts'
 

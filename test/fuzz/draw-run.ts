@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
-import { SeededRandom } from '../../packages/simulator/src/random.ts'
+import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 import { simpleDuration } from './cost.ts'
 import { drawLines } from './draw-lines.ts'
 import { ASSURANCES, drawCheaters, drawFaults, drawScenario, TIME_LIMIT } from './draw-scenario.ts'

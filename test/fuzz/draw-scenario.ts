@@ -3,7 +3,7 @@ import type { Milliseconds } from '@askee/core'
 import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { type Cheat, CLAIM_CHEATS, RENAMING_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
-import { SeededRandom } from '../../packages/simulator/src/random.ts'
+import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 import { drawAdmission } from './draw-admission.ts'
 
 type Volunteer = Scenario['volunteers'][number]

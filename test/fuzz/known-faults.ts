@@ -7,10 +7,10 @@ const COORDINATOR = 'packages/requester/src/coordinator'
 /** Faults of release 0.2.0, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
-    [`${COORDINATOR}/failures.ts`, 'if (failures === null) return false', 'return false'],
-    [`${COORDINATOR}/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
+    [`${COORDINATOR}/leases/failures.ts`, 'if (failures === null) return false', 'return false'],
+    [`${COORDINATOR}/leases/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
     [
-      `${COORDINATOR}/failure-verdict.ts`,
+      `${COORDINATOR}/verification/failure-verdict.ts`,
       'const isEstablished =',
       `const failed = Object.values(task.attempts.tried).filter(({ failures }) => failures >= 4)
       if (task.leases.length === 0 && failed.length >= 2 * state.config.f + 3) return true
@@ -18,23 +18,31 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ],
   ],
   'recalled-audits': [
-    [`${COORDINATOR}/rebalance.ts`, 'if (lease.isDrawn && node?.present &&', 'if (false &&'],
-    [`${COORDINATOR}/arbiters/referee.ts`, '(isUnverified && lease.isAuditor)', 'false'],
+    [`${COORDINATOR}/placement/rebalance.ts`, 'if (lease.isDrawn && node?.present &&', 'if (false &&'],
+    [`${COORDINATOR}/verification/arbiters/referee.ts`, '(isUnverified && lease.isAuditor)', 'false'],
     [`${COORDINATOR}/confidence.ts`, 'Math.min(2, missedDraws + failedDraws)', '0'],
   ],
   'lost-backup': [
     [
-      `${COORDINATOR}/refereed-decision.ts`,
+      `${COORDINATOR}/verification/refereed-decision.ts`,
       'const isFull =',
       'if (stages.live.length > 0) return WAITING\nconst isFull =',
     ],
   ],
   'slow-backups': [
-    [`${COORDINATOR}/lateness.ts`, 'return (running.length > 0 ?', 'return false && (running.length > 0 ?'],
-    [`${COORDINATOR}/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
-    [`${COORDINATOR}/assignment.ts`, 'const stalled = countStalled(ctx.state, task)', 'const stalled = 0'],
     [
-      `${COORDINATOR}/backups.ts`,
+      `${COORDINATOR}/leases/lateness.ts`,
+      'return (running.length > 0 ?',
+      'return false && (running.length > 0 ?',
+    ],
+    [`${COORDINATOR}/leases/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
+    [
+      `${COORDINATOR}/placement/assignment.ts`,
+      'const stalled = countStalled(ctx.state, task)',
+      'const stalled = 0',
+    ],
+    [
+      `${COORDINATOR}/placement/backups.ts`,
       'if (slow === undefined ||',
       'if (slow === undefined || live.length - running.length >= 2 ||',
     ],
@@ -45,34 +53,36 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
       'const timeout = this.#current',
       'const timeout = this.#minimum',
     ],
-    ['packages/requester/src/effect-sender.ts', "if (code === 'mesh/timeout')", 'if (false)'],
+    ['packages/requester/src/protocol/effect-sender.ts', "if (code === 'mesh/timeout')", 'if (false)'],
     [`${COORDINATOR}/liveness.ts`, 'allowances.get(node)?.time ?? 0', '0'],
     [`${COORDINATOR}/liveness.ts`, 'state.unresponsive.add(node)', '{}'],
     [`${COORDINATOR}/liveness.ts`, "delivery === 'sending' ? ALLOWANCE", 'false ? ALLOWANCE'],
   ],
   'finished-task-runs-again': [
     [
-      'packages/worker/src/lease-runner.ts',
+      'packages/worker/src/execution/lease-runner.ts',
       'if (run.isLeased) await commit',
       'if (run.isLeased && !run.signal.aborted) await commit',
     ],
     [
-      'packages/worker/src/machine.ts',
+      'packages/worker/src/leases/machine.ts',
       'if (lease !== undefined) finish(',
       'if (lease !== undefined && isActive(lease)) finish(',
     ],
   ],
   'large-task-idles-slots': [
     [
-      'packages/worker/src/scheduler.ts',
+      'packages/worker/src/execution/scheduler.ts',
       'expected(lease) <= free',
       'Math.max(expected(lease), ...state.live.values().filter(isQueued).map(expected)) <= free',
     ],
   ],
-  'closed-tab-is-awaited': [['packages/worker/src/offer-service.ts', '|| hasWorkBuffer(init)', '|| true']],
+  'closed-tab-is-awaited': [
+    ['packages/worker/src/protocol/offer-service.ts', '|| hasWorkBuffer(init)', '|| true'],
+  ],
   'one-vote-suffices': [
     [
-      `${COORDINATOR}/refereed-decision.ts`,
+      `${COORDINATOR}/verification/refereed-decision.ts`,
       'hasQuorum = leading.length > config.f',
       'hasQuorum = leading.length > 0',
     ],
@@ -81,13 +91,13 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   'no-audits': [
     [
-      `${COORDINATOR}/audits.ts`,
+      `${COORDINATOR}/verification/audits.ts`,
       'const { config, referee, plan } = state',
       'return\nconst { config, referee, plan } = state',
     ],
   ],
   'one-lease-for-each-volunteer': [
-    [`${COORDINATOR}/slots.ts`, 'Math.max(window, buffers?.get(id) ?? 0)', '1'],
+    [`${COORDINATOR}/leases/slots.ts`, 'Math.max(window, buffers?.get(id) ?? 0)', '1'],
   ],
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
@@ -98,9 +108,9 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'removal-is-ignored': [
     ['packages/requester/src/admission/member.ts', "record?.decision === 'approved' ?", 'record?.decision ?'],
   ],
-  'purpose-is-gossiped': [['packages/requester/src/announcer.ts', 'isPrivate() ?', 'false ?']],
+  'purpose-is-gossiped': [['packages/requester/src/protocol/announcer.ts', 'isPrivate() ?', 'false ?']],
   'any-input-is-served': [
-    ['packages/requester/src/campaign-blocks.ts', 'campaign.inputs[task] === digest', 'true'],
+    ['packages/requester/src/transfers/campaign-blocks.ts', 'campaign.inputs[task] === digest', 'true'],
   ],
 }
 

@@ -10,12 +10,12 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
   [
     /\bexecutor\??\.execute\(/,
     {
-      'packages/worker/src/gated-work.ts': 'the consent gate',
-      'apps/cli/src/commands/build-runner.ts': 'the test programs of the user’s own build',
+      'packages/worker/src/execution/gated-work.ts': 'the consent gate',
+      'apps/cli/src/commands/programs/build-runner.ts': 'the test programs of the user’s own build',
       'apps/cli/src/simulate/reference.ts': 'reference results of a local simulation',
       'packages/jobs/src/run/local.ts': 'the user asked for a local run',
-      'packages/requester/src/checking.ts': 'the user’s own checker',
-      'packages/requester/src/referee.ts': 'the requester repeats its own task',
+      'packages/requester/src/referee/checking.ts': 'the user’s own checker',
+      'packages/requester/src/referee/referee.ts': 'the requester repeats its own task',
       'packages/compute-protocol/src/disputes/proof.ts': 'the requester replays a disputed task',
       'apps/agent/src/features/trust/proof-checker.ts':
         'a requester verifies a proof against its own volunteer (SECURITY.md)',
@@ -25,18 +25,18 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
       'apps/cli/src/commands/profile/speed.ts': 'a built-in benchmark that the user asked for',
     },
   ],
-  [/\bprover\??\.generateZKProof\(/, { 'packages/worker/src/gated-work.ts': 'the consent gate' }],
+  [/\bprover\??\.generateZKProof\(/, { 'packages/worker/src/execution/gated-work.ts': 'the consent gate' }],
   [
     /\.(?:getBlock|putBlock|downloadBlock)\(|\bstoreAndPin(?:Block|Output)\(|\bblocks\??\.(?:put|receive|resume)\(/,
     {
-      'packages/worker/src/gated-work.ts': 'the consent gate',
-      'packages/requester/src/draft.ts': 'programs of this node’s campaigns',
-      'packages/requester/src/task-module.ts': 'programs of this node’s campaigns',
-      'packages/requester/src/inputs.ts': 'inputs of this node’s campaigns',
-      'packages/requester/src/shared-image.ts': "shared data of this node's campaigns",
-      'packages/requester/src/checkpoints.ts': 'checkpoints of this node’s campaigns',
-      'packages/requester/src/agreed-checkpoints.ts': 'checkpoints of this node’s campaigns',
-      'packages/requester/src/outputs.ts': 'results of this node’s campaigns',
+      'packages/worker/src/execution/gated-work.ts': 'the consent gate',
+      'packages/requester/src/campaigns/draft.ts': 'programs of this node’s campaigns',
+      'packages/requester/src/campaigns/task-module.ts': 'programs of this node’s campaigns',
+      'packages/requester/src/transfers/inputs.ts': 'inputs of this node’s campaigns',
+      'packages/requester/src/transfers/shared-image.ts': "shared data of this node's campaigns",
+      'packages/requester/src/transfers/checkpoints.ts': 'checkpoints of this node’s campaigns',
+      'packages/requester/src/transfers/agreed-checkpoints.ts': 'checkpoints of this node’s campaigns',
+      'packages/requester/src/transfers/outputs.ts': 'results of this node’s campaigns',
       'packages/compute-protocol/src/pinned-block.ts': 'a helper of the files above',
       'packages/compute-protocol/src/task-output.ts': 'a helper of the files above',
       'packages/network/src/mesh.ts': 'the mesh itself',
@@ -81,7 +81,7 @@ describe('the consent gate', () => {
   })
 
   it('CON-1 control: the check notices a call that bypasses the gate on purpose', () => {
-    const worker = 'packages/worker/src/execution.ts'
+    const worker = 'packages/worker/src/execution/execution.ts'
     const planted = [
       { path: worker, code: 'const x = await components.executor.execute({ module })' },
       { path: worker, code: 'return mesh.getBlock(input, { providers })' },

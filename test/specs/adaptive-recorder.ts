@@ -1,8 +1,8 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/events.ts'
 import type { CoordinatorStep } from '../../packages/requester/src/coordinator/machine.ts'
-import { soleLeaseOf } from '../../packages/requester/src/coordinator/task.ts'
-import type { Vote } from '../../packages/requester/src/coordinator/types.ts'
+import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/state/events.ts'
+import { soleLeaseOf } from '../../packages/requester/src/coordinator/state/task.ts'
+import type { Vote } from '../../packages/requester/src/coordinator/state/types.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** One lease, which `Adaptive.tla` models as a task. `number` is the lease's position among all leases of the same node. */

@@ -1,7 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/events.ts'
 import type { CoordinatorStep } from '../../packages/requester/src/coordinator/machine.ts'
-import type { CoordinatorState, LeaseRecord } from '../../packages/requester/src/coordinator/state.ts'
+import type { CoordinatorEvent } from '../../packages/requester/src/coordinator/state/events.ts'
+import type { CoordinatorState, LeaseRecord } from '../../packages/requester/src/coordinator/state/state.ts'
 import type { TraceEvent } from './replay.ts'
 
 /** A message on the `askee:campaign` diagnostics channel. */

@@ -5,7 +5,7 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
   [
     {
       mistake: 'f equal answers are enough',
-      file: 'packages/requester/src/coordinator/arbiters/majority.ts',
+      file: 'packages/requester/src/coordinator/verification/arbiters/majority.ts',
       replace: 'if (leading.length > config.f) {',
       with: 'if (leading.length >= config.f) {',
       ...{ module: './recordings.ts', record: 'recordVotingTraces' },
@@ -13,7 +13,7 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
     },
     {
       mistake: 'the majority decides although there is a referee',
-      file: 'packages/requester/src/coordinator/refereed-decision.ts',
+      file: 'packages/requester/src/coordinator/verification/refereed-decision.ts',
       replace: 'if (second.length > 0) return',
       with: 'if (second.length >= leading.length && second.length > 0) return',
       ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
@@ -21,7 +21,7 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
     },
     {
       mistake: 'the results of a proven liar are not computed again',
-      file: 'packages/requester/src/coordinator/review.ts',
+      file: 'packages/requester/src/coordinator/verification/review.ts',
       replace: 'updateReferee(ctx, { reviewFrom: 0 })',
       with: '{}',
       ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
@@ -29,7 +29,7 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
     },
     {
       mistake: 'a verified answer vouches for all other answers of its node',
-      file: 'packages/requester/src/coordinator/provisional.ts',
+      file: 'packages/requester/src/coordinator/verification/provisional.ts',
       replace: 'return orderOf(one, other) < 0',
       with: 'return true',
       ...{ module: './recordings.ts', record: 'recordAdaptiveCampaigns' },

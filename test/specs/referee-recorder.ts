@@ -1,5 +1,8 @@
 import type { LeaseId } from '@askee/core'
-import type { CoordinatorEffect, CoordinatorEvent } from '../../packages/requester/src/coordinator/events.ts'
+import type {
+  CoordinatorEffect,
+  CoordinatorEvent,
+} from '../../packages/requester/src/coordinator/state/events.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
 /** Records a coordinator's steps as events of `Referee.tla`. Each answer is identified by its digest. */

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
-import type { CoordinatorConfig } from '../../packages/requester/src/coordinator/state.ts'
-import { disputingLeasesOf } from '../../packages/requester/src/coordinator/task.ts'
+import type { CoordinatorConfig } from '../../packages/requester/src/coordinator/state/state.ts'
+import { disputingLeasesOf } from '../../packages/requester/src/coordinator/state/task.ts'
 import { outputDigestOf } from '../../packages/requester/test/support/coordinator-driver.ts'
 import {
   commitAndReveal,

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { AskeeError, errorText, toFileError } from '@askee/core'
 import { type Command, CommanderError } from 'commander'
 import { isJsonOutputRequested } from './arguments.ts'
-import { runCompiler } from './commands/cc.ts'
+import { runCompiler } from './commands/programs/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
 import { makeCommandsPasteable } from './terminal/hints.ts'
 import {
@@ -41,8 +41,8 @@ async function loadProgram(command: string | undefined): Promise<Command> {
   const { createRootCommand } = await import('./root-command.ts')
   const create =
     command === 'lend'
-      ? (await import('./commands/lend.ts')).createLendCommand
-      : (await import('./commands/agent.ts')).createAgentCommand
+      ? (await import('./commands/lend/lend.ts')).createLendCommand
+      : (await import('./commands/agent/agent.ts')).createAgentCommand
   return createRootCommand((program) => program.addCommand(create()))
 }
 

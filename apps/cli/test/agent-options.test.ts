@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isUnattended } from '../src/commands/agent.ts'
+import { isUnattended } from '../src/commands/agent/agent.ts'
 
 describe('unattended mode', () => {
   it('GOV-2 is enabled by --unattended, or by setting ASKEE_UNATTENDED to a value such as "1" or "yes"', () => {

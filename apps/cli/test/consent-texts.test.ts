@@ -1,11 +1,11 @@
 import { digestOfConsentText } from '@askee/consent'
 import { AskeeError } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { formatCampaignTable } from '../src/commands/campaigns.ts'
 import { askForAgreement } from '../src/commands/consent/agreement.ts'
 import { explainManifestError } from '../src/commands/consent/grant.ts'
 import { formatConsentTable, formatRevocation } from '../src/commands/consent/index.ts'
 import { excessLimitWarnings } from '../src/commands/consent/limits.ts'
+import { formatCampaignTable } from '../src/commands/jobs/campaigns.ts'
 
 const LIMITS = {
   cpuPercentMax: 25,

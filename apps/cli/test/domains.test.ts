@@ -1,7 +1,7 @@
 import type { DomainLookupResultView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { formatZoneFileLine } from '../src/commands/announce.ts'
-import { formatDiscoveredDomain, formatDiscoveryProblems } from '../src/commands/discover.ts'
+import { formatZoneFileLine } from '../src/commands/project/announce.ts'
+import { formatDiscoveredDomain, formatDiscoveryProblems } from '../src/commands/volunteer/discover.ts'
 import { withLocalQuotes } from './quotes.ts'
 
 const asks = { name: 'Reef Atlas', purpose: 'count corals', kinds: ['data-processing' as const], expires: 0 }

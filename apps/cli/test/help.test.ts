@@ -1,6 +1,6 @@
 import type { Command, CommanderError } from 'commander'
 import { expect, it } from 'vitest'
-import { JOB_OPTION_GROUPS } from '../src/commands/campaign-options.ts'
+import { JOB_OPTION_GROUPS } from '../src/commands/jobs/campaign-options.ts'
 import { createProgram } from '../src/program.ts'
 
 function help(...words: string[]): { text: string; exitCode: number } {

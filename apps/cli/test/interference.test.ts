@@ -20,7 +20,7 @@ import {
   judgeSlowdown,
   median,
 } from '../../../packages/scenarios/src/interference/statistics.ts'
-import { formatInterference } from '../src/commands/interference.ts'
+import { formatInterference } from '../src/commands/doctor/interference.ts'
 
 const ROUNDS = 20
 const random = seededRandom(7)

@@ -4,7 +4,7 @@ import { createControlClient } from '@askee/client'
 import { digestOf } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
-import { formatCampaignTable } from '../src/commands/campaigns.ts'
+import { formatCampaignTable } from '../src/commands/jobs/campaigns.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
 

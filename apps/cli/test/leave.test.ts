@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
-import { startStandbyTimeout } from '../src/commands/leave.ts'
+import { startStandbyTimeout } from '../src/commands/volunteer/leave.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-leave-'))
 afterAll(() => {

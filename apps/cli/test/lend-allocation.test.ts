@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import { instrumentInThread, LARGE_MODULE_BYTES } from '@askee/wasm'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { detectSlotLimits, openRuntimeCache } from '../src/commands/lend-allocation.ts'
+import { detectSlotLimits, openRuntimeCache } from '../src/commands/lend/lend-allocation.ts'
 
 vi.mock('../src/terminal/output.ts')
 vi.mock('@askee/wasm', async (original) => ({

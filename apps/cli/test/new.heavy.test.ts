@@ -9,7 +9,7 @@ import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
-import { adaptBuildCommand, createNewTaskCommand, formatNextSteps } from '../src/commands/new.ts'
+import { adaptBuildCommand, createNewTaskCommand, formatNextSteps } from '../src/commands/programs/new.ts'
 
 const BINARIES = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
 const MEMORY = { memoryBytes: 64 * 1_048_576 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { utf8 } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import { OutputFolder } from '../src/commands/output-folder.ts'
+import { OutputFolder } from '../src/commands/jobs/output-folder.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-output-'))
 afterAll(() => rmSync(directory, { recursive: true }))

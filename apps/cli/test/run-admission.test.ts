@@ -1,8 +1,8 @@
 import { cpSync, existsSync, renameSync } from 'node:fs'
 import { describeAdmission } from '@askee/client'
 import { expect, it, vi } from 'vitest'
-import { runProgramCommand } from '../src/commands/run.ts'
-import { createSubmitCommand } from '../src/commands/submit.ts'
+import { runProgramCommand } from '../src/commands/jobs/run.ts'
+import { createSubmitCommand } from '../src/commands/jobs/submit.ts'
 import { createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({

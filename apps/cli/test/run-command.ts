@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
 import type { Command } from 'commander'
 import { onTestFinished, vi } from 'vitest'
-import { runProgramCommand } from '../src/commands/run.ts'
+import { runProgramCommand } from '../src/commands/jobs/run.ts'
 import { printNote } from '../src/terminal/output.ts'
 import { MockAgent } from './mock-agent.ts'
 

@@ -2,7 +2,7 @@ import { createControlClient } from '@askee/client'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { loadModule } from '@askee/workloads'
 import { describe, expect, it, vi } from 'vitest'
-import { createSubmitCommand } from '../src/commands/submit.ts'
+import { createSubmitCommand } from '../src/commands/jobs/submit.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { formatConnections } from '../src/commands/status.ts'
+import { formatConnections } from '../src/commands/agent/status.ts'
 
 const connections = { open: 80, limit: 80, limitedBy: 'option', remedy: 'Raise --max-connections.' }
 

@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
-import { createSubmitCommand } from '../src/commands/submit.ts'
+import { createSubmitCommand } from '../src/commands/jobs/submit.ts'
 import type { MockAgent } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
 

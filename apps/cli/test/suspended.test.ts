@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { formatSuspendedConsents } from '../src/commands/agent/status.ts'
 import { formatResumeInstructions } from '../src/commands/recovery/restore.ts'
-import { formatSuspendedConsents } from '../src/commands/status.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
 
 const ids = Array.from({ length: 10 }, (_, i) => `${i}`.repeat(32))

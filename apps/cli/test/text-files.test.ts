@@ -8,9 +8,9 @@ import { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { readTextArgument } from '../src/commands/files.ts'
 import { toPolicyLink } from '../src/commands/fleet/policy-invitations.ts'
-import { resolveRecipient } from '../src/commands/invite-send.ts'
-import { addJobFilters } from '../src/commands/job-selection.ts'
-import { resolveInvitation } from '../src/commands/join.ts'
+import { addJobFilters } from '../src/commands/jobs/job-selection.ts'
+import { resolveRecipient } from '../src/commands/project/invite-send.ts'
+import { resolveInvitation } from '../src/commands/volunteer/join.ts'
 
 it('CLI-1 reads a certificate that PowerShell saved', async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-text-'))

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { formatTrappedTasks } from '../src/commands/results.ts'
+import { formatTrappedTasks } from '../src/commands/jobs/results.ts'
 
 const ended = (...traps: (string | null)[]) => traps.map((trap, index) => ({ index, result: { trap } }))
 

@@ -1,6 +1,6 @@
 import type { TrustHistoryView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { formatTrustHistory } from '../src/commands/trust.ts'
+import { formatTrustHistory } from '../src/commands/trust/trust.ts'
 
 const KNOWN: TrustHistoryView = {
   ...{ node: '12D3KooWAnna', zone: 'trusted', since: 0, until: null, reputation: 0.8, changes: [] },

@@ -1,6 +1,6 @@
 import { toStandingView } from '@askee/client'
 import { expect, it, vi } from 'vitest'
-import { describeStanding } from '../src/commands/volunteers-standing.ts'
+import { describeStanding } from '../src/commands/project/volunteers-standing.ts'
 
 it('TRU-7 names the researcher’s data directory only in the researcher’s own command', () => {
   vi.spyOn(process, 'argv', 'get').mockReturnValue(['node', 'askee', 'volunteers', '--data', 'project'])

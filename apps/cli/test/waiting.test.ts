@@ -1,7 +1,7 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { formatUndecidedReasons } from '@askee/jobs'
 import { describe, expect, it } from 'vitest'
-import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/waiting.ts'
+import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/jobs/waiting.ts'
 import { formatCount } from '../src/terminal/count.ts'
 
 const NOBODY = {

@@ -1,6 +1,6 @@
 import type { WorkStateView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { formatWorkState, parsePauseDuration } from '../src/commands/work-state.ts'
+import { formatWorkState, parsePauseDuration } from '../src/commands/volunteer/work-state.ts'
 
 const none = { until: null, measured: null, threshold: null }
 const state: WorkStateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }

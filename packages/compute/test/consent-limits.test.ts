@@ -3,7 +3,7 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/n
 import { decode, digestOf, encode } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ConsentBandwidthLimiter } from '../../worker/src/consent-bandwidth.ts'
+import { ConsentBandwidthLimiter } from '../../worker/src/limits/consent-bandwidth.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'

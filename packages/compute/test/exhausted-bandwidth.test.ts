@@ -2,7 +2,7 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/n
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import { type CampaignId, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ConsentBandwidthLimiter } from '../../worker/src/consent-bandwidth.ts'
+import { ConsentBandwidthLimiter } from '../../worker/src/limits/consent-bandwidth.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'

@@ -10,8 +10,8 @@ import {
 } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
-import { StorageQuotaManager } from '../../worker/src/consent-storage.ts'
-import type { Permit } from '../../worker/src/gated-work.ts'
+import type { Permit } from '../../worker/src/execution/gated-work.ts'
+import { StorageQuotaManager } from '../../worker/src/limits/consent-storage.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'
 

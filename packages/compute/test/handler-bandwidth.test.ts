@@ -2,7 +2,7 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, encode, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { registerWorkerHandlers, type WorkerHandlers } from '../../worker/src/handlers.ts'
+import { registerWorkerHandlers, type WorkerHandlers } from '../../worker/src/protocol/handlers.ts'
 import { Cluster } from './support/cluster.ts'
 import { signTestManifest } from './support/manifest.ts'
 

@@ -3,8 +3,8 @@ import { type Digest, digestOf } from '@askee/core'
 import { createMemoryBlockStore, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { storeInputs } from '../../requester/src/inputs.ts'
-import { buildSignedManifest } from '../../requester/src/submit.ts'
+import { buildSignedManifest } from '../../requester/src/campaigns/submit.ts'
+import { storeInputs } from '../../requester/src/transfers/inputs.ts'
 import { Cluster, createCampaignSpec, describeModule } from './support/cluster.ts'
 
 const time = new VirtualTime()

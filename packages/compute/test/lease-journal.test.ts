@@ -2,7 +2,7 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, digestOf, type Mesh, silentLogger } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { LeaseJournal } from '../../worker/src/lease-journal.ts'
+import { LeaseJournal } from '../../worker/src/leases/lease-journal.ts'
 import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 

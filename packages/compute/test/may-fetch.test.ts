@@ -1,7 +1,7 @@
 import { digestOf, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { encodeInputList } from '../../requester/src/campaign.ts'
+import { encodeInputList } from '../../requester/src/campaigns/campaign.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask, neverEndingTask } from './support/function-executor.ts'
 

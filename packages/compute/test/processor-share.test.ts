@@ -8,7 +8,7 @@ import {
 } from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { taskCpuPercent } from '../../worker/src/task-cpu-percent.ts'
+import { taskCpuPercent } from '../../worker/src/limits/task-cpu-percent.ts'
 import { Cluster, createCampaignSpec, expectFinished, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { onVirtualTime } from './support/real-executor.ts'

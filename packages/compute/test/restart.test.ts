@@ -7,7 +7,7 @@ import { decode, digestOf, encode, type Fuel, type Mesh } from '@askee/core'
 import { overrideMethods, VirtualTime } from '@askee/core/testing'
 import { createBlockStore } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
+import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { Cluster, createCampaignSpec, expectFinished, type Volunteer } from './support/cluster.ts'
 import { createCheatingTask, EMPTY_MODULE } from './support/function-executor.ts'
 

@@ -17,8 +17,8 @@ import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { storeImage } from '../../requester/src/shared-image.ts'
-import { buildSignedManifest } from '../../requester/src/submit.ts'
+import { buildSignedManifest } from '../../requester/src/campaigns/submit.ts'
+import { storeImage } from '../../requester/src/transfers/shared-image.ts'
 import {
   Cluster,
   createCampaignSpec,

@@ -1,7 +1,7 @@
 import { GIB, MIB } from '@askee/core/units'
 import type { Executor } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { calculateSlotLimits, countSlots } from '../../worker/src/slot-count.ts'
+import { calculateSlotLimits, countSlots } from '../../worker/src/limits/slot-count.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { SteppingExecutor } from './support/stepping-executor.ts'
 

@@ -7,7 +7,7 @@ import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 import type { CampaignTrustStore } from '@askee/trust'
 import type { PersonalityClaim } from './api/admission.ts'
-import type { ReputationSource } from './reputation.ts'
+import type { ReputationSource } from './volunteers/reputation.ts'
 
 export interface RequesterComponents {
   readonly mesh: Mesh

@@ -2,14 +2,14 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/n
 import { AskeeError, type CampaignId, decode, encode, type LeaseId, type NodeId } from '@askee/core'
 import type { z } from 'zod'
 import type { AdmissionRegistry } from './admission/registry.ts'
-import type { Campaign } from './campaign.ts'
+import type { Campaign } from './campaigns/campaign.ts'
+import type { CoordinatorLoop } from './campaigns/loop.ts'
 import type { RequesterComponents } from './components.ts'
-import type { LeaseRecord } from './coordinator/state.ts'
+import type { LeaseRecord } from './coordinator/state/state.ts'
 import type { ResolvedRequesterInit } from './init.ts'
-import type { Journal } from './journal.ts'
-import type { CoordinatorLoop } from './loop.ts'
-import type { OutputStore } from './outputs.ts'
-import type { TransferMonitor } from './transfer-monitor.ts'
+import type { Journal } from './journal/journal.ts'
+import type { OutputStore } from './transfers/outputs.ts'
+import type { TransferMonitor } from './transfers/transfer-monitor.ts'
 
 /** What the services of a started requester share. */
 export interface RequesterContext extends RequesterComponents {

@@ -1,5 +1,5 @@
 import type { Milliseconds } from '@askee/core'
-import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state.ts'
+import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state/state.ts'
 
 /** Options of a requester. All times in milliseconds; the defaults suit the open internet. */
 export interface RequesterInit {

@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { isProvisional } from '../src/coordinator/provisional.ts'
-import { soleLeaseOf } from '../src/coordinator/task.ts'
+import { soleLeaseOf } from '../src/coordinator/state/task.ts'
+import { isProvisional } from '../src/coordinator/verification/provisional.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import {
   type CrowdInit,

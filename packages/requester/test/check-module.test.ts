@@ -2,7 +2,7 @@ import type { Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { expect, it } from 'vitest'
-import { validateTaskModule } from '../src/task-module.ts'
+import { validateTaskModule } from '../src/campaigns/task-module.ts'
 
 it("CMP-3 a module is rejected if its memory guard declares more memory than the campaign's limit", async () => {
   const builder = new ModuleBuilder().memory(1, 16).exportMemory()

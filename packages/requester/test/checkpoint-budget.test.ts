@@ -1,7 +1,7 @@
 import { VirtualTime } from '@askee/core/testing'
 import { HOUR, MINUTE, SECOND } from '@askee/core/units'
 import { expect, it } from 'vitest'
-import { CheckpointBudget } from '../src/checkpoint-budget.ts'
+import { CheckpointBudget } from '../src/transfers/checkpoint-budget.ts'
 
 const DSL = 125
 

@@ -2,7 +2,7 @@ import { encodeChunkIndex } from '@askee/compute-protocol/checkpoint-index'
 import { type Digest, digestOf, encode, systemClock, utf8 } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { expect, it } from 'vitest'
-import { AgreedCheckpointService } from '../src/agreed-checkpoints.ts'
+import { AgreedCheckpointService } from '../src/transfers/agreed-checkpoints.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 const CAMPAIGN = digestOf(utf8('campaign'))

@@ -1,8 +1,8 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import type { CoordinatorEffect } from '../src/coordinator/events.ts'
-import type { CoordinatorConfig } from '../src/coordinator/state.ts'
-import type { CheckerVerdict } from '../src/coordinator/types.ts'
+import type { CoordinatorEffect } from '../src/coordinator/state/events.ts'
+import type { CoordinatorConfig } from '../src/coordinator/state/state.ts'
+import type { CheckerVerdict } from '../src/coordinator/state/types.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const CHECK = outputDigestOf('the checker')

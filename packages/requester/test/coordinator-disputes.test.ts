@@ -2,9 +2,9 @@ import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import { digestOf, encode, type LeaseId, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
-import { soleLeaseOf } from '../src/coordinator/task.ts'
-import { DisputeResolver } from '../src/dispute-resolver.ts'
+import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/state/events.ts'
+import { soleLeaseOf } from '../src/coordinator/state/task.ts'
+import { DisputeResolver } from '../src/referee/dispute-resolver.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const PROOF = digestOf(utf8('proof'))

@@ -1,8 +1,8 @@
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { OpenTask } from '../src/coordinator/task.ts'
-import { countMissingReplicas } from '../src/coordinator/votes.ts'
+import type { OpenTask } from '../src/coordinator/state/task.ts'
+import { countMissingReplicas } from '../src/coordinator/state/votes.ts'
 import {
   type ChaosNodeBehavior,
   ChaosSimulation,

@@ -1,9 +1,9 @@
 import type { NodeId } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
 import { initialCoordinatorState } from '../src/coordinator/records.ts'
-import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
+import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/state/events.ts'
+import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
 import {
   createCommittedEvent,
   createRevealedEvent,

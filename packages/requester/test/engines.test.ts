@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { findSharedEngine, meetsEnginePolicy } from '../src/coordinator/engines.ts'
-import type { EngineName } from '../src/coordinator/types.ts'
+import { findSharedEngine, meetsEnginePolicy } from '../src/coordinator/state/engines.ts'
+import type { EngineName } from '../src/coordinator/state/types.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 
 const SETTLE = 2000

@@ -3,7 +3,6 @@ import { openDatabase } from '@askee/store'
 import { wilsonLowerBound } from '@askee/trust'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { BatchQueue } from '../src/batch-queue.ts'
 import {
   extendTimeoutsAfterSleep,
   findLostLeases,
@@ -15,8 +14,9 @@ import {
   recordHeartbeat,
   stopMonitoring,
 } from '../src/coordinator/liveness.ts'
-import { JOURNAL_MIGRATIONS } from '../src/migrations.ts'
-import { createJournalReputationSource } from '../src/reputation.ts'
+import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
+import { BatchQueue } from '../src/protocol/batch-queue.ts'
+import { createJournalReputationSource } from '../src/volunteers/reputation.ts'
 
 const A = 'a' as NodeId
 const B = 'b' as NodeId

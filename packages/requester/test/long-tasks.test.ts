@@ -1,9 +1,7 @@
 import type { Digest, NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { observationForLostLease } from '../src/coordinator/blame.ts'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
-import type { CoordinatorEffect } from '../src/coordinator/events.ts'
-import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
+import { summarizeTaskFailure } from '../src/coordinator/leases/failures.ts'
 import {
   findLostLeases,
   initialLivenessState,
@@ -11,8 +9,10 @@ import {
   recordHeartbeat,
   renewLease,
 } from '../src/coordinator/liveness.ts'
-import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state.ts'
-import type { EngineName } from '../src/coordinator/types.ts'
+import { observationForLostLease } from '../src/coordinator/state/blame.ts'
+import type { CoordinatorEffect } from '../src/coordinator/state/events.ts'
+import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state/state.ts'
+import type { EngineName } from '../src/coordinator/state/types.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 const MINUTE = 60_000

@@ -1,7 +1,7 @@
 import type { CampaignId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import type { Campaign } from '../src/campaign.ts'
-import { findCampaign } from '../src/lookup.ts'
+import type { Campaign } from '../src/campaigns/campaign.ts'
+import { findCampaign } from '../src/campaigns/lookup.ts'
 
 const IDS = ['abcd1111', 'abcd2222', 'abce3333'].map((start) => start.padEnd(64, '0') as CampaignId)
 const CAMPAIGNS = new Map(

@@ -3,12 +3,12 @@ import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/co
 import { createRouter } from '@askee/routing'
 import { openDatabase } from '@askee/store'
 import { expect, it } from 'vitest'
-import { createCampaign } from '../src/campaign.ts'
+import { createCampaign } from '../src/campaigns/campaign.ts'
+import { CoordinatorLoop } from '../src/campaigns/loop.ts'
 import { initialCoordinatorState } from '../src/coordinator/records.ts'
-import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
-import { createJournal } from '../src/journal.ts'
-import { CoordinatorLoop } from '../src/loop.ts'
-import { JOURNAL_MIGRATIONS } from '../src/migrations.ts'
+import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
+import { createJournal } from '../src/journal/journal.ts'
+import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 it('CMP-9 the coordinator loop runs effects only after a successful journal sync', async () => {
   const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)

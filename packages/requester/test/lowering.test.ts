@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { awaitsMoreVotes } from '../src/coordinator/votes.ts'
+import { awaitsMoreVotes } from '../src/coordinator/state/votes.ts'
 import { commitAndReveal, createRefereedCampaign, runCampaignToEnd } from './support/refereed.ts'
 
 const ADAPTIVE = { assurance: 'adaptive', adaptive: { secret: 'secret', provisional: 100 } }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
+import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
 import { countVolunteers } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 

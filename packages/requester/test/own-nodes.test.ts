@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
-import type { CoordinatorConfig } from '../src/coordinator/state.ts'
+import type { CoordinatorConfig } from '../src/coordinator/state/state.ts'
 import type { CoordinatorDriver, Lease } from './support/coordinator-driver.ts'
 import {
   CORRECT_VOTE,

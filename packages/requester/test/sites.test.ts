@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
-import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state.ts'
+import type { CoordinatorConfig, LeaseRecord } from '../src/coordinator/state/state.ts'
 import { type CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
 import { commitAndReveal, createRefereedCampaign, runCampaignToEnd } from './support/refereed.ts'
 

@@ -8,7 +8,7 @@ import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
 import { AdmissionRegistry } from '../src/admission/registry.ts'
 import type { MemberChange } from '../src/api.ts'
-import { JOURNAL_MIGRATIONS } from '../src/migrations.ts'
+import { JOURNAL_MIGRATIONS } from '../src/journal/migrations.ts'
 
 const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 const PROJECT = 'project' as NodeId

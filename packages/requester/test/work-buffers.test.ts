@@ -1,10 +1,10 @@
 import type { NodeId } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
-import { observationForLostLease } from '../src/coordinator/blame.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
-import type { CoordinatorEffect } from '../src/coordinator/events.ts'
-import type { CoordinatorConfig } from '../src/coordinator/state.ts'
+import { observationForLostLease } from '../src/coordinator/state/blame.ts'
+import type { CoordinatorEffect } from '../src/coordinator/state/events.ts'
+import type { CoordinatorConfig } from '../src/coordinator/state/state.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import { finishRefereeRun, revealAll } from './support/refereed.ts'
 

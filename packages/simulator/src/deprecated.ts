@@ -2,4 +2,4 @@ export {
   /** @deprecated */ DEFAULT_FAULTS as USUAL_FAULTS,
   /** @deprecated */ isNextResultALie as hasTurned,
   /** @deprecated */ SLOW_NODE_DELAY as SLOWNESS,
-} from './fault-kinds.ts'
+} from './shared/fault-kinds.ts'

@@ -1,2 +1,2 @@
 export * from './deprecated.ts'
-export * from './fault-kinds.ts'
+export * from './shared/fault-kinds.ts'

@@ -1,7 +1,7 @@
 import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
-import { createVirtualMesh, type MeshInit, type VirtualMesh } from './mesh.ts'
-import { buildMeshReport, type MeshProgress, type MeshReport, type ProjectSummary } from './report.ts'
+import { createVirtualMesh, type MeshInit, type VirtualMesh } from './light/mesh.ts'
+import { buildMeshReport, type MeshProgress, type MeshReport, type ProjectSummary } from './shared/report.ts'
 
 /**
  * Once fault injection has stopped, a campaign must decide some task within this time. Only time in which at least f+1 honest

@@ -1,7 +1,7 @@
 import type { CampaignId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { simulateMesh } from '../src/index.ts'
-import { DonatedTimeTracker, type LongTasksInit } from '../src/long-tasks.ts'
+import { DonatedTimeTracker, type LongTasksInit } from '../src/shared/long-tasks.ts'
 
 const HOUR = 3_600_000
 

@@ -2,7 +2,7 @@ import type { CampaignId, Digest, NodeId } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type MeshInit, type MeshReport, simulateMesh } from '../src/index.ts'
-import { InvariantChecker } from '../src/invariant-checker.ts'
+import { InvariantChecker } from '../src/shared/invariant-checker.ts'
 
 const MINUTE = 60_000
 /** A mesh with three requesters, one of which is killed at random. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { EventQueue } from '../src/queue.ts'
+import { EventQueue } from '../src/shared/queue.ts'
 
 describe('EventQueue', () => {
   it('SIM-2 returns events by time, and simultaneous events in insertion order', () => {

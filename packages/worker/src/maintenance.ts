@@ -1,10 +1,10 @@
 import { errorText, type Timestamp } from '@askee/core'
-import { endLeasesWithoutConsent } from './consent-admission.ts'
-import type { ExecutionContext } from './execution.ts'
-import type { HeartbeatSender } from './heartbeat.ts'
-import { markRenewableLeases } from './lease-acceptor.ts'
-import type { OutboxRegistry } from './outbox.ts'
-import { restoreDeferredResults } from './restore.ts'
+import type { ExecutionContext } from './execution/execution.ts'
+import { markRenewableLeases } from './leases/lease-acceptor.ts'
+import { restoreDeferredResults } from './leases/restore.ts'
+import { endLeasesWithoutConsent } from './limits/consent-admission.ts'
+import type { HeartbeatSender } from './protocol/heartbeat.ts'
+import type { OutboxRegistry } from './protocol/outbox.ts'
 
 /** A worker's periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
 export class Maintenance {

@@ -2,8 +2,8 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, encode, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
-import { CampaignFinder } from '../src/campaign-finder.ts'
 import type { WorkerContext } from '../src/context.ts'
+import { CampaignFinder } from '../src/protocol/campaign-finder.ts'
 
 const REQUESTER = 'requester' as NodeId
 

@@ -8,7 +8,7 @@ import {
 import { digestOf, errorCode } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import { planNextCheckpoint } from '../src/checkpoint-policy.ts'
+import { planNextCheckpoint } from '../src/checkpoints/checkpoint-policy.ts'
 
 const MIB = 1024 * 1024
 const random = seededRandom(3)

@@ -2,7 +2,7 @@ import { type Digest, digestOf, systemClock, systemTimers } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { MIB } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
-import { CheckpointStore, type StoredCheckpoint } from '../src/checkpoint-store.ts'
+import { CheckpointStore, type StoredCheckpoint } from '../src/checkpoints/checkpoint-store.ts'
 
 /** Random bytes give short chunks, and constant bytes the longest. */
 const checkpoint = Buffer.concat([seededRandom(1).bytes(3 * MIB), Buffer.alloc(7 * MIB, 1)])

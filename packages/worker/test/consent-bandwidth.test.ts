@@ -2,8 +2,8 @@ import type { NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { ConsentBandwidthLimiter } from '../src/consent-bandwidth.ts'
-import { TokenBucket, type TransferPriority } from '../src/token-bucket.ts'
+import { ConsentBandwidthLimiter } from '../src/limits/consent-bandwidth.ts'
+import { TokenBucket, type TransferPriority } from '../src/limits/token-bucket.ts'
 
 const MIB = 1024 * 1024
 /** The bandwidth limit under test, in bytes per second (8 Mbit/s). */

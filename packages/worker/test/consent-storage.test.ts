@@ -17,9 +17,9 @@ import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
-import { StorageQuotaManager } from '../src/consent-storage.ts'
-import { ConsentCheckedOperations } from '../src/gated-work.ts'
-import type { DiskReservation } from '../src/storage-quota.ts'
+import { ConsentCheckedOperations } from '../src/execution/gated-work.ts'
+import { StorageQuotaManager } from '../src/limits/consent-storage.ts'
+import type { DiskReservation } from '../src/limits/storage-quota.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

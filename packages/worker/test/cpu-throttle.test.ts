@@ -1,7 +1,7 @@
 import { VirtualTime } from '@askee/core/testing'
 import type { RunningTaskHandle } from '@askee/sandbox'
 import { describe, expect, it } from 'vitest'
-import { CpuThrottle } from '../src/cpu-throttle.ts'
+import { CpuThrottle } from '../src/limits/cpu-throttle.ts'
 
 /** A task that keeps one CPU busy whenever it is not frozen. */
 class Busy implements RunningTaskHandle {

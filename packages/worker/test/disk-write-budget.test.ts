@@ -1,8 +1,8 @@
 import { DAY, MINUTE } from '@askee/core/units'
 import { expect, it } from 'vitest'
-import { planNextCheckpoint } from '../src/checkpoint-policy.ts'
-import { DiskWriteBudget } from '../src/disk-write-budget.ts'
+import { planNextCheckpoint } from '../src/checkpoints/checkpoint-policy.ts'
 import { resolveWorkerInit } from '../src/init.ts'
+import { DiskWriteBudget } from '../src/limits/disk-write-budget.ts'
 
 const FUEL_RATE = 3e7
 

@@ -1,6 +1,9 @@
 import { AskeeError } from '@askee/core'
 import { expect, it } from 'vitest'
-import { ConsentCheckedOperations, type ConsentCheckedOperationsComponents } from '../src/gated-work.ts'
+import {
+  ConsentCheckedOperations,
+  type ConsentCheckedOperationsComponents,
+} from '../src/execution/gated-work.ts'
 
 /** The public methods that need no consent, because they only release resources. */
 const UNGATED = ['constructor', 'discard', 'ended']

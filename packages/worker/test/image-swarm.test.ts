@@ -2,8 +2,8 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, encode, type ProtocolName } from '@askee/core'
 import { expect, it } from 'vitest'
 import type { WorkerContext } from '../src/context.ts'
-import type { Permit } from '../src/gated-work.ts'
-import { ImageSwarm } from '../src/image-swarm.ts'
+import { ImageSwarm } from '../src/data/image-swarm.ts'
+import type { Permit } from '../src/execution/gated-work.ts'
 
 const { sources, directedSources } = COMPUTE_PROTOCOL_IDS
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { LruCache } from '../src/lru-cache.ts'
+import { LruCache } from '../src/data/lru-cache.ts'
 
 const never = new AbortController().signal
 

@@ -2,8 +2,8 @@ import { type Digest, digestOf, silentLogger } from '@askee/core'
 import { LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import { ModuleBuilder } from '@askee/wasm/testing'
 import { expect, it } from 'vitest'
+import { ModuleCache } from '../src/data/module-cache.ts'
 import { openLedger } from '../src/ledger.ts'
-import { ModuleCache } from '../src/module-cache.ts'
 
 /** Builds a task that is large because of its data, so that its passes are quick. */
 function buildLargeTask(): Uint8Array {

@@ -2,7 +2,7 @@ import { AskeeError, type CampaignId, digestOf, encode, type LeaseId, type Mesh,
 import { seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { Outbox } from '../src/outbox.ts'
+import { Outbox } from '../src/protocol/outbox.ts'
 
 const HASH = digestOf(utf8('hash'))
 const identity = createIdentity(seededRandom(7))

@@ -16,11 +16,11 @@ import { createPortableExecutor, type Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { CpuThrottle } from '../src/cpu-throttle.ts'
-import { CpuTimeTracker } from '../src/cpu-time-tracker.ts'
-import { LeaseDataStore } from '../src/lease-data.ts'
-import { RunRegistry } from '../src/run.ts'
-import { TraceService } from '../src/trace-service.ts'
+import { LeaseDataStore } from '../src/data/lease-data.ts'
+import { RunRegistry } from '../src/execution/run.ts'
+import { TraceService } from '../src/execution/trace-service.ts'
+import { CpuThrottle } from '../src/limits/cpu-throttle.ts'
+import { CpuTimeTracker } from '../src/limits/cpu-time-tracker.ts'
 
 /** A small workload with several steps. */
 const WORKLOAD = WORKLOADS.get('softmax-regression') as Workload

@@ -1,7 +1,7 @@
 import { AskeeError, type Digest, digestOf, silentLogger } from '@askee/core'
 import { describe, expect, it } from 'vitest'
+import { InstrumentedModuleStore } from '../src/data/stored-modules.ts'
 import { openLedger } from '../src/ledger.ts'
-import { InstrumentedModuleStore } from '../src/stored-modules.ts'
 
 const bytes = new Uint8Array(9 * 2 ** 20).fill(1).fill(2, 5 * 2 ** 20)
 const module = { bytes, digest: digestOf(bytes), memoryBytes: 65_536, entry: 'run' } as const

@@ -1,12 +1,12 @@
 import type { CampaignId, Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { heartbeatListOf } from '../src/admitted.ts'
-import { planNextCheckpoint, shouldReportCheckpoint } from '../src/checkpoint-policy.ts'
-import type { WorkerEvent } from '../src/events.ts'
+import { planNextCheckpoint, shouldReportCheckpoint } from '../src/checkpoints/checkpoint-policy.ts'
 import { resolveWorkerInit } from '../src/init.ts'
-import { transitionWorker } from '../src/machine.ts'
-import { initialWorkerState, type WorkerState } from '../src/state.ts'
+import type { WorkerEvent } from '../src/leases/events.ts'
+import { transitionWorker } from '../src/leases/machine.ts'
+import { initialWorkerState, type WorkerState } from '../src/leases/state.ts'
+import { heartbeatListOf } from '../src/protocol/admitted.ts'
 
 const DEFAULTS = resolveWorkerInit({})
 const A = 'a' as NodeId

@@ -1,10 +1,10 @@
 import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { WorkerEffect, WorkerEvent } from '../src/events.ts'
-import { buildHeartbeat } from '../src/heartbeat.ts'
-import { isActive } from '../src/lease.ts'
-import { transitionWorker } from '../src/machine.ts'
-import { initialWorkerState, type WorkerConfig, type WorkerState } from '../src/state.ts'
+import type { WorkerEffect, WorkerEvent } from '../src/leases/events.ts'
+import { isActive } from '../src/leases/lease.ts'
+import { transitionWorker } from '../src/leases/machine.ts'
+import { initialWorkerState, type WorkerConfig, type WorkerState } from '../src/leases/state.ts'
+import { buildHeartbeat } from '../src/protocol/heartbeat.ts'
 
 const BOSS = 'boss' as NodeId
 const STRANGER = 'stranger' as NodeId

@@ -7,7 +7,7 @@ import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sand
 import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
-import { createTerminalContext } from '../commands/job-events.ts'
+import { createTerminalContext } from '../commands/jobs/job-events.ts'
 import { formatCount } from '../terminal/count.ts'
 import {
   type Job,

@@ -2,12 +2,12 @@ import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
-import { ConsentBandwidthLimiter } from '../../../worker/src/consent-bandwidth.ts'
-import { StorageQuotaManager } from '../../../worker/src/consent-storage.ts'
 import {
   ConsentCheckedOperations,
   type ConsentCheckedOperationsComponents,
-} from '../../../worker/src/gated-work.ts'
+} from '../../../worker/src/execution/gated-work.ts'
+import { ConsentBandwidthLimiter } from '../../../worker/src/limits/consent-bandwidth.ts'
+import { StorageQuotaManager } from '../../../worker/src/limits/consent-storage.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
 /** Creates a `ConsentCheckedOperations` for a test. Components that the test does not supply get in-memory defaults. */

@@ -1,6 +1,6 @@
 import { AskeeError, type NodeId } from '@askee/core'
 import type { AdmissionMode } from '../api.ts'
-import type { Campaign } from '../campaign.ts'
+import type { Campaign } from '../campaigns/campaign.ts'
 import type { AdmissionRegistry } from './registry.ts'
 
 export function modeOf(admission: AdmissionRegistry, { state }: Campaign): AdmissionMode {

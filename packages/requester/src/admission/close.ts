@@ -1,5 +1,5 @@
 import { type DatabaseEncryptionOptions, openDatabase } from '@askee/store'
-import { JOURNAL_MIGRATIONS } from '../migrations.ts'
+import { JOURNAL_MIGRATIONS } from '../journal/migrations.ts'
 import { AdmissionStore } from './store.ts'
 
 /**

@@ -6,8 +6,8 @@ import type { TaskKind } from '@askee/consent'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, TaskId, Timestamp } from '@askee/core'
 import type { TaskResult } from '@askee/sandbox'
 import type { VerificationStats } from '../coordinator/confidence.ts'
-import type { TaskFailure } from '../coordinator/failures.ts'
-import type { EngineName } from '../coordinator/types.ts'
+import type { TaskFailure } from '../coordinator/leases/failures.ts'
+import type { EngineName } from '../coordinator/state/types.ts'
 import type { VolunteerCounts } from '../coordinator/volunteers.ts'
 
 export type {

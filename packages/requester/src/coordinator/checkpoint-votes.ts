@@ -1,9 +1,9 @@
 import type { Digest, Milliseconds, NodeId } from '@askee/core'
-import { hasOwnVote } from './credibility.ts'
-import { meetsEnginePolicy } from './engines.ts'
-import type { CoordinatorState, LeaseRecord } from './state.ts'
-import type { AgreedCheckpoint, TaskRecord } from './task.ts'
-import type { EngineName } from './types.ts'
+import { hasOwnVote } from './state/credibility.ts'
+import { meetsEnginePolicy } from './state/engines.ts'
+import type { CoordinatorState, LeaseRecord } from './state/state.ts'
+import type { AgreedCheckpoint, TaskRecord } from './state/task.ts'
+import type { EngineName } from './state/types.ts'
 
 /** A checkpoint as one replica reports it. */
 export interface ReportedCheckpoint {

@@ -1,8 +1,8 @@
-import { hasRelaxedAudits, RELAXED_AUDIT_INTERVAL } from './own-nodes.ts'
-import { SPOT_CHECK_RATE_DENOMINATOR } from './provisional.ts'
-import { refereeBudget } from './referee.ts'
-import type { CoordinatorState } from './state.ts'
-import type { AcceptedTask, TaskRecord } from './task.ts'
+import type { CoordinatorState } from './state/state.ts'
+import type { AcceptedTask, TaskRecord } from './state/task.ts'
+import { hasRelaxedAudits, RELAXED_AUDIT_INTERVAL } from './verification/own-nodes.ts'
+import { SPOT_CHECK_RATE_DENOMINATOR } from './verification/provisional.ts'
+import { refereeBudget } from './verification/referee.ts'
 
 /** How thoroughly a campaign's results were verified. */
 export interface VerificationStats {

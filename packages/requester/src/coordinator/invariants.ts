@@ -1,8 +1,8 @@
-import type { StepContext } from './context.ts'
-import type { CoordinatorEvent } from './events.ts'
-import type { TaskRecord } from './task.ts'
-import type { StateRecordKey } from './types.ts'
-import { leasesOf } from './votes.ts'
+import type { StepContext } from './state/context.ts'
+import type { CoordinatorEvent } from './state/events.ts'
+import type { TaskRecord } from './state/task.ts'
+import type { StateRecordKey } from './state/types.ts'
+import { leasesOf } from './state/votes.ts'
 /** Returns the invariant that a step has violated. It checks the tasks that the step changed; a sweep also checks the counts. */
 export function findViolation(
   ctx: StepContext,

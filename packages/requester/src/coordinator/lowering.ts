@@ -1,9 +1,10 @@
 /** Lowers the verification of a running campaign, so that the answers that wait for further votes count. */
-import type { StepContext } from './context.ts'
-import { evaluateTask } from './decision.ts'
+
 import { applyLoweredVerification, initialReplicas } from './records.ts'
-import type { CoordinatorConfig } from './state.ts'
-import { updateCampaign, updateTask } from './updates.ts'
+import type { StepContext } from './state/context.ts'
+import type { CoordinatorConfig } from './state/state.ts'
+import { updateCampaign, updateTask } from './state/updates.ts'
+import { evaluateTask } from './verification/decision.ts'
 
 /** A setting that is not below the present one is ignored. */
 export function lowerVerification(

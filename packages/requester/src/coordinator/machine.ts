@@ -1,35 +1,51 @@
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { fromHex, type LeaseId } from '@askee/core'
-import { reviewBacklog } from './backlog.ts'
-import { backUpSlowUpload } from './backups.ts'
-import { hasConsentEnded, NOT_ADMITTED } from './blame.ts'
-import { recordCheckerVerdict } from './checks.ts'
-import type { StepContext } from './context.ts'
-import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
-import { endDispute } from './dispute-outcome.ts'
-import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { findViolation } from './invariants.ts'
-import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
-import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
+import {
+  clearAwayState,
+  findLeaseHeldBy,
+  handleLostLease,
+  releaseLeaseSlot,
+  restoreLease,
+} from './leases/leases.ts'
+import { recordFailedCheckpoint, recordLostWork } from './leases/losses.ts'
+import { translatePeerEvent } from './leases/older-peers.ts'
+import { discountOutage, isReconnecting, moveFutureTimesBack } from './leases/outages.ts'
+import { adjustLeaseWindow, registerOffer } from './leases/pool.ts'
+import {
+  cancelSurplusReplicas,
+  recordCheckpoint,
+  recordProgress,
+  restartStallTimeout,
+} from './leases/progress.ts'
+import { requestReveal } from './leases/reveals.ts'
+import { recordQueue } from './leases/waiting-leases.ts'
 import { lowerVerification } from './lowering.ts'
-import { translatePeerEvent } from './older-peers.ts'
-import { discountOutage, isReconnecting, moveFutureTimesBack } from './outages.ts'
+import { backUpSlowUpload } from './placement/backups.ts'
+import { rebalance } from './placement/rebalance.ts'
 import { verificationPolicyOf } from './policies/index.ts'
-import { adjustLeaseWindow, registerOffer } from './pool.ts'
-import { judgeProbe } from './probe-outcome.ts'
-import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
-import { rebalance } from './rebalance.ts'
-import { recordRefereeRun } from './referee.ts'
-import { requestReveal } from './reveals.ts'
-import { markNodes, readmitNode } from './standing.ts'
-import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
+import { hasConsentEnded, NOT_ADMITTED } from './state/blame.ts'
+import type { StepContext } from './state/context.ts'
+import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './state/events.ts'
+import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state/state.ts'
+import { disputingLeasesOf } from './state/task.ts'
+import type { StateRecordKey } from './state/types.ts'
+import { putEntry, updateCampaign, updateLease, updateNode, updateTaskPart } from './state/updates.ts'
+import { startOf } from './state/votes.ts'
 import { applyTimeouts } from './sweep.ts'
-import { disputingLeasesOf } from './task.ts'
 import { cancelCampaign } from './termination.ts'
-import type { StateRecordKey } from './types.ts'
-import { putEntry, updateCampaign, updateLease, updateNode, updateTaskPart } from './updates.ts'
-import { startOf } from './votes.ts'
-import { recordQueue } from './waiting-leases.ts'
+import { reviewBacklog } from './verification/backlog.ts'
+import { recordCheckerVerdict } from './verification/checks.ts'
+import {
+  cancelStraggler,
+  dropUncommittedLeases,
+  evaluateTask,
+  handleBrokenCommitment,
+} from './verification/decision.ts'
+import { endDispute } from './verification/dispute-outcome.ts'
+import { judgeProbe } from './verification/probe-outcome.ts'
+import { recordRefereeRun } from './verification/referee.ts'
+import { markNodes, readmitNode } from './verification/standing.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState

@@ -1,7 +1,7 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import { countNodes } from './pool.ts'
-import type { CoordinatorState } from './state.ts'
-import { MAX_SWEEP_DELAY } from './timing.ts'
+import { countNodes } from './leases/pool.ts'
+import type { CoordinatorState } from './state/state.ts'
+import { MAX_SWEEP_DELAY } from './state/timing.ts'
 
 /** A pool below this size gets an assignment round after every batch of events. */
 const MIN_PACED_NODES = 128

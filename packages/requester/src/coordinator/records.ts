@@ -1,10 +1,10 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import type { TrackedState, VerificationPolicy } from './context.ts'
-import { LeaseTable } from './lease-table.ts'
 import { verificationPolicyOf } from './policies/index.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from './state.ts'
-import { createTask, fromStoredTask, type TaskRecord, toStoredTask } from './task.ts'
-import type { StateRecordKey } from './types.ts'
+import type { TrackedState, VerificationPolicy } from './state/context.ts'
+import { LeaseTable } from './state/lease-table.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from './state/state.ts'
+import { createTask, fromStoredTask, type TaskRecord, toStoredTask } from './state/task.ts'
+import type { StateRecordKey } from './state/types.ts'
 import {
   CAMPAIGN_FIELDS,
   putAccusation,
@@ -14,8 +14,8 @@ import {
   putTask,
   TABLES,
   updateCampaign,
-} from './updates.ts'
-import { countMissingReplicas } from './votes.ts'
+} from './state/updates.ts'
+import { countMissingReplicas } from './state/votes.ts'
 
 /** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {

@@ -1,12 +1,16 @@
-import type { StepContext } from './context.ts'
-import { markUndecidable } from './decision.ts'
-import { settleLease } from './leases.ts'
-import { acceptUnreplicatedResults, findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
-import { reopenSuspectResults } from './review.ts'
-import { describeVolunteerShortage } from './shortage.ts'
-import { CANCELLED_REASON, DEADLINE_PASSED_REASON } from './state.ts'
-import type { OpenTask } from './task.ts'
-import { updateCampaign } from './updates.ts'
+import { settleLease } from './leases/leases.ts'
+import { describeVolunteerShortage } from './leases/shortage.ts'
+import type { StepContext } from './state/context.ts'
+import { CANCELLED_REASON, DEADLINE_PASSED_REASON } from './state/state.ts'
+import type { OpenTask } from './state/task.ts'
+import { updateCampaign } from './state/updates.ts'
+import { markUndecidable } from './verification/decision.ts'
+import {
+  acceptUnreplicatedResults,
+  findConfirmedUnreplicatedLeases,
+  isProvisional,
+} from './verification/provisional.ts'
+import { reopenSuspectResults } from './verification/review.ts'
 
 /** Ends all undecided tasks because the deadline has passed. */
 export function expireCampaign(ctx: StepContext): void {

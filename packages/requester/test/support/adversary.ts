@@ -1,8 +1,8 @@
 /** Campaigns of long tasks on a virtual clock, in which some volunteers make false claims. */
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
-import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
-import type { CoordinatorConfig, LeaseRecord } from '../../src/coordinator/state.ts'
+import type { CoordinatorEffect } from '../../src/coordinator/state/events.ts'
+import type { CoordinatorConfig, LeaseRecord } from '../../src/coordinator/state/state.ts'
 import { CoordinatorDriver } from './coordinator-driver.ts'
 import { CORRECT_VOTE } from './refereed.ts'
 

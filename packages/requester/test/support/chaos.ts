@@ -2,7 +2,6 @@ import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
 import type { Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { digestOf, fromHex, toHex, utf8 } from '@askee/core'
-import type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
 import {
   initialCoordinatorState,
@@ -10,13 +9,18 @@ import {
   type StateRecord,
   serializeStateRecords,
 } from '../../src/coordinator/records.ts'
+import type {
+  CoordinatorEffect,
+  CoordinatorEvent,
+  RevealedResult,
+} from '../../src/coordinator/state/events.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-} from '../../src/coordinator/state.ts'
-import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
-import { runGeneratorToEnd } from '../../src/generators.ts'
+} from '../../src/coordinator/state/state.ts'
+import type { EngineName, StateRecordKey } from '../../src/coordinator/state/types.ts'
+import { runGeneratorToEnd } from '../../src/journal/generators.ts'
 
 export type ChaosNodeBehavior =
   | 'honest'

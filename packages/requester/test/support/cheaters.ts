@@ -1,6 +1,6 @@
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
-import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
+import type { CoordinatorEffect } from '../../src/coordinator/state/events.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /**

@@ -1,7 +1,6 @@
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
-import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
 import {
   initialCoordinatorState,
@@ -9,14 +8,15 @@ import {
   type StateRecord,
   serializeStateRecords,
 } from '../../src/coordinator/records.ts'
+import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/state/events.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-} from '../../src/coordinator/state.ts'
-import type { TaskRecord } from '../../src/coordinator/task.ts'
-import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
-import { runGeneratorToEnd } from '../../src/generators.ts'
+} from '../../src/coordinator/state/state.ts'
+import type { TaskRecord } from '../../src/coordinator/state/task.ts'
+import type { EngineName, StateRecordKey } from '../../src/coordinator/state/types.ts'
+import { runGeneratorToEnd } from '../../src/journal/generators.ts'
 import { digestsForOutput, FAKE_DOCUMENT_DIGEST, TEST_COMMITMENT_NONCE } from './votes.ts'
 
 export interface Lease {

@@ -11,17 +11,17 @@ import {
 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { type CampaignRouter, createRouter } from '@askee/routing'
-import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
-import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
 import { initialCoordinatorState } from '../../src/coordinator/records.ts'
-import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/referee.ts'
+import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/state/events.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-} from '../../src/coordinator/state.ts'
-import { reportLeasesToRouter } from '../../src/routing-feedback.ts'
+} from '../../src/coordinator/state/state.ts'
+import { unreplicatedLeases } from '../../src/coordinator/verification/provisional.ts'
+import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/verification/referee.ts'
+import { reportLeasesToRouter } from '../../src/volunteers/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */
 export const CORRECT_RESULTS_UNTIL_TRUSTED = 10

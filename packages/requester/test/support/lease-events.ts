@@ -1,6 +1,6 @@
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import type { LeaseId, NodeId } from '@askee/core'
-import type { CoordinatorEvent } from '../../src/coordinator/events.ts'
+import type { CoordinatorEvent } from '../../src/coordinator/state/events.ts'
 import { digestsForOutput, FAKE_DOCUMENT_DIGEST, fakeReceiptsDigest, TEST_COMMITMENT_NONCE } from './votes.ts'
 
 export type AssignedLease = { lease: LeaseId; node: NodeId; task: number }

@@ -1,9 +1,9 @@
 import { MEMORY_GUARD_TRAP } from '@askee/compute-protocol/memory-guard'
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { type Digest, fromHex, type NodeId } from '@askee/core'
-import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
-import type { CoordinatorConfig, LeaseRecord } from '../../src/coordinator/state.ts'
-import type { Vote } from '../../src/coordinator/types.ts'
+import type { CoordinatorEffect } from '../../src/coordinator/state/events.ts'
+import type { CoordinatorConfig, LeaseRecord } from '../../src/coordinator/state/state.ts'
+import type { Vote } from '../../src/coordinator/state/types.ts'
 import { CoordinatorDriver, outputDigestOf } from './coordinator-driver.ts'
 import { FAKE_DOCUMENT_DIGEST as document, TEST_COMMITMENT_NONCE as nonce } from './votes.ts'
 

@@ -1,5 +1,5 @@
 /** Helpers that drive the coordinator through a campaign with a referee. */
-import type { CoordinatorConfig } from '../../src/coordinator/state.ts'
+import type { CoordinatorConfig } from '../../src/coordinator/state/state.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './coordinator-driver.ts'
 
 /** How long a simulated task takes, in milliseconds. A much shorter time would look suspicious and trigger an audit. */

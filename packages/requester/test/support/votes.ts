@@ -1,6 +1,6 @@
 import { digestOfResultClaim } from '@askee/compute-protocol/result'
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
-import type { CoordinatorEffect } from '../../src/coordinator/events.ts'
+import type { CoordinatorEffect } from '../../src/coordinator/state/events.ts'
 
 export const FAKE_DOCUMENT_DIGEST = digestOf(utf8('document'))
 export const TEST_COMMITMENT_NONCE = '07'.repeat(32)

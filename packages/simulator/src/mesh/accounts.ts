@@ -1,6 +1,6 @@
 import { getOrInsert, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome } from '@askee/sandbox'
-import type { Stretch } from '../long-tasks.ts'
+import type { Stretch } from '../shared/long-tasks.ts'
 import { fuelOf, type SimulatedTask } from './program.ts'
 import type { SimulatedRun } from './sandbox.ts'
 

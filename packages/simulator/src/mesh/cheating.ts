@@ -17,8 +17,8 @@ import {
 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import type { FaultCode } from '@askee/sandbox'
-import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '../fault-kinds.ts'
-import type { SeededRandom } from '../random.ts'
+import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '../shared/fault-kinds.ts'
+import type { SeededRandom } from '../shared/random.ts'
 import type { RunTampering, SimulatedRun } from './sandbox.ts'
 
 /** The ways to cheat beyond those that `askee simulate --faults` names. docs/internals/simulator.md describes them. */

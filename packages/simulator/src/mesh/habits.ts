@@ -1,6 +1,6 @@
 import type { Milliseconds } from '@askee/core'
 import { HOUR, MINUTE, SECOND } from '@askee/core/units'
-import { pickRandomRegion, REGIONS } from '../network.ts'
+import { pickRandomRegion, REGIONS } from '../shared/network.ts'
 import {
   hasNoDailyCycle,
   offlineDuration,
@@ -8,7 +8,7 @@ import {
   ownerActiveDuration,
   relativeActivityInTimeZone,
   timeUntilOwnerActive,
-} from '../owner-model.ts'
+} from '../shared/owner-model.ts'
 import type { SimulatedVolunteer } from './volunteer.ts'
 import type { World } from './world.ts'
 

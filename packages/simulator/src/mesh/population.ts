@@ -2,10 +2,10 @@ import { calculateSlotLimits, countSlots } from '@askee/compute/machines'
 import type { Milliseconds } from '@askee/core'
 import { DAY, GIB, HOUR, MINUTE } from '@askee/core/units'
 import { DEFAULT_RULES } from '@askee/governor/rules'
-import { pickRandomRegion, REGIONS } from '../network.ts'
-import { offlineDuration, onlineDuration } from '../owner-model.ts'
-import { SeededRandom } from '../random.ts'
-import { START_TIME } from '../world.ts'
+import { pickRandomRegion, REGIONS } from '../shared/network.ts'
+import { offlineDuration, onlineDuration } from '../shared/owner-model.ts'
+import { SeededRandom } from '../shared/random.ts'
+import { START_TIME } from '../shared/world.ts'
 
 export const WEEK: Milliseconds = 7 * DAY
 /** Machines change their state and send heartbeats at this interval. */

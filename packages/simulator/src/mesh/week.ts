@@ -1,6 +1,6 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { DAY, HOUR } from '@askee/core/units'
-import { CHECKPOINT_EFFICIENCY } from '../long-tasks.ts'
+import { CHECKPOINT_EFFICIENCY } from '../shared/long-tasks.ts'
 import { createMachine, type Machine, type MachineState, STEP, TASK_MEMORY, WEEK } from './population.ts'
 import { ProjectChecks } from './project-checks.ts'
 import { type Job, type JobEnd, SimulatedRequester } from './requester.ts'

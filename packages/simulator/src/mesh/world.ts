@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import type { Logger, Milliseconds } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { SECOND } from '@askee/core/units'
-import { SeededRandom } from '../random.ts'
-import { START_TIME } from '../world.ts'
+import { SeededRandom } from '../shared/random.ts'
+import { START_TIME } from '../shared/world.ts'
 
 /** Number of recent events shown when an invariant is violated. */
 const RECENT_EVENTS = 24

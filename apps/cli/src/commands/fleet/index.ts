@@ -12,9 +12,9 @@ import {
 } from '../../terminal/output.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
-import { waitForStop } from '../agent.ts'
-import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../authority.ts'
+import { waitForStop } from '../agent/agent.ts'
 import { createCommandGroup, createIntegerParser, JSON_OPTION } from '../options.ts'
+import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../trust/authority.ts'
 import {
   createFleetJoinCommand,
   createFleetLeaveCommand,

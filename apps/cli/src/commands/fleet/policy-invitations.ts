@@ -15,7 +15,7 @@ import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient } from '../client.ts'
-import { isConsentId, resolveInvitation } from '../join.ts'
+import { isConsentId, resolveInvitation } from '../volunteer/join.ts'
 
 /**
  * Converts anything that `askee join` takes to a link for a policy. The link contains the terms, so that a page or domain cannot

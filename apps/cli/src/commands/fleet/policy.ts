@@ -11,9 +11,9 @@ import {
   printToStdout,
 } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
-import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../authority.ts'
 import { collectOptionValues, createMultiaddrParser } from '../options.ts'
-import { readRulesFile } from '../rules.ts'
+import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../trust/authority.ts'
+import { readRulesFile } from '../volunteer/rules.ts'
 
 interface PolicyOptions extends AuthorityOptions {
   rules?: string | false
@@ -108,7 +108,7 @@ async function changePolicy(current: PolicyContent, options: PolicyOptions): Pro
 async function readRules(path: string | false): Promise<string | null> {
   if (path === false) return null
   const { parseRulesFile } = await import('@askee/governor/rules')
-  const { formatRuleWarnings } = await import('../rules-lines.ts')
+  const { formatRuleWarnings } = await import('../volunteer/rules-lines.ts')
   const rules = await readRulesFile(path)
   for (const warning of formatRuleWarnings(parseRulesFile(rules))) printNote(warning)
   return rules

@@ -4,13 +4,13 @@ import { tryStat } from '@askee/jobs'
 import { Command, Option } from 'commander'
 import { printNpxHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printToStdout } from '../../terminal/output.ts'
-import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import {
   addDeviceKeyOptions,
   DEVICE_PASSPHRASE_OPTION,
   type DeviceKeyOptions,
   toDeviceKeyChoice,
-} from '../device-key.ts'
+} from '../agent/device-key.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { createUnreadableFileError, readFileArgument } from '../files.ts'
 import { defaultDataDirectory, JSON_OPTION } from '../options.ts'
 import { writeNewPrivateFile } from './shares.ts'

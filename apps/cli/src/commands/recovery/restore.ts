@@ -17,13 +17,13 @@ import {
 } from '../../terminal/output.ts'
 import { ask } from '../../terminal/prompt.ts'
 import { execAskeeCommand } from '../../update/restart.ts'
-import { type AgentCommandOptions, createAgentCommand, createStopSignal } from '../agent.ts'
+import { type AgentCommandOptions, createAgentCommand, createStopSignal } from '../agent/agent.ts'
 import {
   addDeviceKeyOptions,
   DEVICE_PASSPHRASE_OPTION,
   type DeviceKeyOptions,
   toDeviceKeyChoice,
-} from '../device-key.ts'
+} from '../agent/device-key.ts'
 import { readTextArgument } from '../files.ts'
 import { readShareFile } from '../keys/shares.ts'
 import { collectOptionValues, defaultDataDirectory, JSON_OPTION } from '../options.ts'

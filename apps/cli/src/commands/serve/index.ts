@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { addAgentOptions } from '../agent.ts'
+import { addAgentOptions } from '../agent/agent.ts'
 import { collectOptionValues } from '../options.ts'
 
 const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory'

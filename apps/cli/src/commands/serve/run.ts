@@ -11,12 +11,12 @@ import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
-import { type AgentCommandOptions, runAgent } from '../agent.ts'
+import { type AgentCommandOptions, runAgent } from '../agent/agent.ts'
 import { createClient } from '../client.ts'
 import { findPageAssets } from '../invitation-page/index.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
 import { defaultDataDirectory } from '../options.ts'
-import { readAdmissionMode } from '../volunteers-admit.ts'
+import { readAdmissionMode } from '../project/volunteers-admit.ts'
 import {
   assertCanInstallService,
   installService,

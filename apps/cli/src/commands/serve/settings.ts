@@ -5,7 +5,7 @@ import type { Command, Option } from 'commander'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
 import { optionPlaceholder, pathKindOfPlaceholder } from '../../paths.ts'
-import type { AgentCommandOptions } from '../agent.ts'
+import type { AgentCommandOptions } from '../agent/agent.ts'
 import { isUrl } from '../invitation-page/installers.ts'
 
 export interface ServeOptions extends AgentCommandOptions {

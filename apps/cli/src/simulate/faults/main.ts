@@ -9,7 +9,7 @@ import type { NodeId } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command } from 'commander'
-import { waitForStop } from '../../commands/agent.ts'
+import { waitForStop } from '../../commands/agent/agent.ts'
 import {
   collectOptionValues,
   createCommaListParser,

@@ -1,4 +1,6 @@
 import type { LeaseId, NodeId } from '@askee/core'
+import { isAnswerStale } from '../leases/lateness.ts'
+import { requestReveal } from '../leases/reveals.ts'
 import {
   assignNewTasks,
   assignReplicas,
@@ -7,12 +9,16 @@ import {
   createPool,
   type Pool,
   startTogether,
-} from '../assignment.ts'
-import type { StepContext, VerificationPolicy } from '../context.ts'
-import { CREDIBILITY, credibilityOf } from '../credibility.ts'
-import { evaluateTask } from '../decision.ts'
-import type { EventOf } from '../events.ts'
-import { isAnswerStale } from '../lateness.ts'
+} from '../placement/assignment.ts'
+import type { StepContext, VerificationPolicy } from '../state/context.ts'
+import { CREDIBILITY, credibilityOf } from '../state/credibility.ts'
+import type { EventOf } from '../state/events.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state/state.ts'
+import { soleLeaseOf } from '../state/task.ts'
+import type { AdaptiveSettings } from '../state/types.ts'
+import { updateTask } from '../state/updates.ts'
+import { countMissingReplicas, holdersOf } from '../state/votes.ts'
+import { evaluateTask } from '../verification/decision.ts'
 import {
   acceptUnreplicatedResults,
   hasLaterConfirmations,
@@ -23,13 +29,7 @@ import {
   selectLeasesToAcceptEarly,
   tasksToSpotCheck,
   unreplicatedLeases,
-} from '../provisional.ts'
-import { requestReveal } from '../reveals.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state.ts'
-import { soleLeaseOf } from '../task.ts'
-import type { AdaptiveSettings } from '../types.ts'
-import { updateTask } from '../updates.ts'
-import { countMissingReplicas, holdersOf } from '../votes.ts'
+} from '../verification/provisional.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
 

@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
-import type { VerificationPolicy } from '../context.ts'
-import type { CoordinatorConfig } from '../state.ts'
+import type { VerificationPolicy } from '../state/context.ts'
+import type { CoordinatorConfig } from '../state/state.ts'
 import { createAdaptivePolicy } from './adaptive.ts'
 import { createAuditedPolicy } from './audited.ts'
 import { createCheckedPolicy } from './checked.ts'

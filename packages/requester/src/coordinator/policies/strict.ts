@@ -1,5 +1,5 @@
-import type { VerificationPolicy } from '../context.ts'
-import type { CoordinatorConfig } from '../state.ts'
+import type { VerificationPolicy } from '../state/context.ts'
+import type { CoordinatorConfig } from '../state/state.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
 
 /** Each task gets 2f+1 replicas. */

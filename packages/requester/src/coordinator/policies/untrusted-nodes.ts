@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
-import type { PlacementRules } from '../assignment.ts'
-import type { LeaseRecord } from '../state.ts'
+import type { PlacementRules } from '../placement/assignment.ts'
+import type { LeaseRecord } from '../state/state.ts'
 
 /**
  * An untrusted node gets no new task while it has this many undecided ones. Fabricating results is fast, so a cheating node

@@ -1,5 +1,3 @@
-import { MAJORITY_ARBITER } from '../arbiters/majority.ts'
-import { REFEREE_ARBITER } from '../arbiters/referee.ts'
 import {
   assignNewTasks,
   assignReplicas,
@@ -9,13 +7,15 @@ import {
   type Pool,
   startTogether,
   type TaskStarter,
-} from '../assignment.ts'
-import { findOverloadedNewcomers, shouldDeferLastReplica } from '../auditors.ts'
-import type { StepContext, VerificationPolicy } from '../context.ts'
-import type { CoordinatorConfig } from '../state.ts'
-import { MAX_HOLD } from '../timing.ts'
-import type { VerificationPlan } from '../types.ts'
-import { updateTask } from '../updates.ts'
+} from '../placement/assignment.ts'
+import { findOverloadedNewcomers, shouldDeferLastReplica } from '../placement/auditors.ts'
+import type { StepContext, VerificationPolicy } from '../state/context.ts'
+import type { CoordinatorConfig } from '../state/state.ts'
+import { MAX_HOLD } from '../state/timing.ts'
+import type { VerificationPlan } from '../state/types.ts'
+import { updateTask } from '../state/updates.ts'
+import { MAJORITY_ARBITER } from '../verification/arbiters/majority.ts'
+import { REFEREE_ARBITER } from '../verification/arbiters/referee.ts'
 
 /** The plan for giving each task this many replicas. */
 export function planReplicas({ f }: CoordinatorConfig, replicas: number): VerificationPlan {

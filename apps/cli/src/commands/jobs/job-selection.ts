@@ -1,0 +1,102 @@
+import { type CampaignSummaryView, groupJobs, JOB_STATES, type QueuedJob } from '@askee/client'
+import { AskeeError, systemClock } from '@askee/core'
+import { parseDuration } from '@askee/core/text'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { formatLocalTime } from '../../terminal/time.ts'
+import { shortId } from './waiting.ts'
+
+/** A shorter prefix of an id is probably a typo. */
+const MIN_PREFIX_LENGTH = 4
+const MAX_LISTED = 5
+
+export const JOBS_HELP = 'their names, their ids, or prefixes of the ids'
+
+export interface SelectedJob extends QueuedJob {
+  /** The campaigns whose ids the user gave, or all of them if the user gave the job's name. */
+  readonly named: readonly CampaignSummaryView[]
+}
+
+/**
+ * Resolves names and ids, so that a mistake in one is found before any job is changed. Each job is returned once.
+ * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error
+ * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
+ */
+export function selectJobs(
+  campaigns: readonly CampaignSummaryView[],
+  words: readonly string[],
+  namesakes: 'all' | 'running' | 'none',
+): SelectedJob[] {
+  const jobs = groupJobs(campaigns)
+  const selected = new Map<string, SelectedJob>()
+  for (const word of words) {
+    const isPrefix = ({ id }: CampaignSummaryView): boolean =>
+      word.length >= MIN_PREFIX_LENGTH && id.startsWith(word)
+    const byName = jobs.filter(({ title }) => title === word)
+    const running = namesakes === 'running' ? byName.filter((job) => job.running.length > 0) : []
+    const found =
+      [running, byName].find(({ length }) => length > 0) ?? jobs.filter((job) => job.campaigns.some(isPrefix))
+    if (found.length === 0)
+      throw new AskeeError(
+        'compute/unknown-campaign',
+        `no job ${word} is known here; give a job's name, or at least ${MIN_PREFIX_LENGTH} characters of its id (list them: askee jobs)`,
+      )
+    if (found.length > 1 && namesakes !== 'all') {
+      const listed = found
+        .slice(0, MAX_LISTED)
+        .map(({ id, state, submitted }) => `${shortId(id)} (${state}, ${formatLocalTime(submitted)})`)
+      throw new AskeeError(
+        'compute/ambiguous-campaign',
+        `${found.length} jobs match ${word}. Give an id, such as ${listed.join(', ')}`,
+      )
+    }
+    for (const job of found) {
+      const named = job.campaigns.filter(
+        (one) => byName.length > 0 || isPrefix(one) || selected.get(job.id)?.named.includes(one),
+      )
+      selected.set(job.id, { ...job, named })
+    }
+  }
+  return [...selected.values()]
+}
+
+export interface JobFilters {
+  readonly state?: readonly QueuedJob['state'][]
+  readonly owner?: string
+  readonly since?: number
+  readonly olderThan?: number
+}
+
+export function addJobFilters(command: Command): Command {
+  const parse = command.name() === 'delete' ? parseUnambiguousMoment : parseMoment
+  return command
+    .addOption(new Option('--state <state...>', 'only jobs in these states').choices(JOB_STATES))
+    .option('--owner <account>', 'only jobs that this account submitted')
+    .option('--since <time>', 'only jobs submitted since a date or within a time: 2026-03-01, 7d', parse)
+    .option('--older-than <time>', 'only jobs that ended before a date or longer ago: 2026-03-01, 30d', parse)
+}
+
+export function matchesFilters(job: QueuedJob, { state, owner, since = 0, olderThan }: JobFilters): boolean {
+  const isOld = (before: number): boolean =>
+    job.running.length === 0 && job.campaigns.every(({ ended, submitted }) => (ended ?? submitted) <= before)
+  return (
+    (state?.includes(job.state) ?? true) &&
+    (owner === undefined || job.labels.owner === owner) &&
+    job.submitted >= since &&
+    (olderThan === undefined || isOld(olderThan))
+  )
+}
+
+/** Refuses a lone `m`, which other programs read as months. */
+function parseUnambiguousMoment(text: string): number {
+  if (!/^[^hs]*m[^ihs]*$/i.test(text) || parseDuration(text) === 0) return parseMoment(text)
+  throw new InvalidArgumentError('m could mean minutes or months: write minutes as 5min, and a month as 30d')
+}
+
+/** Parses a local date, or a duration that is counted back from now. */
+function parseMoment(text: string): number {
+  const date = new Date(`${text}T00:00`).getTime()
+  if (formatLocalTime(date).startsWith(`${text} `) && !Number.isNaN(date)) return date
+  const age = parseDuration(text)
+  if (age > 0 || /^0[dhms]$/.test(text)) return systemClock.now() - age
+  throw new InvalidArgumentError('expected a date such as 2026-03-01, or a time such as 12h or 30d')
+}

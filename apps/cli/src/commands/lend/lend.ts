@@ -1,0 +1,197 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Agent, AgentInit } from '@askee/agent'
+import {
+  AskeeError,
+  type Milliseconds,
+  type NodeId,
+  systemClock,
+  systemRandom,
+  systemTimers,
+} from '@askee/core'
+import { formatCount, formatDuration, parseDuration } from '@askee/core/text'
+import { MIB, MINUTE, SECOND } from '@askee/core/units'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { usageError } from '../../exit.ts'
+import { followAgentLoad, tuneGarbageCollection } from '../../garbage-collection.ts'
+import { ignoreStdoutFailures, printNote } from '../../terminal/output.ts'
+import { type AgentCommandOptions, createStopSignal } from '../agent/agent.ts'
+import { waitForDirectPath } from '../agent/peer-paths.ts'
+import { createClient } from '../client.ts'
+import { askForAgreement, buildConsentPrompt } from '../consent/agreement.ts'
+import { createExecutorOption, createIntegerParser, createNetworkKindOption } from '../options.ts'
+import { resolveInvitation } from '../volunteer/join.ts'
+import { ADMISSION_REASONS } from '../volunteer/join-admission.ts'
+import { detectSlotLimits, openRuntimeCache } from './lend-allocation.ts'
+
+/** The memory that the agent itself needs. Tasks get the rest. */
+const AGENT_BYTES = 256 * MIB
+/** How long before its time limit the node begins to hand over its tasks, or a tenth of its time if that is less. */
+const HANDOVER_MARGIN = MINUTE
+/** How long an idle node waits for its results to be accepted. They may need another volunteer's vote first. */
+const DELIVERY_TIMEOUT = 15 * MINUTE
+const MAX_SOCKET_FOLDER = 70
+
+interface LendOptions extends Pick<AgentCommandOptions, 'network' | 'executor' | 'slots'> {
+  readonly acceptTerms?: string
+  readonly idle: Milliseconds
+  readonly time?: Milliseconds
+  readonly memoryMb?: number
+}
+
+/** @internal */
+export function createLendCommand(): Command {
+  return new Command('lend')
+    .description(
+      'work for one project as a job of a cluster, and exit when idle (docs/operators/clusters.md)',
+    )
+    .argument('<invitation>', 'a file with the link from askee invite create --site')
+    .option('--accept-terms <hash>', 'SHA-256 of the terms, which this command prints without the option')
+    .addOption(
+      new Option('--idle <time>', 'exit after this long without a task')
+        .argParser(parseTime)
+        .default(5 * MINUTE, '5m'),
+    )
+    .option('--time <time>', "hand over and exit within this time (default: the job's limit)", parseTime)
+    .option('--slots <count>', "tasks run at once (default: the job's CPUs)", createIntegerParser(1, 256))
+    .option(
+      '--memory-mb <MiB>',
+      "memory of the node and its tasks (default: the job's)",
+      createIntegerParser(1, 2 ** 24),
+    )
+    .addOption(createNetworkKindOption())
+    .addOption(createExecutorOption())
+    .action((invitation: string, options: LendOptions) =>
+      // libp2p leaves timers that would keep the process alive. The error is reported first.
+      lend(invitation, options).finally(() => setImmediate(() => process.exit())),
+    )
+}
+
+function parseTime(text: string): Milliseconds {
+  const time = parseDuration(text)
+  if (time >= SECOND) return time
+  throw new InvalidArgumentError('expected a time of at least 1s, such as 45s, 90m or 1h30m')
+}
+
+async function lend(invitation: string, options: LendOptions): Promise<void> {
+  tuneGarbageCollection()
+  ignoreStdoutFailures()
+  process.umask(0o077)
+  const stopping = createStopSignal()
+  // A scheduler may repeat its signal, which must not cut the handover short.
+  process.on('SIGTERM', () => {})
+  const link = await resolveInvitation(invitation)
+  if (!(await import('@askee/discovery')).isSiteLink(link))
+    throw usageError(
+      'this invitation is not for a site. Ask the researcher for one: askee invite create --site NAME',
+    )
+  const { DEFAULT_AGENT_INIT, startAgent } = await import('@askee/agent')
+  const fitted = fitToSlot(options)
+  const agent = await startAgent({
+    ...DEFAULT_AGENT_INIT,
+    ...fitted,
+    dataDirectory: createScratchFolder(tmpdir()),
+    // A job's temporary folder may be too deep for a socket.
+    ...(process.platform !== 'win32' &&
+      tmpdir().length > MAX_SOCKET_FOLDER && {
+        controlSocket: join(createScratchFolder('/tmp'), 'control.sock'),
+      }),
+    listen: [],
+    localDiscovery: 'off',
+    network: options.network,
+    executor: options.executor,
+    // The files that a killed node leaves behind are unreadable.
+    deviceKey: { provider: 'memory', key: systemRandom.bytes(32) },
+    logLevel: 'warn',
+  })
+  try {
+    followAgentLoad(agent)
+    const client = createClient({ control: agent.socket })
+    // An open project would take an offer before it knows the node's site.
+    await client.pause({ until: 'resumed' })
+    const { id, requester } = await client.join(link)
+    await client.agree(
+      id,
+      await askForAgreement(await buildConsentPrompt(client, id, {}), options.acceptTerms),
+    )
+    const {
+      slots,
+      allocation: { memoryBytes, endsAt },
+    } = fitted
+    const time = Number.isFinite(endsAt)
+      ? ` for ${formatDuration(Math.max(0, endsAt - systemClock.now()))}`
+      : ''
+    printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
+    const limits = { idle: options.idle, endsAt, stopping }
+    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork()).catch(
+      async (error: unknown) => {
+        const blocked = await waitForDirectPath(client, requester).catch(() => undefined)
+        throw blocked === undefined ? error : new AskeeError('admission/waiting', blocked)
+      },
+    )
+    printNote(`stopping after ${formatCount(agent.worker.status().completed, 'task')}: ${reason}`)
+  } finally {
+    await agent.stop()
+  }
+}
+
+function createScratchFolder(parent: string): string {
+  const folder = mkdtempSync(join(parent, 'askee-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+  return folder
+}
+
+function fitToSlot(options: LendOptions) {
+  const now = systemClock.now()
+  const limits = detectSlotLimits(process.env, now)
+  const memoryBytes = options.memoryMb === undefined ? limits.memoryBytes : options.memoryMb * MIB
+  if (memoryBytes < 2 * AGENT_BYTES)
+    throw usageError(
+      `a node needs ${(2 * AGENT_BYTES) / MIB} MiB of memory, and this job has ${Math.floor(memoryBytes / MIB)}`,
+    )
+  const time = Math.min(limits.endsAt - now, options.time ?? Number.POSITIVE_INFINITY)
+  const endsAt = now + time - Math.min(HANDOVER_MARGIN, time / 10)
+  return {
+    slots: options.slots ?? Math.min(limits.cpus, 256),
+    storageBytes: Math.min(10e9, Math.floor(0.9 * limits.diskBytes)),
+    allocation: { memoryBytes: memoryBytes - AGENT_BYTES, endsAt, instrument: openRuntimeCache() },
+  } satisfies Partial<AgentInit>
+}
+
+/**
+ * Calls `start` once the project admits the node, and waits until the node should stop. Returns why.
+ * @throws AskeeError `admission/*` if the project refuses the node or never answers
+ */
+async function workUntilStop(
+  { worker }: Agent,
+  requester: NodeId,
+  { idle, endsAt, stopping }: { idle: Milliseconds; endsAt: number; stopping: AbortSignal },
+  start: () => Promise<unknown>,
+): Promise<string> {
+  let lastWork = systemClock.monotonic()
+  let isAdmitted = false
+  worker.onCompleted(() => {
+    lastWork = systemClock.monotonic()
+  })
+  for (;;) {
+    if (stopping.aborted) return 'evicted'
+    if (systemClock.now() >= endsAt) return 'the time is up'
+    const status = worker.standingWith(requester)?.status ?? 'waiting'
+    if (status !== 'admitted' && status !== 'probation' && status !== 'waiting')
+      throw new AskeeError(`admission/${status}`, ADMISSION_REASONS[`admission/${status}`])
+    if (status !== 'waiting' && !isAdmitted) await start()
+    isAdmitted ||= status !== 'waiting'
+    const { leases } = worker.status()
+    if (leases.some(({ state }) => state === 'fetching' || state === 'running'))
+      lastWork = systemClock.monotonic()
+    const timeout = leases.length > 0 ? Math.max(idle, DELIVERY_TIMEOUT) : idle
+    if (systemClock.monotonic() - lastWork >= timeout) break
+    await systemTimers.sleep(SECOND, stopping).catch(() => undefined)
+  }
+  if (isAdmitted) return `no task for ${formatDuration(idle)}`
+  const cause = worker.standingWith(requester)
+    ? 'has not approved this site'
+    : 'cannot be reached. Its agent must run, and this node must reach an address or a relay in the invitation'
+  throw new AskeeError('admission/waiting', `the project ${cause}`)
+}

@@ -1,0 +1,100 @@
+import { MIB } from '@askee/core/units'
+import {
+  CommonFiles,
+  compareValues,
+  findRuntime,
+  type InterpreterRuntime,
+  type JobContext,
+  listRuntimeContents,
+  MAX_MEMORY_MB,
+  readAndPrepareModule,
+  SAMPLING,
+  sendModule,
+  uploadSharedImage,
+} from '@askee/jobs'
+import { Command, Option } from 'commander'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { formatTable } from '../../terminal/table.ts'
+import { type ClientOptions, createClient } from '../client.ts'
+import { createTerminalContext } from '../jobs/job-events.ts'
+import { legacyPythonOptions } from '../jobs/python-staging.ts'
+import { createIntegerParser } from '../options.ts'
+
+interface RuntimeOptions extends ClientOptions {
+  readonly runtime?: string
+  readonly store?: boolean
+  readonly files?: readonly string[]
+  readonly followLinks?: boolean
+  readonly memoryMb: number
+}
+
+export function createRuntimeCommand(): Command {
+  return new Command('runtime')
+    .description('download the Python that volunteers run, and list its packages')
+    .option('--runtime <path>', 'another Python for WASI: its module or its folder')
+    .option('--json', 'print one object')
+    .addOption(
+      new Option('--store', 'store it in the agent, and print its digests for the control API').implies({
+        json: true,
+      }),
+    )
+    .option('--files <file...>', 'with --store: files and folders to share beside its library')
+    .option('--follow-links', 'with --files: also share what links lead to outside them')
+    .option(
+      '--memory-mb <MiB>',
+      'with --store: memory allowed per task',
+      createIntegerParser(1, MAX_MEMORY_MB),
+      2048,
+    )
+    .option('--data <directory>', 'data directory of the agent')
+    .option('--control <socket>', 'control socket of the agent')
+    .action(show)
+}
+
+export function createCompareValuesCommand(): Command {
+  return new Command('compare-values')
+    .description("internal: judge a function's result against native runs, for the Python package")
+    .argument('<directory>', 'the request')
+    .action(async (folder: string) => printJson(await compareValues(folder)))
+}
+
+async function show(options: RuntimeOptions): Promise<void> {
+  const context = createTerminalContext()
+  const runtime = await findRuntime(options.runtime, context)
+  const contents = await listRuntimeContents(runtime)
+  if (options.json === true) {
+    const stored = options.store === true && (await store(runtime, options, context))
+    const { module: path, args, env, snapshots } = runtime
+    return printJson({ path, args, env, snapshots, sampling: SAMPLING, ...contents, ...stored })
+  }
+  printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
+  printNote(`These come with the standard library of ${runtime.module}`)
+}
+
+async function store(
+  runtime: InterpreterRuntime,
+  options: RuntimeOptions,
+  context: JobContext,
+): Promise<object> {
+  const client = createClient(options)
+  const { emit } = context
+  const files = {
+    names: options.files ?? [],
+    library: runtime.library,
+    inlineBytes: 0,
+    followLinks: options.followLinks,
+    ...legacyPythonOptions(options.files),
+  }
+  const common = await CommonFiles.find(files, context)
+  const image = await common.image()
+  const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
+  const task = await readAndPrepareModule(
+    runtime.module,
+    { ...form, memoryBytes: options.memoryMb * MIB },
+    emit,
+  )
+  return {
+    module: await sendModule(client, task.module, emit),
+    shared: image && (await uploadSharedImage(client, image, emit)),
+  }
+}

@@ -1,0 +1,32 @@
+import type { StandingStatusView, StandingView } from '@askee/client'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { formatUtcMinute } from '../../terminal/time.ts'
+
+const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
+  admitted: 'it is admitted',
+  probation: 'it is on probation: it gets work, and each of its next results is checked',
+  waiting: 'it waits for your approval',
+  'invitation-needed': 'it has no private invitation',
+  'invitation-ended': 'its invitation has ended',
+  'invitation-full':
+    'its invitation is full; askee volunteers forget frees the place of a machine that is gone',
+  'fleet-only': 'it has no valid certificate of your fleet',
+  removed: 'you removed it',
+  blocked: 'you blocked it',
+  retired: 'its standing has moved to the node on which its personality was restored',
+  quarantined: 'it is quarantined for a wrong result, so have its hardware checked',
+  isolated: 'it is isolated for a result that was proven wrong, so have its hardware checked',
+  suspected: 'it behaves unusually, or another machine seems to use its keys',
+  reported: 'a project that you follow found a wrong result',
+  stopped:
+    'it has stopped itself, because its disk was copied or reset after it had joined. On each copy, not here, run askee leave --erase, and join again. Take disk images before the agent first starts',
+}
+
+/** Describes a standing to the researcher: its reason, its end and the command that changes it. */
+export function describeStanding({ status, until, command }: StandingView): string {
+  const isWorking = status === 'admitted' || status === 'probation'
+  const end = until === null ? '' : ` until ${formatUtcMinute(until)}`
+  const text = isWorking ? DESCRIPTIONS[status] : `it gets no work${end}: ${DESCRIPTIONS[status]}`
+  // The other commands are for the volunteer's machine, and must not name this one's data directory.
+  return command === null ? text : `${text}. To change that: ${makeCommandsPasteable(command)}`
+}

@@ -1,0 +1,83 @@
+import type { RecoverableView, RecoverySecretRequest } from '@askee/client'
+import { type Command, Option } from 'commander'
+import { EXIT_CODES, usageError } from '../../exit.ts'
+import { formatCount } from '../../terminal/count.ts'
+import { printHint } from '../../terminal/hints.ts'
+import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
+import { formatUtcMinute } from '../../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { readShareFile, readShortText, writeNewPrivateFile } from '../keys/shares.ts'
+import { collectOptionValues } from '../options.ts'
+
+export interface RecoverySecretOptions extends ClientOptions {
+  code?: string
+  share?: string[]
+  withoutFragment?: boolean
+}
+
+export function addRecoverySecretOptions(command: Command): Command {
+  return command
+    .addOption(new Option('--code <file>', 'a text file with the recovery code').conflicts('share'))
+    .option(
+      '--share <file>',
+      'a share, as saved or typed from paper; repeat for each share needed',
+      collectOptionValues,
+    )
+}
+
+export async function readRecoverySecret({
+  code,
+  share,
+  withoutFragment,
+}: RecoverySecretOptions): Promise<RecoverySecretRequest> {
+  if (share !== undefined)
+    return { shares: (await Promise.all(share.map(readShareFile))).map((file) => file.share) }
+  if (code === undefined)
+    throw usageError('give the recovery code with --code FILE, or each share with --share FILE')
+  if (/^\s*askee:/i.test(code))
+    throw usageError('--code takes a file, because other users can see arguments. Save the code in one.')
+  return { code: await readShortText(code, 'is not a recovery code'), withoutFragment }
+}
+
+export function createRecoveryCodeCommand(): Command {
+  return createClientCommand('code')
+    .description('show the recovery code, which brings your projects and rules to a new computer')
+    .argument('[file]', 'save the code in this new file instead')
+    .action(async (file: string | undefined, options: ClientOptions) => {
+      const { code, ...fragment } = await createClient(options).recoveryCode()
+      if (file !== undefined) await writeNewPrivateFile(file, `${code}\n`)
+      printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
+      printNote(
+        fragment.upToDate
+          ? `Your projects and rules are stored, encrypted, on ${formatCount(fragment.holders.length, 'other computer')}.`
+          : 'No other computer holds your present projects and rules yet. Make the code again while you help a project that is online.',
+      )
+      printNote(
+        'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
+      )
+      printHint('On a new computer: askee personality restore --code FILE')
+    })
+}
+
+export function createRecoveryCheckCommand(): Command {
+  return addRecoverySecretOptions(createClientCommand('check'))
+    .description('show what a recovery code or shares would restore, and change nothing')
+    .action(async (options: RecoverySecretOptions) => {
+      const found = await createClient(options).checkRecovery(await readRecoverySecret(options))
+      const identity = `personality  ${escapeTerminalText(found.personality)} (${found.own ? '' : 'not '}this computer's)`
+      printResult(options, found, [identity, ...formatLastingFragment(found)].join('\n'))
+      if (found.fragment === null && options.code !== undefined) process.exitCode = EXIT_CODES.failure
+    })
+}
+
+export function formatLastingFragment({ fragment }: Pick<RecoverableView, 'fragment'>): string[] {
+  if (fragment === null)
+    return ['saved        no projects or rules were found; the standing does not need them']
+  const { at, holders, hasRules, partners, projects } = fragment
+  return [
+    `saved        ${formatUtcMinute(at)}, on ${formatCount(holders, 'computer')}: ${hasRules ? 'your rules, ' : ''}${formatCount(partners, 'partner')} and ${formatCount(projects.length, 'project')}`,
+    ...projects.map(
+      ({ name, requester, purpose }) => `  ${escapeTerminalText(`${name ?? requester}: ${purpose}`)}`,
+    ),
+  ]
+}

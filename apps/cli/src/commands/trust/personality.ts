@@ -1,0 +1,276 @@
+import type {
+  AnnouncedPersonalityView,
+  ContinentSettingRequest,
+  FragmentExchangeSettingRequest,
+  PartnerHistoryView,
+  PartnerView,
+  PersonalityView,
+} from '@askee/client'
+import { errorCode } from '@askee/core'
+import { Argument, Command } from 'commander'
+import { formatCount } from '../../terminal/count.ts'
+import { makeCommandsPasteable, printHint } from '../../terminal/hints.ts'
+import {
+  escapeTerminalText,
+  type JsonOption,
+  printJson,
+  printNote,
+  printResult,
+  printToStdout,
+} from '../../terminal/output.ts'
+import { formatTable } from '../../terminal/table.ts'
+import { formatUtcMinute } from '../../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { assertEmptyFolder, type SplitOptions, writeShareFiles } from '../keys/shares.ts'
+import { createIntegerParser } from '../options.ts'
+import {
+  addRecoverySecretOptions,
+  createRecoveryCheckCommand,
+  createRecoveryCodeCommand,
+  formatLastingFragment,
+  type RecoverySecretOptions,
+  readRecoverySecret,
+} from '../recovery/recovery-code.ts'
+
+export function personalityCommand(): Command {
+  return new Command('personality')
+    .description("show this agent's personality and partners, or restore it after a loss (default: show)")
+    .addCommand(showCommand(), { isDefault: true })
+    .addCommand(partnersCommand())
+    .addCommand(fragmentsCommand())
+    .addCommand(placeCommand())
+    .addCommand(createRecoveryCodeCommand())
+    .addCommand(createPersonalitySharesCommand())
+    .addCommand(createRecoveryCheckCommand())
+    .addCommand(createPersonalityRestoreCommand())
+}
+
+function showCommand(): Command {
+  return createClientCommand('show')
+    .description("show this agent's traits and fragments, or what another node announced")
+    .argument('[node]', 'id of another node')
+    .action(async (node: string | undefined, options: ClientOptions) => {
+      const client = createClient(options)
+      if (node === undefined) return showPersonality(await client.personality(), options)
+      const other = await client.personalityOf(node)
+      printResult(options, other, () => formatAnnouncedPersonality(other).join('\n'))
+    })
+}
+
+function partnersCommand(): Command {
+  return createClientCommand('partners')
+    .description("list this agent's partners, most recent first; with a node, show their interactions")
+    .argument('[node]', 'its id, or a unique part of it')
+    .action(async (node: string | undefined, options: ClientOptions) => {
+      const client = createClient(options)
+      if (node !== undefined) {
+        const partner = await client.partner(node)
+        return printResult(options, partner, () => formatPartnerHistory(partner).join('\n'))
+      }
+      const partners = await client.partners()
+      printResult(
+        options,
+        partners,
+        partners.length === 0 ? 'this agent has no partners yet' : formatPartnerTable,
+      )
+    })
+}
+
+const SETTINGS: readonly FragmentExchangeSettingRequest['setting'][] = ['on', 'off', 'with-consent']
+
+function fragmentsCommand(): Command {
+  const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
+  return createClientCommand('fragments')
+    .description(
+      'set whether this computer exchanges fragments: it stores those of others (4 MiB of memory, 1 MiB of disk), and they store its own',
+    )
+    .addArgument(setting.choices(SETTINGS))
+    .action(async (chosen: FragmentExchangeSettingRequest['setting'], options: ClientOptions) =>
+      showPersonality(await createClient(options).exchangeFragments({ setting: chosen }), options),
+    )
+}
+
+const CONTINENTS: readonly NonNullable<ContinentSettingRequest['place']>[] = [
+  'Africa',
+  'Antarctica',
+  'Asia',
+  'Europe',
+  'North America',
+  'Oceania',
+  'South America',
+]
+
+function placeCommand(): Command {
+  return createClientCommand('place')
+    .description("set the agent's continent; it is never sent to others")
+    .addArgument(new Argument('<continent>').choices([...CONTINENTS, 'none']))
+    .action(async (chosen: string, options: ClientOptions) => {
+      const place = CONTINENTS.find((one) => one === chosen) ?? null
+      return showPersonality(await createClient(options).placePersonality({ place }), options)
+    })
+}
+
+function createPersonalitySharesCommand(): Command {
+  return createClientCommand('shares')
+    .description('split the personality into shares; enough of them bring it back on another machine')
+    .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
+    .option('--shares <n>', 'number of shares', createIntegerParser(2, 16), 5)
+    .option('--threshold <n>', 'number of shares needed to restore it', createIntegerParser(2, 16), 3)
+    .action(async (folder: string, options: SplitOptions) => {
+      process.umask(0o077)
+      const { shares: total, threshold } = options
+      const client = createClient(options)
+      await assertEmptyFolder(folder)
+      const { id } = await client.personality()
+      const shares = await client.splitPersonality({ total, threshold })
+      const texts = shares.map(
+        (share, i) => `Askee personality, share ${i + 1} of ${total}
+
+personality ${id}
+share ${share}
+
+Any ${threshold} of the ${total} shares bring the personality back, on a machine with a new data directory:
+askee personality restore --share FILE --share FILE …
+Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, the line that begins with "share" is enough.
+`,
+      )
+      const files = await writeShareFiles(folder, texts)
+      if (options.json === true) return printJson({ personality: id, threshold, files })
+      for (const file of files) printToStdout(file)
+      printNote(
+        `Any ${threshold} of them bring it back. Give each to a different keeper, and leave none here.`,
+      )
+    })
+}
+
+function createPersonalityRestoreCommand(): Command {
+  return addRecoverySecretOptions(createClientCommand('restore'))
+    .description(
+      'bring a lost personality, its rules and its projects back on this machine; the agent here must be running and have no partners yet',
+    )
+    .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
+    .action(async (options: RecoverySecretOptions) => {
+      const client = createClient(options)
+      const secret = await readRecoverySecret(options)
+      const found = await client.restoreComputer(secret).catch(async (error: unknown) => {
+        // Agents up to 0.4.0 take only shares.
+        if (errorCode(error) !== 'control/not-found' || !('shares' in secret)) throw error
+        await client.restorePersonality(secret.shares)
+        return { fragment: null }
+      })
+      const view = await client.personality()
+      printResult(
+        options,
+        { ...view, restored: found.fragment },
+        [...personalityLines(view), ...formatLastingFragment(found)].join('\n'),
+      )
+      printHint(
+        'For one day the agent asks its former partners about it. askee personality shows what they remember.',
+      )
+      printHint(
+        'Consent does not move. Join each project again, and it gives this computer its earlier standing.',
+      )
+      for (const { id, phase, name, requester } of await client.consents('all'))
+        if (phase === 'invited')
+          printNote(
+            `${escapeTerminalText(name ?? requester)}\n  ${makeCommandsPasteable(`askee join ${id.slice(0, 8)}`)}`,
+          )
+    })
+}
+
+function showPersonality(view: PersonalityView, options: JsonOption): void {
+  printResult(options, view, () => personalityLines(view).join('\n'))
+}
+
+const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeSettingRequest['setting'], string>> = {
+  on: 'your setting',
+  off: 'your setting',
+  'with-consent': 'this follows your consents',
+}
+
+function personalityLines(view: PersonalityView): string[] {
+  const { place, traits, quirks, recovery, fragments } = view
+  const { others, own, active, setting } = fragments
+  const listed = (items: readonly string[]): string => items.join(', ')
+  return [
+    ...identityLines(view),
+    ...(place === null ? [] : [`place        ${escapeTerminalText(place)}`]),
+    `traits       ${listed(Object.entries(traits).map(([name, value]) => `${name} ${value.toFixed(2)}`))}`,
+    `quirks       ${listed(Object.entries(quirks).map(([name, kind]) => `${escapeTerminalText(name)} ${escapeTerminalText(kind)}`))}`,
+    ...(recovery === null
+      ? []
+      : [`came back    ${formatUtcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
+    `fragments    ${active ? 'exchanged' : 'not exchanged'}: ${SETTING_EXPLANATIONS[setting]}`,
+    ...own
+      .filter(({ at }) => at !== null)
+      .map(
+        ({ kind, holders, wanted }) =>
+          `  ${escapeTerminalText(kind)} is kept by ${holders.length} of ${wanted} computers`,
+      ),
+    `  ${formatCount(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
+  ]
+}
+
+function recoveryText(recovery: NonNullable<PersonalityView['recovery']>): string {
+  const { outcome, observations, confidence } = recovery
+  const known = `${formatCount(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
+  const meaning = {
+    new: 'too few partners have confirmed it yet, which its standing in projects does not depend on',
+    restored: 'its partners recognize it',
+    hybrid: 'some of its partners recognize it',
+  }
+  return `${outcome}, ${meaning[outcome]} (${known})`
+}
+
+function identityLines({ id, birth }: Pick<PersonalityView, 'id' | 'birth'>): string[] {
+  return [
+    `personality  ${escapeTerminalText(id)}`,
+    `born         ${birth === null ? 'not known' : formatUtcMinute(birth)}`,
+  ]
+}
+
+function formatAnnouncedPersonality(view: AnnouncedPersonalityView): string[] {
+  const { hash, remembers, behavior } = view
+  const known =
+    remembers === null
+      ? 'nothing, or does not say'
+      : `${formatCount(remembers.interactions, 'interaction')} since ${formatUtcMinute(remembers.since)}`
+  return [
+    ...identityLines(view),
+    `hash         ${escapeTerminalText(hash)}`,
+    `remembers    ${known}`,
+    ...(behavior === null
+      ? []
+      : [
+          `behavior     patience ${behavior.patience}, ${formatCount(behavior.interactions, 'interaction')} in the last half minute`,
+        ]),
+  ]
+}
+
+function formatPartnerTable(partners: readonly PartnerView[]): string {
+  return formatTable(
+    ['node', 'since', 'seen', 'comfort', 'trust', 'interactions'],
+    partners.map(({ node, since, seen, comfort, trust, counts }) => [
+      node,
+      formatUtcMinute(since),
+      formatUtcMinute(seen),
+      comfort.toFixed(2),
+      trust.toFixed(2),
+      String(Object.values(counts).reduce((sum, one) => sum + one, 0)),
+    ]),
+  )
+}
+
+function formatPartnerHistory(partner: PartnerHistoryView): string[] {
+  const { node, personality, since, seen, comfort, trust, history } = partner
+  return [
+    `node         ${node}`,
+    `personality  ${personality ?? 'not announced'}`,
+    `known        ${formatUtcMinute(since)} to ${formatUtcMinute(seen)}`,
+    `comfort      ${comfort.toFixed(2)} of 1`,
+    `trust        ${trust.toFixed(2)} of 1`,
+    ...history.map(
+      (one) => `${formatUtcMinute(one.at)}  ${escapeTerminalText(one.interaction)} × ${one.count}`,
+    ),
+  ]
+}

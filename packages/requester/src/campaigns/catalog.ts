@@ -1,0 +1,130 @@
+import { BoundedMap, type CampaignId, type Digest, type Timestamp } from '@askee/core'
+import type { Database } from '@askee/store'
+import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes } from '../api.ts'
+import { failureToReport } from '../coordinator/leases/failures.ts'
+import type { CoordinatorState } from '../coordinator/state/state.ts'
+import type { TaskRecord } from '../coordinator/state/task.ts'
+
+/** The output of a WASI program ends with this record header and its exit code. See `decodeProgramOutput`. */
+const EXIT_HEADER = [0, 4, 0, 0, 0]
+export const EXIT_RECORD_BYTES = EXIT_HEADER.length + 4
+const MAX_CACHED_NAMES = 16
+
+interface CatalogEntry {
+  readonly job?: JobLabels
+  readonly fetched?: true
+  readonly ended?: Timestamp
+  /** The nonzero exit codes, by output. */
+  readonly exitCodes: Map<Digest, number>
+  readonly replaced: ReadonlySet<number>
+}
+
+/** The part of the journal that no decision depends on: each campaign's job, task names and exit codes. */
+export class JobCatalog {
+  readonly #database: Database
+  readonly #cache = new Map<CampaignId, CatalogEntry>()
+  /** The names of small campaigns. Each round of an optimizer is a campaign, and is compared with all earlier ones of its job. */
+  readonly #fewNames = new BoundedMap<CampaignId, TaskNames>(100_000)
+
+  constructor(database: Database) {
+    this.#database = database
+  }
+
+  /** The entry stays cached until {@link evict} is called. */
+  get(id: CampaignId): CatalogEntry {
+    const entry = this.#cache.get(id) ?? this.#read(id)
+    this.#cache.set(id, entry)
+    return entry
+  }
+
+  evict(id: CampaignId): void {
+    this.#cache.delete(id)
+  }
+
+  taskNames(id: CampaignId): TaskNames | undefined {
+    const names = this.#database.prepare('SELECT names FROM task_names WHERE campaign = ?').pluck().get(id)
+    return names === undefined ? undefined : JSON.parse(names as string)
+  }
+
+  annotate(id: CampaignId, { job, taskNames, fetched }: CampaignAnnotation): void {
+    const write = (sql: string, value: unknown) => this.#database.prepare(sql).run(JSON.stringify(value), id)
+    this.#database.transaction(() => {
+      if (job) write('UPDATE campaigns SET labels = ? WHERE id = ?', { ...this.get(id).job, ...job })
+      if (fetched !== undefined) write('UPDATE campaigns SET fetched = ? WHERE id = ?', Number(fetched))
+      if (taskNames) write('INSERT OR REPLACE INTO task_names (names, campaign) VALUES (?, ?)', taskNames)
+    })()
+    if (taskNames) this.#fewNames.delete(id)
+    this.evict(id)
+  }
+
+  /** Marks the campaign's tasks that have one of these names as replaced. Returns whether there were any. */
+  replaceTasks(id: CampaignId, names: ReadonlySet<string | null>): boolean {
+    const own = this.#fewNames.get(id) ?? this.taskNames(id) ?? []
+    if (own.length <= MAX_CACHED_NAMES) this.#fewNames.set(id, own)
+    if (!own.some((name) => name !== null && names.has(name))) return false
+    this.annotate(id, { taskNames: own.map((name) => (names.has(name) ? null : name)) })
+    return true
+  }
+
+  /** @param output the output, or its last {@link EXIT_RECORD_BYTES} */
+  recordExitCode(id: CampaignId, digest: Digest, output: Uint8Array): void {
+    const tail = output.subarray(-EXIT_RECORD_BYTES)
+    if (tail.length < EXIT_RECORD_BYTES || EXIT_HEADER.some((byte, i) => tail[i] !== byte)) return
+    const code = new DataView(tail.buffer, tail.byteOffset).getInt32(EXIT_HEADER.length, true)
+    if (code === 0) return
+    this.#database.prepare('INSERT OR REPLACE INTO exit_codes VALUES (?, ?, ?)').run(id, digest, code)
+    this.#cache.get(id)?.exitCodes.set(digest, code)
+  }
+
+  /** The outputs that an earlier version stored without their exit codes. */
+  unreadOutputs(): { campaign: CampaignId; digest: Digest }[] {
+    return this.#database.prepare('SELECT campaign, digest FROM exit_codes WHERE code IS NULL').all() as never
+  }
+
+  /** Records the exit codes of all of a campaign's {@link unreadOutputs}. */
+  completeExitCodes(id: CampaignId, tails: ReadonlyMap<Digest, Uint8Array>): void {
+    this.#database.transaction(() => {
+      this.#database.prepare('DELETE FROM exit_codes WHERE campaign = ? AND code IS NULL').run(id)
+      for (const [digest, tail] of tails) this.recordExitCode(id, digest, tail)
+    })()
+  }
+
+  #read(id: CampaignId): CatalogEntry {
+    const { job, ended, fetched } = this.#database
+      .prepare("SELECT coalesce(labels, config -> 'job') AS job, ended, fetched FROM campaigns WHERE id = ?")
+      .get(id) as { job: string | null; ended: Timestamp | null; fetched: number }
+    const codes = this.#database
+      .prepare('SELECT digest, code FROM exit_codes WHERE campaign = ? AND code IS NOT NULL')
+      .all(id) as { digest: Digest; code: number }[]
+    return {
+      ...(job !== null && { job: JSON.parse(job) }),
+      ...(ended !== null && { ended }),
+      ...(fetched === 1 && { fetched: true }),
+      exitCodes: new Map(codes.map(({ digest, code }) => [digest, code])),
+      replaced: new Set(this.taskNames(id)?.flatMap((name, index) => (name === null ? index : []))),
+    }
+  }
+}
+
+export function hasTaskFailed(
+  { job, exitCodes }: CatalogEntry,
+  state: CoordinatorState,
+  task: TaskRecord,
+): boolean {
+  const { outcome } = task
+  if (outcome?.kind !== 'accepted') return outcome !== null && failureToReport(state, task) !== undefined
+  const code = job?.format === 'task' ? undefined : exitCodes.get(outcome.vote.output)
+  return outcome.vote.trap !== null || (code !== undefined && !job?.okExit?.includes(code))
+}
+
+export function countOutcomes(entry: CatalogEntry, state: CoordinatorState): TaskOutcomes {
+  const counts = { tasks: 0, succeeded: 0, failed: 0, outputs: 0 }
+  for (const task of state.tasks) {
+    if (entry.replaced.has(task.index)) continue
+    counts.tasks++
+    if (task.status === 'accepted') counts.outputs++
+    if (hasTaskFailed(entry, state, task)) counts.failed++
+    else if (task.status === 'accepted') counts.succeeded++
+  }
+  return counts
+}

@@ -1,0 +1,176 @@
+import { AskeeError, type CampaignId, type Digest } from '@askee/core'
+import { formatCount } from '@askee/core/text'
+import type {
+  CampaignAnnotation,
+  CampaignRequest,
+  CampaignSummary,
+  QueueEntry,
+  StallCause,
+  TaskNames,
+} from '../api.ts'
+import type { RequesterContext } from '../context.ts'
+import { countVoters } from '../coordinator/state/credibility.ts'
+import type { CoordinatorEffect } from '../coordinator/state/events.ts'
+import type { CoordinatorState } from '../coordinator/state/state.ts'
+import type { TaskRecord } from '../coordinator/state/task.ts'
+import type { CampaignBlockIndex } from '../transfers/campaign-blocks.ts'
+import { toStorageProblem } from '../transfers/outputs.ts'
+import type { Campaign } from './campaign.ts'
+import type { CampaignRegistry } from './campaigns.ts'
+import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
+import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
+
+export interface JobQueueContext extends RequesterContext {
+  readonly campaigns: CampaignRegistry
+  /** Runs a long journal operation without blocking the event loop. */
+  readonly run: <T>(steps: Generator<void, T>) => Promise<T>
+}
+
+/** Presents campaigns as parts of jobs. A job is a campaign together with the later ones that name it in `job.id`. */
+export class JobQueue {
+  readonly #ctx: JobQueueContext
+  readonly #blocks: CampaignBlockIndex
+
+  constructor(ctx: JobQueueContext, blocks: CampaignBlockIndex) {
+    this.#blocks = blocks
+    this.#ctx = ctx
+  }
+
+  list(): CampaignSummary[] {
+    return this.#ctx.campaigns.list((campaign) => this.summarize(campaign))
+  }
+
+  /** A job's campaigns, newest first. */
+  campaignsOf(job: string | undefined): CampaignSummary[] {
+    return job === undefined ? [] : this.list().filter((one) => (one.job?.id ?? one.id) === job)
+  }
+
+  summarize(campaign: CampaignReportInput): CampaignSummary {
+    const { journal, clock } = this.#ctx
+    const summary = buildCampaignSummary(campaign, clock.now())
+    const entry = journal.catalog.get(summary.id)
+    const { exitCodes: _, replaced: __, ...recorded } = entry
+    const { admission } = campaign.state.config
+    const stalled = summary.state === 'running' && this.#stallCause(summary, campaign.state)
+    const lostBlocks = summary.state === 'running' ? this.#blocks.lost(this.#ctx.blocks, summary.id) : []
+    return {
+      ...summary,
+      ...(lostBlocks.length > 0 && { lostBlocks }),
+      ...recorded,
+      ...(admission && { admission }),
+      outcomes: countOutcomes(entry, campaign.state),
+      ...(stalled && { stalled }),
+    }
+  }
+
+  /** The fields of a campaign's overview that its coordinator does not know. */
+  describe(id: CampaignId): Pick<QueueEntry, 'job' | 'stalled'> {
+    const current = this.#ctx.find(id)
+    const { job, stalled } = current ? this.summarize(current) : (this.#ctx.campaigns.ended(id) ?? {})
+    return { ...(job && { job }), ...(stalled && { stalled }) }
+  }
+
+  /** Keeps only the summary of a fully settled campaign in memory. */
+  archive(campaign: CampaignReportInput, ended?: number): void {
+    this.#ctx.campaigns.end(campaign, { ...(ended !== undefined && { ended }), ...this.summarize(campaign) })
+    this.#ctx.journal.catalog.evict(campaign.signed.id)
+  }
+
+  /** Updates an archived summary after a change in the catalog. */
+  async refresh(id: CampaignId): Promise<void> {
+    const { campaigns, journal, run } = this.#ctx
+    if (campaigns.ended(id) === undefined) return
+    const campaign = await run(campaigns.read(id, journal))
+    // It may have been deleted meanwhile.
+    const before = campaigns.ended(id)
+    if (before !== undefined) this.archive(campaign, before.ended)
+  }
+
+  async annotate(id: CampaignId, { fetched, ...change }: CampaignAnnotation): Promise<void> {
+    const { find, campaigns, journal } = this.#ctx
+    const state = find(id)?.state
+    assertOneNamePerTask(change.taskNames, state?.tasks.length ?? campaigns.ended(id)?.tasks)
+    const isMarked = fetched !== undefined && state?.phase !== 'running'
+    journal.catalog.annotate(id, { ...change, ...(isMarked && { fetched }) })
+    await this.refresh(id)
+  }
+
+  /** Cancels the campaign's job if the effects include a failure that brings it to its `maxFailures`. */
+  enforceFailureLimit({ signed: { id }, state }: Campaign, effects: readonly CoordinatorEffect[]): void {
+    const { journal, find, loop, clock } = this.#ctx
+    if (find(id) === undefined || state.phase === 'cancelled') return
+    const entry = journal.catalog.get(id)
+    const isFailure = (effect: CoordinatorEffect): boolean =>
+      (effect.type === 'accepted' || effect.type === 'undecidable') &&
+      hasTaskFailed(entry, state, state.tasks[effect.task] as TaskRecord)
+    if (!entry.job?.maxFailures || !effects.some(isFailure)) return
+    const parts = this.campaignsOf(entry.job.id ?? id).filter((one) => one.state !== 'cancelled')
+    const failed = parts.reduce((sum, { outcomes }) => sum + (outcomes?.failed ?? 0), 0)
+    if (failed < entry.job.maxFailures) return
+    const reason = `stopped after ${formatCount(failed, 'failed task')}`
+    for (const part of parts.flatMap((one) => find(one.id) ?? []))
+      loop.post(part, { type: 'cancelled', now: clock.now(), reason })
+  }
+
+  /** Reads the exit codes of the outputs that an earlier version stored. */
+  async readMissingExitCodes(): Promise<void> {
+    const { journal, outputs, timers } = this.#ctx
+    for (const [id, unread] of Map.groupBy(journal.catalog.unreadOutputs(), ({ campaign }) => campaign)) {
+      const tails = new Map<Digest, Uint8Array>()
+      for (const { digest } of unread) {
+        const offset = ((await outputs.sizeOf(id, digest)) ?? 0) - EXIT_RECORD_BYTES
+        const tail = await outputs.read(id, digest, { offset, length: EXIT_RECORD_BYTES })
+        if (tail !== undefined) tails.set(digest, tail.slice())
+        await timers.sleep(0)
+      }
+      journal.catalog.completeExitCodes(id, tails)
+      await this.refresh(id)
+    }
+  }
+
+  #stallCause(
+    { id, held, volunteers, progress }: CampaignSummary,
+    state: CoordinatorState,
+  ): StallCause | undefined {
+    const { config, open, present } = state
+    const { outputs, loop } = this.#ctx
+    const problem = outputs.problem(id) ?? (loop.writeError ? toStorageProblem(loop.writeError) : undefined)
+    if (problem !== undefined) return problem
+    if (held) return 'held'
+    if (open === 0 || progress?.running) return undefined
+    const { ready, frozen = 0, paused = 0, own = 0 } = volunteers
+    const needed = config.assurance === 'checked' || own > 0 ? 1 : config.f + 1
+    const duplicates = present.size - countVoters(state, [...present])
+    if (ready - frozen - duplicates >= needed) return undefined
+    if (ready + paused - duplicates >= needed) return 'volunteers-paused'
+    return ready + paused === 0 ? 'no-volunteers' : 'few-volunteers'
+  }
+}
+
+/**
+ * Completes a request's labels, priority, hold and admission with those of its job.
+ * @param earlier the job's campaigns, newest first
+ */
+export function inheritFromJob(
+  request: CampaignRequest,
+  earlier: readonly CampaignSummary[],
+): Pick<QueueEntry, 'job' | 'priority' | 'held' | 'admission'> {
+  const model = earlier.find(({ state }) => state === 'running') ?? earlier[0]
+  const { name, owner } = earlier[0]?.job ?? {}
+  // A job that has stopped continues without its limit, unless the user repeats it.
+  const maxFailures = model?.state === 'running' && model.job?.maxFailures
+  const { job, priority = model?.priority, held = model?.held, admission = earlier[0]?.admission } = request
+  return {
+    ...(admission && { admission }),
+    ...(job && {
+      job: { ...(name && { name }), ...(maxFailures && { maxFailures }), ...job, ...(owner && { owner }) },
+    }),
+    ...(priority !== undefined && { priority }),
+    ...(held && { held }),
+  }
+}
+
+export function assertOneNamePerTask(names: TaskNames | undefined, tasks: number | undefined): void {
+  if (names !== undefined && names.length !== tasks)
+    throw new AskeeError('compute/spec', `expected ${tasks} task names, received ${names.length}`)
+}

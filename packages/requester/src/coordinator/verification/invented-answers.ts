@@ -1,0 +1,30 @@
+/** Colluders who invent their answers are always idle, so they get most replicas and overtake honest auditors. */
+
+import { hasOwnVote } from '../state/credibility.ts'
+import type { CoordinatorState, LeaseRecord } from '../state/state.ts'
+import type { OpenTask } from '../state/task.ts'
+import { type Leases, leasesByStage, startOf } from '../state/votes.ts'
+import { canRefereeRun } from './referee.ts'
+
+/** An honest node is rarely this many times as fast as the referee. */
+const MAX_SPEEDUP = 16
+/** The same limit for answers that have overtaken an auditor. */
+const MAX_OVERTAKING_SPEEDUP = 2
+
+/** Whether collusion is known, and the answer took far less than the referee's mean time. */
+export function isTooQuick({ referee }: CoordinatorState, vote: LeaseRecord, speedup = MAX_SPEEDUP): boolean {
+  const { hasConspiracy = false, computed, cpuTime } = referee
+  return hasConspiracy && speedup * (vote.committedAt - startOf(vote)) * computed < cpuTime
+}
+
+/**
+ * Whether the referee must confirm a result after collusion, because all of its votes were too quick.
+ * Each proven lie allows one run, so a slow referee does not end up computing the whole campaign.
+ */
+export function mayBeInvented(state: CoordinatorState, task: OpenTask, votes: Leases): boolean {
+  const { hasConspiracy, computed, audits = 0, confirmedFailures = 0 } = state.referee
+  if (!hasConspiracy || computed - audits - confirmedFailures >= state.accusations.length) return false
+  if (task.reference !== null || !canRefereeRun(state, task) || hasOwnVote(state, task, votes)) return false
+  const isOvertaken = leasesByStage(state, task).live.some((lease) => lease.isAuditor && lease.isReplaced)
+  return votes.every((vote) => isTooQuick(state, vote, isOvertaken ? MAX_OVERTAKING_SPEEDUP : MAX_SPEEDUP))
+}

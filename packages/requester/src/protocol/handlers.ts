@@ -1,0 +1,273 @@
+import { CHALLENGE_BYTES, verifySoftwareClaims } from '@askee/compute-protocol/claims'
+import { type PubliclyVerifiableCommitment, verifyCommitment } from '@askee/compute-protocol/documents'
+import {
+  ALLOWS_TRUST_REPORTS_FLAG,
+  ALLOWS_ZONE_NOTICES_FLAG,
+  knownFeatures,
+  missingFeatures,
+  PROTOCOL_FEATURES,
+  type ProtocolFeature,
+} from '@askee/compute-protocol/features'
+import { baseManifestOf, isFromFuture, requiredFeatures } from '@askee/compute-protocol/manifest'
+import {
+  type CommitmentMessage,
+  commitmentMessageSchema,
+  type OfferWithFeatures,
+  offerSchema,
+  offerWithFeaturesSchema,
+  pausedNoticeSchema,
+} from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
+import { assertConsentCoversWork } from '@askee/consent'
+import {
+  AskeeError,
+  type CampaignId,
+  decode,
+  digestOf,
+  encode,
+  errorCode,
+  type LeaseId,
+  type NodeId,
+} from '@askee/core'
+import { assertAdmitted } from '../admission/campaign-access.ts'
+import type { Campaign } from '../campaigns/campaign.ts'
+import type { RequesterContext } from '../context.ts'
+import { manifestForPeer } from '../coordinator/leases/older-peers.ts'
+import { canEvictNode, countNodes } from '../coordinator/leases/pool.ts'
+import { allowAtLeast, recordContact } from '../coordinator/liveness.ts'
+import type { NodeRecord } from '../coordinator/state/state.ts'
+import type { OfferRefusal } from '../coordinator/volunteers.ts'
+import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
+
+type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>
+
+type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit'
+type Offer = Omit<OfferWithFeatures, 'v'>
+
+/** Registers the handlers for workers' messages, and returns the functions that unregister them. */
+export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
+  const { mesh } = ctx
+  const handle = (name: Protocol, respond: (from: NodeId, body: Uint8Array) => Promise<Uint8Array>) =>
+    mesh.handle(COMPUTE_PROTOCOL_IDS[name], PROTOCOL_LIMITS[name], ({ from, body }) => respond(from, body))
+  return [
+    handle('offer', async (from, body) => {
+      const offer = decode(body, offerSchema, PROTOCOL_LIMITS.offer.maxRequestBytes)
+      await handleOffer(ctx, from, { ...offer, features: [] })
+      return encode({})
+    }),
+    handle('featuredOffer', async (from, body) => {
+      const { maxRequestBytes } = PROTOCOL_LIMITS.featuredOffer
+      await handleOffer(ctx, from, decode(body, offerWithFeaturesSchema, maxRequestBytes))
+      return encode({ features: [...PROTOCOL_FEATURES] })
+    }),
+    handle('paused', async (from, body) => {
+      const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
+      const campaign = running(ctx, notice.campaign, from)
+      await ctx.verifyToken(notice.token, { subject: from, audience: mesh.self })
+      turnAway(ctx, campaign, from, 'paused')
+      return encode({})
+    }),
+    handle('commit', (from, body) => handleCommit(ctx, from, body)),
+    ...registerHeartbeatHandlers(ctx),
+  ]
+}
+
+function turnAway({ init }: HandlerContext, { turnedAway }: Campaign, node: NodeId, why: OfferRefusal): void {
+  if (turnedAway.size < init.maxNodes) turnedAway.set(node, why)
+}
+
+/** Returns the campaign if it is running and admits the node. */
+function running(ctx: HandlerContext, id: CampaignId, node: NodeId): Campaign {
+  const campaign = ctx.find(id)
+  if (campaign === undefined) throw new AskeeError('compute/unknown-campaign', `no job ${id} is run here`)
+  assertAdmitted(ctx.admission, campaign, node)
+  if (campaign.state.phase === 'running') return campaign
+  throw new AskeeError('compute/finished', `the job ${id} is ${campaign.state.phase}`)
+}
+
+/** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
+async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Promise<void> {
+  const { mesh, clock } = ctx
+  const { features, capabilities } = offer
+  const campaign = running(ctx, offer.campaign, from)
+  const { manifest } = manifestForPeer(campaign.signed, offer)
+  const required = getRequiredConsentLimits(manifest)
+  if (isFromFuture(manifest, clock.now()))
+    throw new AskeeError('compute/future', 'the job was created in the future: a clock was set back')
+  if (capabilities.memoryBytes < required.memoryBytes)
+    throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
+  const missing = missingFeatures(requiredFeatures(manifest), features)
+  if (missing.length > 0)
+    throw new AskeeError(
+      'compute/needs',
+      `the node lacks features that the tasks need: ${missing.join(', ')}`,
+    )
+  const { predecessors } = ctx.admission.lineageOf(from)
+  // A node inherits the accusations of its predecessors.
+  const lineage = [...(predecessors ?? []), from]
+  for (const node of lineage) {
+    if (campaign.state.nodes[node]?.accused && wasReleased(ctx, campaign, from))
+      await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node })
+  }
+  if (lineage.some((node) => campaign.state.nodes[node]?.accused))
+    throw new AskeeError('compute/excluded', 'the node was proven wrong in this job')
+  const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
+  if (ctx.mayWork && !ctx.mayWork(from) && !isAuditable)
+    throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
+  const checkCapacity = (): NodeId | null =>
+    Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, ctx.init.maxNodes)
+  checkCapacity()
+  const claims = await ctx.verifyToken(offer.token, { subject: from, audience: mesh.self })
+  const { kind, purpose, minReputation } = manifest
+  assertConsentCoversWork(claims, {
+    requester: mesh.self,
+    kind,
+    purpose,
+    ...required,
+    // The volunteer checks the requester's reputation itself.
+    requesterReputation: 1,
+  })
+  const reputation = ctx.reputation.of(from)
+  if (reputation < minReputation) {
+    turnAway(ctx, campaign, from, 'disreputable')
+    const text = `the job needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
+    throw new AskeeError('compute/reputation', text)
+  }
+  const { minVersion } = campaign.state.config
+  if (minVersion !== undefined) {
+    await assertSoftware(ctx, from, offer, minVersion).catch((error: unknown) => {
+      if (errorCode(error) === 'compute/claims') turnAway(ctx, campaign, from, 'unattested')
+      throw error
+    })
+  }
+  campaign.turnedAway.delete(from)
+  const { id: consent, expires, grantor } = claims
+  const conduct = features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
+  // Check again: meanwhile the node may have been removed, or another offer may have reached the node limit.
+  assertAdmitted(ctx.admission, campaign, from)
+  const replaces = checkCapacity()
+  ctx.onConsent?.(from, {
+    consent,
+    expires,
+    conduct,
+    allowsNotices: features.includes(ALLOWS_ZONE_NOTICES_FLAG),
+  })
+  recordContact(campaign.liveness, from, clock.monotonic())
+  // In a large pool, even the first heartbeat may be delayed.
+  if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
+    allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
+  const site = ctx.admission.siteOf(from)
+  const failures = ctx.routes.met(from, site ?? grantor)
+  await ctx.loop.feed(campaign, {
+    type: 'offered',
+    now: clock.now(),
+    node: from,
+    consent,
+    consentExpires: expires,
+    operator: site ?? grantor,
+    ...(site && { site }),
+    reputation,
+    engine: capabilities.engine,
+    slots: capabilities.slots,
+    queue: capabilities.queue,
+    features: knownFeatures(features),
+    ...(failures && { failures }),
+    ...(predecessors && { predecessors }),
+    replaces,
+  })
+}
+
+/** Whether the node may work, and an exclusion of it has ended during the campaign. */
+function wasReleased({ restrictions }: HandlerContext, { submitted }: Campaign, node: NodeId): boolean {
+  const state = restrictions?.standing(node)
+  return state?.until === null && (state.releasedAt ?? Number.NEGATIVE_INFINITY) >= submitted
+}
+
+/** Requests and verifies the node's signed software claims (UPD-2). Throws `compute/claims` if they are not acceptable. */
+async function assertSoftware(
+  { mesh, random }: HandlerContext,
+  from: NodeId,
+  offer: Offer,
+  version: string,
+): Promise<void> {
+  if (!offer.features.includes('claims' satisfies ProtocolFeature))
+    throw new AskeeError('compute/claims', 'the node is too old to report its software')
+  const challenge = random.bytes(CHALLENGE_BYTES)
+  const { maxResponseBytes } = PROTOCOL_LIMITS.claims
+  const question = encode({ v: 1, challenge })
+  const claims = await mesh.request(from, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes })
+  verifySoftwareClaims(claims, from, { challenge, version, offered: offer.capabilities })
+}
+
+/** The node to evict so that another can register, or null below the node limit. Throws if no node can be evicted. */
+function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
+  if (countNodes(state) < maxNodes) return null
+  const gone = state.absent.values().find((id) => canEvictNode(state.nodes[id] as NodeRecord))
+  if (gone !== undefined) return gone
+  throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this job already`)
+}
+
+/** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */
+async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array): Promise<Uint8Array> {
+  assertKnown(ctx, from)
+  const message = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
+  const campaign = ctx.find(message.campaign)
+  if (campaign !== undefined && !Object.hasOwn(campaign.state.nodes, from))
+    throw new AskeeError('compute/not-registered', `${from} has not offered itself for this job`)
+  if (campaign?.state.phase !== 'running') return encode({ drop: leasesToDrop(message, from, campaign) })
+  const now = ctx.clock.now()
+  const waits: Promise<void>[] = []
+  const named: LeaseId[] = []
+  const losses = message.failed.map(({ lease, code }) => ({ lease, node: from, reason: code }))
+  if (losses.length > 0) waits.push(ctx.loop.feed(campaign, { type: 'lost', now, losses }))
+  const { document: bytes } = message
+  if (bytes !== null) {
+    const { value } = verifyCommitment(bytes, from)
+    if (value.campaign !== message.campaign)
+      throw new AskeeError('compute/campaign', 'the commitment is for another job')
+    if (value.v === 2) assertCommitmentMatches(campaign, value)
+    const commits = value.commitments
+    named.push(...commits.map(({ lease }) => lease))
+    const roundTrip = campaign.roundTrips.get(from) ?? 0
+    const event = {
+      type: 'committed',
+      now,
+      node: from,
+      document: digestOf(bytes),
+      commits,
+      roundTrip,
+    } as const
+    waits.push(ctx.loop.feed(campaign, event, { documents: [{ kind: 'commitment', bytes }] }))
+  }
+  await Promise.all(waits)
+  return encode({ drop: leasesNotHeld(campaign, from, named) })
+}
+
+/** Throws if a commitment names the wrong deadline or input. Such a commitment would be useless as evidence against its node. */
+function assertCommitmentMatches(
+  { state, signed, inputs }: Campaign,
+  { deadline, commitments }: PubliclyVerifiableCommitment,
+): void {
+  const isTrue = commitments.every(({ lease: id, input }) => {
+    const lease = state.leases.get(id)
+    return lease === undefined || inputs[lease.task] === input
+  })
+  if (isTrue && deadline === baseManifestOf(signed).manifest.deadline) return
+  throw new AskeeError('compute/campaign', 'the commitment names another deadline or input than its task has')
+}
+
+/** Given a commit message for an ended or unknown campaign, returns the leases that the worker should drop. */
+function leasesToDrop(message: CommitmentMessage, from: NodeId, campaign: Campaign | undefined): LeaseId[] {
+  const failed = message.failed.map(({ lease }) => lease)
+  if (message.document === null) return failed
+  const { commitments } = verifyCommitment(message.document, from).value
+  const committed = commitments.map(({ lease }) => lease)
+  return [...failed, ...leasesNotHeld(campaign, from, committed)]
+}
+
+/** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
+function assertKnown({ isRegistered }: HandlerContext, from: NodeId): void {
+  if (!isRegistered(from))
+    throw new AskeeError('compute/not-registered', `${from} has not offered itself for any job`)
+}

@@ -1,0 +1,247 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
+import {
+  type AdmissionStatus,
+  applicationResponseSchema,
+  type InheritedTotals,
+  invitationKeyOf,
+  MAX_PRESENTED_INVITATIONS,
+  proveInvitation,
+  type Standing,
+  type StandingApplication,
+  standingResponseSchema,
+} from '@askee/compute-protocol/admission'
+import { campaignListSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { refusalCodeOf } from '@askee/compute-protocol/refusal'
+import {
+  decode,
+  encode,
+  errorCode,
+  errorText,
+  ListenerSet,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
+import type { z } from 'zod'
+import type { WorkerCredentials } from '../components.ts'
+import type { WorkerContext } from '../context.ts'
+import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from '../timing.ts'
+import { retryWhileBusy } from './retry.ts'
+
+/** Further requests wait for the next poll, to stay within the requester's rate limit. */
+const MAX_REQUESTS_PER_POLL = 4
+/** A requester without the protocol is either starting or old. An old one penalizes each request, so it is asked rarely. */
+const OLD_REQUESTER_RETRY_DELAY: Milliseconds = 5000
+
+interface Listing {
+  /** The time over which the requester wants offers to be spread. */
+  readonly spread: Milliseconds
+  /** Undefined for a requester of an earlier version. */
+  readonly status: AdmissionStatus | undefined
+  readonly standing: Standing
+  /** The application that the requester answered, as JSON. */
+  readonly presented: string
+  readonly refreshAfter: Milliseconds
+  /** On the monotonic clock. */
+  refreshAt: Milliseconds
+}
+
+type Response = z.output<typeof campaignListSchema> & Partial<z.output<typeof standingResponseSchema>>
+
+/** The versions of the request, newest first. */
+const VERSIONS = [
+  { protocol: 'applyForStanding', schema: standingResponseSchema, body: (all: StandingApplication) => all },
+  {
+    protocol: 'apply',
+    schema: applicationResponseSchema,
+    body: ({ name, invitations, certificate }: StandingApplication) => ({
+      v: 2,
+      name,
+      invitations,
+      certificate,
+    }),
+  },
+  { protocol: 'campaigns', schema: campaignListSchema, body: () => ({ v: 1 }) },
+] as const
+
+/**
+ * Presents this node's credentials to each connected requester that holds a consent, and asks for the campaigns that admit it.
+ * A volunteer thus gets work without an announcement to all the others, and private work, which is never announced.
+ */
+export class CampaignFinder {
+  readonly inherited = new ListenerSet<[requester: NodeId, totals: InheritedTotals]>()
+  readonly #context: WorkerContext
+  readonly #onManifest: (manifest: Uint8Array) => void
+  /** Peers that are to be asked. Any connected peer may be granted a consent later. */
+  readonly #unasked = new Set<NodeId>()
+  /** Peers with a request in flight. */
+  readonly #asking = new Set<NodeId>()
+  /** How often each peer was asked since the last poll. */
+  readonly #recent = new Map<NodeId, number>()
+  /** Connected peers that have responded. */
+  readonly #listed = new Map<NodeId, Listing>()
+  /** Requesters that have ever responded. If one of them lacks the protocol, it is still starting. */
+  readonly #capable = new Set<NodeId>()
+  /** The index in `VERSIONS` that each connected requester answered. It penalizes requests for unsupported protocols. */
+  readonly #versions = new Map<NodeId, number>()
+  /** When to repeat each failed request, on the monotonic clock, and the delay that led to that time. */
+  readonly #retries = new Map<NodeId, { at: Milliseconds; readonly delay: Milliseconds }>()
+  #credentialsCheckedAt = Number.NEGATIVE_INFINITY
+
+  constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
+    this.#context = context
+    this.#onManifest = onManifest
+  }
+
+  connected(peer: NodeId): void {
+    this.#unasked.add(peer)
+  }
+
+  disconnected(peer: NodeId): void {
+    for (const peers of [this.#unasked, this.#listed, this.#versions, this.#retries]) peers.delete(peer)
+  }
+
+  /** Makes the next `poll` ask the requesters again. Those that may be old are left out, because they penalize the request. */
+  repeat(): void {
+    for (const peer of [...this.#listed.keys(), ...this.#retries.keys()])
+      if (this.#capable.has(peer)) this.#unasked.add(peer)
+  }
+
+  /** Asks a requester soon, because it has private work or has changed whom it admits. It is dialed if necessary. */
+  refresh(requester: NodeId): void {
+    const { hasLiveConsent, clock, random } = this.#context
+    if (!hasLiveConsent?.(requester)) return
+    this.#versions.delete(requester)
+    const listing = this.#listed.get(requester)
+    if (listing !== undefined && listing.spread > 0)
+      listing.refreshAt = Math.min(listing.refreshAt, clock.monotonic() + random.below(listing.spread))
+    else if (this.#recent.get(requester) === MAX_REQUESTS_PER_POLL || this.#asking.has(requester))
+      this.#unasked.add(requester)
+    else void this.#ask(requester)
+  }
+
+  spreadOf(requester: NodeId): Milliseconds {
+    return this.#listed.get(requester)?.spread ?? 0
+  }
+
+  /** The requester's answer to this node's current credentials, if it has given one. */
+  answerOf(requester: NodeId): Pick<Listing, 'status' | 'standing'> | undefined {
+    const listing = this.#listed.get(requester)
+    return listing === undefined || this.#isOutdated(requester, listing) ? undefined : listing
+  }
+
+  poll(): void {
+    const { hasLiveConsent, clock } = this.#context
+    const now = clock.monotonic()
+    const checksCredentials = now - this.#credentialsCheckedAt >= CREDENTIALS_CHECK_PERIOD
+    if (checksCredentials) this.#credentialsCheckedAt = now
+    this.#recent.clear()
+    for (const [peer, listing] of this.#listed) {
+      const isStale = checksCredentials && (this.#isOutdated(peer, listing) || this.#hasEnded(listing))
+      if (now < listing.refreshAt && !isStale) continue
+      listing.refreshAt = now + MAX_LISTING_REFRESH
+      this.#unasked.add(peer)
+    }
+    for (const [peer, retry] of this.#retries) {
+      if (now < retry.at) continue
+      retry.at = Number.POSITIVE_INFINITY
+      this.#unasked.add(peer)
+    }
+    for (const peer of this.#unasked)
+      if (!this.#asking.has(peer) && hasLiveConsent?.(peer)) void this.#ask(peer)
+  }
+
+  #isOutdated(requester: NodeId, { status, presented }: Listing): boolean {
+    return status !== undefined && presented !== JSON.stringify(this.#applicationTo(requester))
+  }
+
+  #hasEnded({ standing: { until } }: Listing): boolean {
+    return until !== null && until <= this.#context.clock.now()
+  }
+
+  #applicationTo(requester: NodeId): StandingApplication {
+    const { credentials, identity } = this.#context
+    const presented: Partial<WorkerCredentials> = credentials?.(requester) ?? {}
+    const { name = null, secrets = [], certificate = null, personality = null } = presented
+    const { instance = '', isStopped = false } = presented.health ?? {}
+    const invitations = secrets.slice(-MAX_PRESENTED_INVITATIONS).map((secret) => ({
+      key: invitationKeyOf(secret),
+      proof: proveInvitation(secret, requester, identity.id),
+    }))
+    return { v: 3, name, invitations, certificate, personality, instance, isStopped }
+  }
+
+  /** Never rejects. */
+  async #ask(peer: NodeId): Promise<void> {
+    const { mesh, clock, logger, init, hasLiveConsent } = this.#context
+    const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
+    this.#unasked.delete(peer)
+    this.#asking.add(peer)
+    this.#recent.set(peer, (this.#recent.get(peer) ?? 0) + 1)
+    let isRetry = false
+    try {
+      await retryWhileBusy(this.#context, async () => {
+        if (!hasLiveConsent?.(peer) || (isRetry && !mesh.isConnected(peer))) return
+        isRetry = true
+        const application = this.#applicationTo(peer)
+        const response = await adaptive.run((timeout) => this.#request(peer, application, timeout))
+        this.#record(peer, application, response)
+        for (const manifest of response.manifests) this.#onManifest(manifest)
+      })
+    } catch (error) {
+      // Without an application, the requester would never notify this node of its standing.
+      if (mesh.isConnected(peer)) {
+        const mayBeOld = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
+        const last =
+          this.#retries.get(peer)?.delay ?? (mayBeOld ? OLD_REQUESTER_RETRY_DELAY : init.retryDelay)
+        const delay = Math.min(MAX_LISTING_REFRESH, 2 * last)
+        this.#retries.set(peer, { at: clock.monotonic() + delay, delay })
+      }
+      logger.debug({ peer, error: errorText(error) }, 'the jobs of a requester were not listed')
+    } finally {
+      this.#asking.delete(peer)
+    }
+  }
+
+  async #request(peer: NodeId, application: StandingApplication, timeout: Milliseconds): Promise<Response> {
+    const { mesh, stopping } = this.#context
+    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
+    const options = { signal: stopping(), maxResponseBytes, timeout }
+    for (let index = this.#versions.get(peer) ?? 0; ; index++) {
+      const { protocol, schema, body } = VERSIONS[index] as (typeof VERSIONS)[number]
+      try {
+        const bytes = await mesh.request(
+          peer,
+          COMPUTE_PROTOCOL_IDS[protocol],
+          encode(body(application)),
+          options,
+        )
+        // Set only now, because a requester that is starting supports no version.
+        this.#versions.set(peer, index)
+        return decode(bytes, schema, maxResponseBytes)
+      } catch (error) {
+        if (errorCode(error) !== 'mesh/unsupported-protocol' || index === VERSIONS.length - 1) throw error
+      }
+    }
+  }
+
+  #record(peer: NodeId, application: StandingApplication, response: Response): void {
+    const { spread, status, standing = { status: status ?? 'admitted', until: null }, inherited } = response
+    this.#capable.add(peer)
+    this.#retries.delete(peer)
+    const last = this.#listed.get(peer)
+    const refreshAfter = last ? Math.min(MAX_LISTING_REFRESH, 2 * last.refreshAfter) : MIN_LISTING_REFRESH
+    // A large pool's announcements are rare, and a refused node may miss the notice of its admission.
+    const isRefreshed = spread > 0 || standing.status !== 'admitted'
+    const refreshAt = isRefreshed ? this.#context.clock.monotonic() + refreshAfter : Number.POSITIVE_INFINITY
+    this.#listed.set(peer, {
+      spread,
+      status,
+      standing,
+      presented: JSON.stringify(application),
+      refreshAfter,
+      refreshAt,
+    })
+    if (inherited) this.inherited.emit(peer, inherited)
+  }
+}

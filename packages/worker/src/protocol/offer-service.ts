@@ -1,0 +1,301 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
+import { isBeacon } from '@askee/compute-protocol/admission'
+import { signSoftwareClaims } from '@askee/compute-protocol/claims'
+import {
+  ALLOWS_TRUST_REPORTS_FLAG,
+  ALLOWS_ZONE_NOTICES_FLAG,
+  PROTOCOL_FEATURES,
+  type ProtocolFeature,
+} from '@askee/compute-protocol/features'
+import {
+  isFromFuture,
+  isPastDeadline,
+  type Manifest,
+  requiresZkProof,
+  type SignedManifest,
+  verifyManifest,
+} from '@askee/compute-protocol/manifest'
+import {
+  type Offer,
+  offerResponseSchema,
+  softwareClaimsRequestSchema,
+} from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
+import {
+  AskeeError,
+  BoundedMap,
+  type CampaignId,
+  decode,
+  encode,
+  errorCode,
+  errorText,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
+import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
+import type { WorkerContext } from '../context.ts'
+import { countUsableSlots } from '../execution/scheduler.ts'
+import { hasWorkBuffer } from '../init.ts'
+import { findCoveringConsent } from '../limits/consent-admission.ts'
+import { ANNOUNCEMENT_TTL, MAX_OFFER_REFRESH, MIN_OFFER_REFRESH } from '../timing.ts'
+import { retryWhileBusy } from './retry.ts'
+
+/** Approximate size of an offer and its response, without the token. */
+const OFFER_BYTES = 1024
+
+/** Error codes of a session that was refused because of clock skew. */
+const CLOCK_SKEW_CODES = /^(?:envelope|session)\/(?:future|stale)$/
+
+/** Maximum number of cached announcements that no consent covers. Any peer can announce, so a bound is needed. */
+const MAX_UNCOVERED = 256
+const MAX_EXTENSIONS = 256
+const MAX_REGISTRATIONS = 256
+/** In a large pool, the first repetition waits this many times the requester's spread. */
+const REFRESH_PER_SPREAD = 5
+
+/** An offer or a pause notice that a requester has accepted. */
+interface Registration {
+  readonly requester: NodeId
+  /** What the requester was sent. */
+  readonly terms: string
+  readonly sentAt: Milliseconds
+  readonly refreshAfter: Milliseconds
+}
+
+/** Receives campaign announcements and makes offers for the campaigns that a consent covers. */
+export class OfferService {
+  readonly #context: WorkerContext
+  /** Requesters that this worker has made an offer to. */
+  readonly offeredTo = new Set<NodeId>()
+  /** Each requester's latest announcement that no consent covered, oldest first. */
+  readonly #uncovered = new BoundedMap<NodeId, { manifest: Manifest; receivedAt: Timestamp }>(MAX_UNCOVERED)
+  /** The extension of each covered campaign. It still applies when a later announcement carries only the plain manifest. */
+  readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
+  /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
+  readonly #inFlight = new Set<CampaignId>()
+  /** The requester of each offer in flight that is still valid. A lease may be refused before the offer's response arrives. */
+  readonly #unanswered = new Map<CampaignId, NodeId>()
+  readonly #registrations = new BoundedMap<CampaignId, Registration>(MAX_REGISTRATIONS)
+  /** The requester of each unanswered offer that lists this node's features. Only these may ask for its software claims. */
+  readonly #pending: NodeId[] = []
+  /** The features of each requester that has responded since it connected. */
+  readonly #features = new Map<NodeId, readonly ProtocolFeature[]>()
+  /** Requesters that know only the offer format of the first release. */
+  readonly #legacyRequesters = new Set<NodeId>()
+  /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
+  #unproven: CampaignId | null = null
+  readonly #onBeacon: (requester: NodeId) => void
+
+  /** @param onBeacon called when a requester announces that it has private work */
+  constructor(context: WorkerContext, onBeacon: (requester: NodeId) => void) {
+    this.#context = context
+    this.#onBeacon = onBeacon
+  }
+
+  /** Serves signed software claims, only to requesters with an unanswered offer (CON-1). Returns a function that unregisters. */
+  registerClaimsHandler(): () => void {
+    const { mesh, identity, executor, init } = this.#context
+    return mesh.handle(COMPUTE_PROTOCOL_IDS.claims, PROTOCOL_LIMITS.claims, async ({ from, body }) => {
+      if (!this.#pending.includes(from))
+        throw new AskeeError('compute/not-offered', 'nothing is offered to this requester now')
+      const { challenge } = decode(body, softwareClaimsRequestSchema, PROTOCOL_LIMITS.claims.maxRequestBytes)
+      const { engine, tier } = executor.describe()
+      return signSoftwareClaims(identity, { version: init.version, engine, tier, challenge })
+    })
+  }
+
+  supports(requester: NodeId, feature: ProtocolFeature): boolean {
+    return this.#features.get(requester)?.includes(feature) ?? false
+  }
+
+  /** Whether the requester recently announced a campaign that no consent covers. */
+  hasUncovered(requester: NodeId): boolean {
+    const { clock } = this.#context
+    const last = this.#uncovered.get(requester)
+    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL) return false
+    // The owner may have consented since.
+    return findCoveringConsent(this.#context, last.manifest) === undefined
+  }
+
+  /** Forgets the features of a disconnected peer, which may reconnect with another version. */
+  forget(peer: NodeId): void {
+    this.#features.delete(peer)
+    this.#legacyRequesters.delete(peer)
+    this.invalidate(peer)
+  }
+
+  /** Makes the next announcement of a requester, or of any, lead to an offer even if nothing in it has changed. */
+  invalidate(peer?: NodeId): void {
+    for (const [campaign, requester] of this.#unanswered) {
+      if (peer === undefined || peer === requester) this.#unanswered.delete(campaign)
+    }
+    for (const [campaign, { requester }] of this.#registrations) {
+      if (peer === undefined || peer === requester) this.#registrations.delete(campaign)
+    }
+  }
+
+  /** @param spreadOf the maximum delay of an offer to a requester, for a manifest that all its volunteers receive at once */
+  onAnnouncement(body: Uint8Array, spreadOf?: (requester: NodeId) => Milliseconds): void {
+    const { mesh, clock, logger, leases, isPaused } = this.#context
+    let signed: SignedManifest
+    try {
+      signed = verifyManifest(body)
+    } catch (error) {
+      logger.debug({ error: errorText(error) }, 'a job announcement was not understood')
+      return
+    }
+    if (signed.base === undefined) signed = this.#extensions.get(signed.id) ?? signed
+    const { manifest, id: campaign } = signed
+    const { requester, deadline, created } = manifest
+    const now = clock.now()
+    if (requester === mesh.self || isPastDeadline(manifest, now) || isFromFuture(manifest, now)) return
+    if (isBeacon(manifest)) {
+      // Only a beacon from gossip counts, or a listing with one would be requested again without end.
+      if (spreadOf !== undefined) this.#onBeacon(requester)
+      return
+    }
+    const consent = findCoveringConsent(this.#context, manifest)?.claims.id ?? null
+    if (consent !== null && signed.base !== undefined) {
+      // The manifest alone may have arrived first.
+      if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
+      this.#extensions.set(campaign, signed)
+    }
+    const spread = spreadOf?.(requester) ?? 0
+    if (isPaused()) {
+      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed, spread)
+      return
+    }
+    if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
+    const capable = this.#isCapable(signed) ? 'capable' : 'incapable'
+    const effects = leases.step({ type: 'announced', now, campaign, requester, deadline, consent, capable })
+    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, spread)
+  }
+
+  #acceptsPausedNotice({ base, manifest }: SignedManifest): boolean {
+    return base !== undefined || this.supports(manifest.requester, 'long-tasks')
+  }
+
+  #isCapable({ id, manifest }: SignedManifest): boolean {
+    const { prover, logger, init } = this.#context
+    if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes) return false
+    const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
+    if (hindrance === null) return true
+    if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
+    this.#unproven = id
+    return false
+  }
+
+  async #offer(signed: SignedManifest, spread: Milliseconds): Promise<void> {
+    const { clock, timers, random, logger, init, stopping } = this.#context
+    const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
+    const { requester } = signed.manifest
+    if (this.#inFlight.has(signed.id) || this.#isRegistered(signed, spread)) return
+    this.#inFlight.add(signed.id)
+    this.offeredTo.add(requester)
+    try {
+      await timers.sleep(random.below(Math.max(1, init.offerJitter, spread)), stopping())
+      await retryWhileBusy(this.#context, async () => {
+        while ((await adaptive.run((timeout) => this.#send(signed, timeout, stopping()))) === 'retry');
+      })
+    } catch (error) {
+      // The next announcement triggers a retry.
+      logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
+      if (!CLOCK_SKEW_CODES.test(String((error as { details?: { code?: unknown } }).details?.code))) return
+      logger.warn(
+        { requester },
+        'no work from this node: its clock and this machine’s differ by more than five minutes',
+      )
+    } finally {
+      this.#inFlight.delete(signed.id)
+      this.#unanswered.delete(signed.id)
+    }
+  }
+
+  /** The parts of an offer that can change while the worker runs. */
+  #termsOf({ manifest }: SignedManifest): string {
+    const { leases, isPaused } = this.#context
+    const covering = findCoveringConsent(this.#context, manifest)
+    return [covering?.claims.id, covering?.conduct, countUsableSlots(leases.state), isPaused()].join()
+  }
+
+  #isRegistered(signed: SignedManifest, spread: Milliseconds): boolean {
+    const known = this.#registrations.get(signed.id)
+    if (known === undefined) return false
+    const refreshAfter = Math.max(
+      known.refreshAfter,
+      Math.min(MAX_OFFER_REFRESH, REFRESH_PER_SPREAD * spread),
+    )
+    return (
+      this.#context.clock.monotonic() - known.sentAt < refreshAfter && known.terms === this.#termsOf(signed)
+    )
+  }
+
+  /** Records an accepted offer or pause notice. */
+  #register({ id, manifest: { requester } }: SignedManifest, terms: string): void {
+    if (!this.#unanswered.has(id)) return
+    const known = this.#registrations.get(id)
+    const refreshAfter =
+      known?.terms === terms ? Math.min(MAX_OFFER_REFRESH, 2 * known.refreshAfter) : MIN_OFFER_REFRESH
+    this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
+  }
+
+  /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
+  async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<'done' | 'retry'> {
+    const { mesh, executor, prover, bandwidth, leases, init, isPaused } = this.#context
+    const { id: campaign, manifest } = signed
+    const { requester } = manifest
+    const { memoryBytes } = init
+    const request = (protocol: 'paused' | 'offer' | 'featuredOffer', body: object) =>
+      mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(body), { timeout, signal })
+    const waiting = findCoveringConsent(this.#context, manifest)
+    if (waiting === undefined) return 'done'
+    const bytes = OFFER_BYTES + waiting.token.length
+    await bandwidth.take(waiting.claims.id, bytes, 'message', { signal, within: timeout })
+    // CON-1: the consent may have ended during the wait. Then nothing is sent, least of all its token.
+    const covering = findCoveringConsent(this.#context, manifest)
+    if (covering === undefined) return 'done'
+    const { token, conduct } = covering
+    const terms = this.#termsOf(signed)
+    this.#unanswered.set(campaign, requester)
+    if (isPaused()) {
+      if (!this.#acceptsPausedNotice(signed)) return 'done'
+      await request('paused', { v: 1, campaign, token })
+      this.#register(signed, terms)
+      return 'done'
+    }
+    const { engine, tier } = executor.describe()
+    const queue = Math.max(1, Math.floor(init.queue * init.share))
+    const capabilities = { engine, tier, slots: countUsableSlots(leases.state), queue, memoryBytes }
+    const offer: Offer = { v: 1, campaign, token, capabilities }
+    if (this.#legacyRequesters.has(requester)) {
+      await request('offer', offer)
+      return 'done'
+    }
+    this.#pending.push(requester)
+    try {
+      const own = PROTOCOL_FEATURES.filter((name) => name !== 'work-buffer' || hasWorkBuffer(init))
+      const canProve = prover?.hindrance() === null
+      const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
+      if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
+      if (covering.allowsNotices) features.push(ALLOWS_ZONE_NOTICES_FLAG)
+      const body = await request('featuredOffer', { ...offer, v: 2, features })
+      const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
+      this.#features.set(
+        requester,
+        PROTOCOL_FEATURES.filter((name) => response.features.includes(name)),
+      )
+      // A requester of an earlier version expects an offer after every announcement.
+      if (this.supports(requester, 'paced-heartbeats')) this.#register(signed, terms)
+      return 'done'
+    } catch (error) {
+      if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+      // Tried once per connection, because a requester penalizes requests for unsupported protocols.
+      this.#legacyRequesters.add(requester)
+      return 'retry'
+    } finally {
+      this.#pending.splice(this.#pending.indexOf(requester), 1)
+    }
+  }
+}
