@@ -89,8 +89,13 @@ describe('the architecture layers', () => {
 
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light =
-      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|governor\/rules|jobs|projects\/(content|page-address)|toolchain\/(cache|wheel)|simulator\/faults)$/
-    const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts', 'packages/jobs/src/index.ts'])
+      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|governor\/rules|jobs|projects\/(content|page-address)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
+    const found = new Set([
+      'apps/cli/src/main.ts',
+      'apps/cli/src/program.ts',
+      'packages/jobs/src/index.ts',
+      'packages/updates/src/install/index.ts',
+    ])
     const heavy: string[] = []
     for (const file of found) {
       const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export|\}) (?!type)[^'\n]*'([^']+)'$/gm)

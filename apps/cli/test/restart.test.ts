@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { removeOldVersions, replaceFolder } from '../src/update/replace-folder.ts'
+import { removeOldVersions, replaceFolder } from '../../../packages/updates/src/install/replace-folder.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
 afterAll(() => rmSync(folder, { recursive: true }))

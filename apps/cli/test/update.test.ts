@@ -9,10 +9,14 @@ import { systemClock } from '@askee/core'
 import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { create } from 'tar'
 import { afterAll, describe, expect, it } from 'vitest'
+import {
+  detectInstallation,
+  manualInstallCommand,
+  releaseFileName,
+} from '../../../packages/updates/src/install/installation.ts'
+import { resolveVersionFolders, stageNextVersion } from '../../../packages/updates/src/install/next.ts'
 import { generateRoleKeys, toRolePublicKeys } from '../../../packages/updates/test/published.ts'
 import { canInstallUpdate, restartOutdatedAgent } from '../src/update/install.ts'
-import { detectInstallation, manualInstallCommand, releaseFileName } from '../src/update/installation.ts'
-import { resolveVersionFolders, stageNextVersion } from '../src/update/next.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 const SUDO = process.platform === 'win32' ? '' : 'sudo '

@@ -12,9 +12,9 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { detectInstallation } from '../../../packages/updates/src/install/installation.ts'
 import { assembleMacosAppBundle, createDiskImage } from '../../../scripts/installer/macos.ts'
 import { notarizeDiskImage, signMacosApp } from '../../../scripts/installer/signing.ts'
-import { detectInstallation } from '../../cli/src/update/installation.ts'
 import { locateBundledCommand } from '../src/agent/command.ts'
 
 const target = { platform: 'darwin', arch: 'arm64' }

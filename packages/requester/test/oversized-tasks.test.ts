@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { countVolunteers } from '../src/coordinator/leases/volunteers.ts'
 import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state/state.ts'
-import { countVolunteers } from '../src/coordinator/volunteers.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 
 function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { countVolunteers, describeVolunteerCounts } from '../src/coordinator/volunteers.ts'
+import { countVolunteers, describeVolunteerCounts } from '../src/coordinator/leases/volunteers.ts'
 import { CoordinatorDriver } from './support/coordinator-driver.ts'
 
 const HOUR = 3_600_000

@@ -1,6 +1,7 @@
 import { MAX_CAMPAIGN_DURATION } from '@askee/compute/machines'
 import { AskeeError, type Milliseconds, type NodeId } from '@askee/core'
-import { createVirtualMesh, type MeshInit, type VirtualMesh } from './light/mesh.ts'
+import { createVirtualMesh, type VirtualMesh } from './light/mesh.ts'
+import type { MeshInit } from './shared/projects.ts'
 import { buildMeshReport, type MeshProgress, type MeshReport, type ProjectSummary } from './shared/report.ts'
 
 /**

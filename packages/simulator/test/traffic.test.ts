@@ -1,7 +1,7 @@
 import { encode } from '@askee/core'
 import { describe, expect, it } from 'vitest'
-import { computeAverageTraffic } from '../src/light/node-traffic.ts'
 import { messageSizeInBytes } from '../src/light/traffic.ts'
+import { computeAverageTraffic } from '../src/shared/node-traffic.ts'
 
 const lease = 'a'.repeat(32)
 const campaign = 'c'.repeat(64)

@@ -1,16 +1,16 @@
 import { existsSync, mkdtempSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import type { ControlClient } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
-import { formatCount } from '../terminal/count.ts'
-import { printNote } from '../terminal/output.ts'
-import type { AskeeInstallation } from './installation.ts'
+import type { AskeeInstallation } from '@askee/updates/install'
 import {
   activateWithoutAgent,
   resolveVersionFolders,
   stageNextVersion,
   updateFailureReportFile,
   type VersionFolders,
-} from './next.ts'
+} from '@askee/updates/install'
+import { formatCount } from '../terminal/count.ts'
+import { printNote } from '../terminal/output.ts'
 
 const POLL_INTERVAL_MS = 500
 const PROGRESS_INTERVAL_MS = 15_000

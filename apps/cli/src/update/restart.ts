@@ -1,8 +1,12 @@
 import { existsSync } from 'node:fs'
 import { errorText } from '@askee/core'
+import {
+  activateNextVersion,
+  detectInstallation,
+  resolveVersionFolders,
+  updateFailureReportFile,
+} from '@askee/updates/install'
 import { printNote } from '../terminal/output.ts'
-import { detectInstallation } from './installation.ts'
-import { activateNextVersion, resolveVersionFolders, updateFailureReportFile } from './next.ts'
 import { runUnderSupervisor } from './supervise.ts'
 
 /**

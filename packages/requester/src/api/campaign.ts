@@ -7,8 +7,8 @@ import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, TaskId, T
 import type { TaskResult } from '@askee/sandbox'
 import type { VerificationStats } from '../coordinator/confidence.ts'
 import type { TaskFailure } from '../coordinator/leases/failures.ts'
+import type { VolunteerCounts } from '../coordinator/leases/volunteers.ts'
 import type { EngineName } from '../coordinator/state/types.ts'
-import type { VolunteerCounts } from '../coordinator/volunteers.ts'
 
 export type {
   EngineName,

@@ -35,9 +35,9 @@ import type { Campaign } from '../campaigns/campaign.ts'
 import type { RequesterContext } from '../context.ts'
 import { manifestForPeer } from '../coordinator/leases/older-peers.ts'
 import { canEvictNode, countNodes } from '../coordinator/leases/pool.ts'
+import type { OfferRefusal } from '../coordinator/leases/volunteers.ts'
 import { allowAtLeast, recordContact } from '../coordinator/liveness.ts'
 import type { NodeRecord } from '../coordinator/state/state.ts'
-import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
 
 type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>

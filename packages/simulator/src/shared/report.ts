@@ -1,9 +1,9 @@
 import type { Milliseconds } from '@askee/core'
 import { HOUR } from '@askee/core/units'
-import type { MeshInit } from '../light/mesh.ts'
-import { computeAverageTraffic, type NodeTraffic } from '../light/node-traffic.ts'
 import type { SimulationCounters } from './invariant-checker.ts'
 import type { DonatedTimeTracker } from './long-tasks.ts'
+import { computeAverageTraffic, type NodeTraffic } from './node-traffic.ts'
+import type { MeshInit } from './projects.ts'
 
 export interface MeshReport {
   /** Number of projects, and the number of volunteers of the largest one. */

@@ -1,6 +1,6 @@
 import type { CoordinatorEvent, ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
-import type { HeartbeatTiming } from '../light/heartbeats.ts'
+import type { HeartbeatTiming } from './heartbeats.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Agent, AgentInit } from '@askee/agent'
 import { AskeeError, stunServerSchema } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
+import { detectInstallation, findTufRoot } from '@askee/updates/install'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { followAgentLoad, tuneGarbageCollection } from '../../garbage-collection.ts'
@@ -16,7 +17,6 @@ import {
   printNote,
   printToStdout,
 } from '../../terminal/output.ts'
-import { detectInstallation, findTufRoot } from '../../update/installation.ts'
 import { restartAgent } from '../../update/restart.ts'
 import {
   createDecimalParser,

@@ -1,5 +1,12 @@
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
+import {
+  detectInstallation,
+  findTufRoot,
+  manualInstallCommand,
+  releaseFileName,
+  storedTufRootPath,
+} from '@askee/updates/install'
 import { Command } from 'commander'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../../terminal/output.ts'
 import {
@@ -8,13 +15,6 @@ import {
   isRootUpdatingOtherUser,
   restartOutdatedAgent,
 } from '../../update/install.ts'
-import {
-  detectInstallation,
-  findTufRoot,
-  manualInstallCommand,
-  releaseFileName,
-  storedTufRootPath,
-} from '../../update/installation.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { defaultDataDirectory, JSON_OPTION } from '../options.ts'

@@ -10,9 +10,9 @@ import type { CoordinatorState, NodeRecord } from '../state/state.ts'
 import type { OpenTask } from '../state/task.ts'
 import { updateCampaign, updateTask } from '../state/updates.ts'
 import { countMissingReplicas, leasesByStage } from '../state/votes.ts'
-import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from '../volunteers.ts'
 import { isOverdue } from './lateness.ts'
 import { countNodes, isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 
 /** A shorter lack of eligible nodes is routine, as when a node reconnects. */
 const STRANDED_AFTER: Milliseconds = 10_000

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
-import { copyData, restoreData } from '../src/update/data-copy.ts'
-import { tryAgent } from '../src/update/trial.ts'
+import { copyData, restoreData } from '../src/install/data-copy.ts'
+import { tryAgent } from '../src/install/trial.ts'
 
 vi.mock('@askee/client', () => ({ createControlClient: () => ({ status: async () => ({}) }) }))
 

@@ -1,10 +1,10 @@
 import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { NodeId, Timestamp } from '@askee/core'
-import { isEligibleForCampaign } from './leases/pool.ts'
-import { isOwnNode } from './state/credibility.ts'
-import { findSharedEngine } from './state/engines.ts'
-import type { CoordinatorState, NodeRecord } from './state/state.ts'
-import type { EngineName } from './state/types.ts'
+import { isOwnNode } from '../state/credibility.ts'
+import { findSharedEngine } from '../state/engines.ts'
+import type { CoordinatorState, NodeRecord } from '../state/state.ts'
+import type { EngineName } from '../state/types.ts'
+import { isEligibleForCampaign } from './pool.ts'
 
 /** Counts of the nodes that offered to work on a campaign, by availability. */
 export interface VolunteerCounts {

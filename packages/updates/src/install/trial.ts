@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createControlClient } from '@askee/client'
 import { AskeeError, type Milliseconds, systemTimers } from '@askee/core'
-import { nodePackage } from '../../bin/node-package.js'
 import { copyData } from './data-copy.ts'
 
 /** The timeout of each trial. Opening the data may migrate large databases. */
@@ -97,8 +96,7 @@ async function runCommand(folder: string, args: readonly string[]): Promise<stri
 function commandOf(folder: string): readonly string[] {
   const script = join(folder, 'lib/apps/cli/bin/askee.js')
   if (process.platform !== 'win32') return [script]
-  const { name, program } = nodePackage(process.platform, process.arch)
-  const node = join(folder, 'node_modules', name, program)
+  const node = join(folder, 'node_modules', `node-win-${process.arch}`, 'bin/node.exe')
   return [existsSync(node) ? node : process.execPath, script]
 }
 
