@@ -10,10 +10,8 @@ import {
   type NodeId,
 } from '@askee/core'
 import { createRouter, type Router } from '@askee/routing'
-import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
-import { AdmissionService } from './admission/service.ts'
 import type {
   CampaignAnnotation,
   CampaignChange,
@@ -34,8 +32,7 @@ import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
 import { deleteCampaigns } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
-import { assertOneNamePerTask, inheritFromJob, JobQueue, type JobQueueContext } from './campaigns/jobs.ts'
-import { CoordinatorLoop } from './campaigns/loop.ts'
+import { assertOneNamePerTask, inheritFromJob } from './campaigns/jobs.ts'
 import {
   buildAccusation,
   buildCampaignOverview,
@@ -44,37 +41,22 @@ import {
   type CampaignReportInput,
 } from './campaigns/report.ts'
 import { restoreCampaign } from './campaigns/restore.ts'
-import type { RequesterComponents } from './components.ts'
-import type { RequesterContext } from './context.ts'
 import { initialCoordinatorState, serializeStateRecords } from './coordinator/records.ts'
 import type { CoordinatorEffect } from './coordinator/state/events.ts'
 import type { StateRecordKey } from './coordinator/state/types.ts'
 import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
 import { runCooperatively, runGeneratorToEnd } from './journal/generators.ts'
-import { createJournal, type JournaledCampaign } from './journal/journal.ts'
-import { JOURNAL_MIGRATIONS } from './journal/migrations.ts'
+import type { JournaledCampaign } from './journal/journal.ts'
 import { startAnnouncingCampaign } from './protocol/announcer.ts'
-import { EffectSender } from './protocol/effect-sender.ts'
 import { registerRequesterHandlers } from './protocol/handlers.ts'
 import { registerLostWorkHandler } from './protocol/lost-work.ts'
-import { ResultChecker } from './referee/checking.ts'
-import { DisputeResolver } from './referee/dispute-resolver.ts'
-import { Referee } from './referee/referee.ts'
-import { AgreedCheckpointService } from './transfers/agreed-checkpoints.ts'
-import { type BlockOwners, mayFetchBlock, recordServing } from './transfers/block-access.ts'
+import { type Components, openServices, type Services } from './services.ts'
+import { mayFetchBlock, recordServing } from './transfers/block-access.ts'
 import { CampaignBlockIndex } from './transfers/campaign-blocks.ts'
-import { LegacyCheckpointService } from './transfers/checkpoints.ts'
 import { registerImageTracker } from './transfers/image-tracker.ts'
-import { type ByteRange, OutputStore, type ResultQuota } from './transfers/outputs.ts'
-import { TransferMonitor } from './transfers/transfer-monitor.ts'
+import type { ByteRange } from './transfers/outputs.ts'
 import { createJournalReputationSource } from './volunteers/reputation.ts'
 import { changedLoads, listActivities } from './volunteers/volunteer-activity.ts'
-import { WorkerMonitor } from './volunteers/worker-monitor.ts'
-
-interface Components extends RequesterComponents {
-  /** Without it, results may take any space. */
-  readonly quota?: ResultQuota
-}
 
 export function createRequester(components: Components, init: RequesterInit): Requester {
   return new JournalingRequester(components, init)
@@ -113,41 +95,18 @@ class JournalingRequester implements Requester {
     signal?.throwIfAborted()
     if (this.#services !== null) return
     const components = this.#components
-    const init = this.#init
-    const { mesh, revocations, sealing } = components
-    const open = components.openDatabase ?? openDatabase
-    const database = open(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
-    const log = createDeferredSync(database)
-    const journal = createJournal(database)
-    this.#campaigns.restoreKeys(journal.idempotencyKeys())
-    const { admission } = this
-    admission.open(database)
-    const own = { has: (node: NodeId) => admission.isOwn(node) }
-    const disowned = { has: (node: NodeId) => admission.isDisowned(node) }
-    const loop = new CoordinatorLoop(
-      { ...components, journal, log, own, disowned },
-      init.commitPeriod,
-      this.#carryOut.bind(this),
-    )
-    const outputs = new OutputStore(journal, components.results, components.quota, this.#campaigns)
-    const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
-    const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
-    const run = this.#runCooperatively.bind(this)
-    const transfers = new TransferMonitor(components.clock, loop)
-    const shared = { init, admission, journal, outputs, transfers, loop, find, isRegistered, run }
-    const ctx = { ...components, ...shared, campaigns: this.#campaigns }
-    const queue = new JobQueue(ctx, this.#campaignBlocks)
-    const checkpoints = new LegacyCheckpointService(ctx)
-    const agreedCheckpoints = new AgreedCheckpointService(ctx)
-    const monitor = new WorkerMonitor(ctx, this.#campaigns)
-    const admissions = new AdmissionService(ctx, this.#campaigns)
-    const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints, admissions)
-    const checking = new ResultChecker(ctx)
-    const disputing = new DisputeResolver(ctx, () => checking.executor())
-    const referee = new Referee(ctx, () => checking.executor())
-    const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
-    const campaignBlocks = this.#campaignBlocks
-    this.#services = { ctx, queue, database, log, journal, outputs, loop, campaignBlocks, ...parts }
+    const { mesh, revocations } = components
+    this.#services = openServices(components, {
+      init: this.#init,
+      admission: this.admission,
+      campaigns: this.#campaigns,
+      campaignBlocks: this.#campaignBlocks,
+      isRegistered: (node) => this.#registered.has(node),
+      run: this.#runCooperatively.bind(this),
+      carryOut: this.#carryOut.bind(this),
+    })
+    const { ctx, queue, database, journal, outputs, monitor } = this.#services
+    const { admissions, checkpoints, agreedCheckpoints } = this.#services
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
     for (const stored of journal.load()) await this.#resume(stored)
@@ -481,17 +440,4 @@ class JournalingRequester implements Requester {
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()
   }
-}
-
-/** The resources and services that exist between `start` and `stop`. */
-interface Services extends BlockOwners, Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
-  readonly ctx: JobQueueContext
-  readonly queue: JobQueue
-  readonly monitor: WorkerMonitor
-  readonly database: Database
-  readonly log: DeferredSync
-  readonly delivery: EffectSender
-  readonly checking: ResultChecker
-  readonly disputing: DisputeResolver
-  readonly referee: Referee
 }

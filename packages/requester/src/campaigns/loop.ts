@@ -24,7 +24,7 @@ export interface CoordinatorLoopComponents extends Pick<RequesterComponents, Loo
   readonly log: DeferredSync
 }
 
-type EffectRunner = (
+export type EffectRunner = (
   campaign: Campaign,
   effects: readonly CoordinatorEffect[],
   changes: ReadonlySet<StateRecordKey>,
