@@ -37,7 +37,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ],
     [`${COORDINATOR}/leases/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
     [
-      `${COORDINATOR}/placement/assignment.ts`,
+      `${COORDINATOR}/placement/filters.ts`,
       'const stalled = countStalled(ctx.state, task)',
       'const stalled = 0',
     ],

@@ -1,13 +1,12 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { StepContext } from '../state/context.ts'
-import { CREDIBILITY, credibilityOf, voterOf } from '../state/credibility.ts'
+import { CREDIBILITY, credibilityOf } from '../state/credibility.ts'
 import type { EventOf } from '../state/events.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } from '../state/state.ts'
 import type { TaskRecord } from '../state/task.ts'
 import { putNode, updateCampaign, updateNode, updateTaskPart } from '../state/updates.ts'
-import { leasesOf } from '../state/votes.ts'
 import { limitBuffer } from './buffers.ts'
-import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
+import { JOB_FILTERS, LASTING_JOB_FILTERS, TASK_FILTERS } from './eligibility.ts'
 
 export type NodeFilter = (node: NodeRecord) => boolean
 
@@ -15,11 +14,6 @@ export type NodeFilter = (node: NodeRecord) => boolean
 const MAX_SLOTS = 64
 /** Maximum uncommitted leases per node, even for the fastest nodes. This limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
-/**
- * A node gets work only if its consent is valid for at least this much longer. The consent need not cover a task's whole
- * time limit, because most tasks finish sooner and longer ones save checkpoints. A ten-minute trial would get no work.
- */
-const MIN_CONSENT_LEFT: Milliseconds = 60_000
 /** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
 export const SPARE_LEASE_WAIT: Milliseconds = 30_000
 /** A lease waits for the previous assignment and commitment, and for its own messages. More leases hide that time. */
@@ -103,13 +97,7 @@ function evictNode(ctx: StepContext, id: NodeId): void {
 
 /** Whether the node could work for this campaign, now or after a back-off. */
 export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  return (
-    node.present &&
-    credibilityOf(node) > CREDIBILITY.refuted &&
-    node.reputation >= state.config.minReputation &&
-    node.consentExpires > now + Math.min(state.config.wallTime, MIN_CONSENT_LEFT) &&
-    now < (node.deadline ?? Number.POSITIVE_INFINITY)
-  )
+  return !LASTING_JOB_FILTERS.some(({ rejects }) => rejects(node, now, state))
 }
 
 /** Whether an absent node could work for this campaign again. */
@@ -119,7 +107,7 @@ export function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
 }
 
 export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  return isEligibleForCampaign(state, node, now) && now >= node.backoffUntil && !node.isBehind
+  return !JOB_FILTERS.some(({ rejects }) => rejects(node, now, state))
 }
 
 /** Whether a node that is present passes the filter. */
@@ -139,25 +127,14 @@ export function someNodeCanTake(ctx: StepContext, task: TaskRecord, fits: NodeFi
   return someNodeMatches(ctx, (node) => fits(node) && canTake(node))
 }
 
-/**
- * Whether the node may get the task. The node must hold no replica of the task, under any identity, and must have attempts left.
- * No reachable node of its site may hold one. The task must not be known to exceed the limits of the node's consent.
- */
+/** Whether the node may get the task, now or after a back-off. */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
-  if ((task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
-  const misfit = task.attempts.misfits[node]
-  if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
-  const predecessors = state.nodes[node]?.predecessors
-  const voter = voterOf(state, node)
-  return !leasesOf(state, task).some(
-    (lease) =>
-      lease.node === node || predecessors?.includes(lease.node) || (lease.site === voter && !lease.away),
-  )
+  return !TASK_FILTERS.some(({ rejects }) => rejects(node, task, state, Number.POSITIVE_INFINITY))
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */
 export function canTakeTaskNow({ state, now }: StepContext, task: TaskRecord, node: NodeId): boolean {
-  return now >= (task.attempts.tried[node]?.until ?? 0) && isEligibleForTask(state, task, node)
+  return !TASK_FILTERS.some(({ rejects }) => rejects(node, task, state, now))
 }
 
 /**

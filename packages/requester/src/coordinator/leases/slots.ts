@@ -11,7 +11,7 @@ const MEDIAN_FACTOR = 2
  * verified results. The claim of a trusted or own node is not limited.
  */
 export function limitClaimedSlots(nodes: readonly NodeRecord[]): (node: NodeRecord) => number {
-  const median = Uint8Array.from(nodes, ({ slots }) => slots).sort()[nodes.length >> 1] ?? 0
+  const median = new Uint8Array(nodes.map(({ slots }) => slots)).sort()[nodes.length >> 1] ?? 0
   const usual = Math.max(MIN_BELIEVED_SLOTS, MEDIAN_FACTOR * median)
   return ({ slots, isOwn, isTrusted, verified = 0 }) =>
     slots <= usual + verified || isOwn || isTrusted ? slots : usual + verified
