@@ -1,7 +1,7 @@
 ------------------------------ MODULE Referee ------------------------------
 \* A campaign whose requester settles disagreements by computing tasks itself, with any number of liars. Leases and
 \* commitments are those of Replication; here a node simply answers. The code is in
-\* packages/requester/src/coordinator/verification/refereed-decision.ts and review.ts. A probe is an Answer to a task that the requester has
+\* packages/requester/src/coordinator/verification/rules/ and review.ts. A probe is an Answer to a task that the requester has
 \* computed. An overloaded referee (backlog.ts) is left out: OneHonestAnswerSuffices does not hold while volunteers settle
 \* its disputes. So are runs beyond the budget. Accept allows more than the code, which needs further votes after collusion.
 EXTENDS Naturals, FiniteSets

@@ -10,11 +10,12 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     [`${COORDINATOR}/leases/failures.ts`, 'if (failures === null) return false', 'return false'],
     [`${COORDINATOR}/leases/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
     [
-      `${COORDINATOR}/verification/failure-verdict.ts`,
-      'const isEstablished =',
+      `${COORDINATOR}/verification/rules/failure.ts`,
+      'const reports:',
       `const failed = Object.values(task.attempts.tried).filter(({ failures }) => failures >= 4)
-      if (task.leases.length === 0 && failed.length >= 2 * state.config.f + 3) return true
-      const isEstablished =`,
+      if (task.leases.length === 0 && failed.length >= 2 * state.config.f + 3)
+        return { kind: 'undecidable', reason: describeFailure(failure) }
+      const reports:`,
     ],
   ],
   'recalled-audits': [
@@ -24,9 +25,9 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   'lost-backup': [
     [
-      `${COORDINATOR}/verification/refereed-decision.ts`,
-      'const isFull =',
-      'if (stages.live.length > 0) return WAITING\nconst isFull =',
+      `${COORDINATOR}/verification/rules/auditor.ts`,
+      "name: 'no-auditor',",
+      "when: ({ stages }) => stages.live.length > 0, outcome: waitFor('auditor') }, {",
     ],
   ],
   'slow-backups': [
@@ -82,7 +83,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   'one-vote-suffices': [
     [
-      `${COORDINATOR}/verification/refereed-decision.ts`,
+      `${COORDINATOR}/verification/rules/task.ts`,
       'hasQuorum = leading.length > config.f',
       'hasQuorum = leading.length > 0',
     ],

@@ -13,9 +13,9 @@ export const MISTAKES: readonly (SourceMutation & { readonly mistake: string; re
     },
     {
       mistake: 'the majority decides although there is a referee',
-      file: 'packages/requester/src/coordinator/verification/refereed-decision.ts',
-      replace: 'if (second.length > 0) return',
-      with: 'if (second.length >= leading.length && second.length > 0) return',
+      file: 'packages/requester/src/coordinator/verification/rules/task.ts',
+      replace: '({ second }) => second.length > 0',
+      with: '({ leading, second }) => second.length >= leading.length && second.length > 0',
       ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
       refused: { event: 'accepted' },
     },

@@ -22,8 +22,8 @@ import {
   parseCompositeNumber,
 } from '@askee/proofs'
 import type { CampaignSpec } from '../api.ts'
+import { DEFAULT_REFEREE_SHARE } from '../coordinator/state/referee-budget.ts'
 import type { AdaptiveSettings, RefereeSettings } from '../coordinator/state/types.ts'
-import { DEFAULT_REFEREE_SHARE } from '../coordinator/verification/referee.ts'
 import type { TaskModuleInfo } from './task-module.ts'
 
 type Spec = Omit<CampaignSpec, 'inputs' | 'module'>

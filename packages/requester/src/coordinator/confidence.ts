@@ -1,8 +1,8 @@
+import { refereeBudget } from './state/referee-budget.ts'
 import type { CoordinatorState } from './state/state.ts'
 import type { AcceptedTask, TaskRecord } from './state/task.ts'
 import { hasRelaxedAudits, RELAXED_AUDIT_INTERVAL } from './verification/own-nodes.ts'
 import { SPOT_CHECK_RATE_DENOMINATOR } from './verification/provisional.ts'
-import { refereeBudget } from './verification/referee.ts'
 
 /** How thoroughly a campaign's results were verified. */
 export interface VerificationStats {

@@ -14,13 +14,13 @@ import { type CampaignRouter, createRouter } from '@askee/routing'
 import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
 import { initialCoordinatorState } from '../../src/coordinator/records.ts'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/state/events.ts'
+import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/state/referee-budget.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
 } from '../../src/coordinator/state/state.ts'
 import { unreplicatedLeases } from '../../src/coordinator/verification/provisional.ts'
-import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/verification/referee.ts'
 import { reportLeasesToRouter } from '../../src/volunteers/routing-feedback.ts'
 
 /** Consecutive confirmed results after which these tests trust a node. */

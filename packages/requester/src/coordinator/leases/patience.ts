@@ -4,11 +4,11 @@ import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from '../state/context.ts'
 import { isCredible } from '../state/credibility.ts'
+import { canRefereeRun } from '../state/referee-budget.ts'
 import type { LeaseRecord } from '../state/state.ts'
 import type { FailureRecord, OpenTask } from '../state/task.ts'
 import { MAX_RESERVATION } from '../state/timing.ts'
 import { leasesByStage, leasesOf } from '../state/votes.ts'
-import { canRefereeRun } from '../verification/referee.ts'
 import { isLagging, isLate } from './lateness.ts'
 import {
   isEligibleForCampaign,

@@ -3,6 +3,7 @@ import type { Milliseconds } from '@askee/core'
 import { maxReplicas, requestReplicas } from '../leases/replicas.ts'
 import type { StepContext } from '../state/context.ts'
 import { hasOwnVote } from '../state/credibility.ts'
+import { AUDIT_BUDGET_FRACTION, isRefereeBusy, mayUseReferee } from '../state/referee-budget.ts'
 import type { CoordinatorState } from '../state/state.ts'
 import type { OpenTask, TaskRecord } from '../state/task.ts'
 import type { RefereeSettings } from '../state/types.ts'
@@ -10,7 +11,7 @@ import { updateReferee, updateTask, updateTaskPart } from '../state/updates.ts'
 import { type Leases, leasesByStage, longestTimeToCommit, startOf } from '../state/votes.ts'
 import { drawExtraAudit } from './notices.ts'
 import { isDrawnForOwnAudit } from './own-nodes.ts'
-import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
+import { requestReferee } from './referee.ts'
 
 const MAX_VOLUNTEER_RATE = 0.1
 /** The probability of a volunteer audit in any campaign once collusion has been detected. */
@@ -25,7 +26,7 @@ const EARLY_ANSWER: Milliseconds = 600_000
  * is accepted. Always false after the referee's first run in the campaign, which shows how long a task really takes.
  */
 export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
-  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0 || hasOwnVote(state, task, votes)) return false
+  if (!mayUseReferee(state, task, 'quick-first-answers') || hasOwnVote(state, task, votes)) return false
   const hasStraggler = state.plan.awaitsStragglers && leasesByStage(state, task).live.length > 0
   return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
@@ -80,25 +81,19 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
   const commitments = votes.map(({ id, commitment }) => `${id}/${commitment?.hash}`).sort()
   const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
   const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
-  const isIdle = referee.running === undefined
+  const isIdle = !isRefereeBusy(state)
   const isDrawn =
-    canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
+    mayUseReferee(state, task, 'random-audit') &&
+    forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
   if (isIdle && (isDrawn || isSuspicious)) {
     updateTaskPart(ctx, task, 'review', { audit: 'referee' })
-    auditByReferee(ctx, task)
+    requestReferee(ctx, task, isDrawn ? 'random-audit' : 'quick-first-answers')
   } else if (isDrawn || forVolunteer < volunteerRate(state)) {
     if (isDrawn) updateReferee(ctx, { hasDelegatedAudit: true })
     updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
     updateTask(ctx, task, { needsAuditor: true })
     updateReferee(ctx, { volunteerAudits: referee.volunteerAudits + 1 })
   } else updateTaskPart(ctx, task, 'review', { audit: 'none' })
-}
-
-/** Starts an audit unless the referee is busy. */
-export function auditByReferee(ctx: StepContext, task: OpenTask): void {
-  if (ctx.state.referee.running !== undefined) return
-  updateReferee(ctx, { audits: (ctx.state.referee.audits ?? 0) + 1 })
-  startRefereeRun(ctx, task.index)
 }
 
 function volunteerRate({ config, plan, referee }: CoordinatorState): number {

@@ -2,11 +2,11 @@ import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from '../state/context.ts'
 import { CREDIBILITY, credibilityOf } from '../state/credibility.ts'
 import { meetsEnginePolicy } from '../state/engines.ts'
+import { refereeBudget } from '../state/referee-budget.ts'
 import type { CoordinatorState, LeaseRecord } from '../state/state.ts'
 import type { OpenTask, TaskRecord } from '../state/task.ts'
 import { updateReferee } from '../state/updates.ts'
 import { groupVotes, leasesByStage } from '../state/votes.ts'
-import { refereeBudget } from './referee.ts'
 
 /** Disputes wait for the referee as long as it needs at most this many runs for all of them, or at most this much time. */
 const MAX_BACKLOG_RUNS = 10
@@ -83,4 +83,9 @@ export function tallyCredibleVotes(
   const winners = first?.votes ?? []
   const missing = config.f + 2 - (first?.weight ?? 0) + (second?.weight ?? 0)
   return { winners, missing: Math.max(missing, meetsEnginePolicy(config, winners) ? 0 : 1) }
+}
+
+/** The number of replicas with which the leading result could reach that lead. */
+export function countDecidingReplicas(state: CoordinatorState, revealed: readonly LeaseRecord[]): number {
+  return revealed.length + tallyCredibleVotes(state, revealed).missing
 }

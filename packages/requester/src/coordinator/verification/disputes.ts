@@ -1,8 +1,9 @@
 import { settleLease } from '../leases/leases.ts'
 import type { StepContext } from '../state/context.ts'
 import { CREDIBILITY, credibilityOf } from '../state/credibility.ts'
-import type { LeaseRecord } from '../state/state.ts'
+import type { CoordinatorState, LeaseRecord } from '../state/state.ts'
 import { disputingLeasesOf, NO_DISPUTE, type OpenTask, type TaskRecord } from '../state/task.ts'
+import type { DisputingLeasePair } from '../state/types.ts'
 import { updateTask } from '../state/updates.ts'
 import {
   groupVotes,
@@ -20,18 +21,26 @@ export function awaitOrStartDispute(ctx: StepContext, task: OpenTask, stages: Le
 
 /** Starts a dispute between two different results of a task. Returns false if their nodes cannot take part. */
 export function startDispute(ctx: StepContext, task: OpenTask, revealed: Leases): boolean {
-  const { config, nodes } = ctx.state
-  if (config.disputes === undefined || task.dispute.kind !== 'none') return false
-  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
-  if (task.checkpoints.unconfirmed !== null) return false
-  const canDispute = ({ node, isSettled, isResumed }: LeaseRecord): boolean | undefined =>
-    !isSettled && !isResumed && nodes[node]?.present && nodes[node].features?.includes('disputes')
-  const [one, other] = groupVotes(revealed).flatMap((group) => group.find(canDispute) ?? [])
-  if (one === undefined || other === undefined) return false
-  const leases = [one.id, other.id] as const
+  const leases = findDisputants(ctx.state, task, revealed)
+  if (leases === undefined) return false
   updateTask(ctx, task, { dispute: { kind: 'running', leases } })
   ctx.effects.push({ type: 'dispute', task: task.index, leases })
   return true
+}
+
+/** Returns two leases with different results whose nodes can compare their traces. */
+export function findDisputants(
+  { config, nodes }: CoordinatorState,
+  task: OpenTask,
+  revealed: Leases,
+): DisputingLeasePair | undefined {
+  if (config.disputes === undefined || task.dispute.kind !== 'none') return undefined
+  // A node that resumed from one other node's checkpoint may have signed a result that its own trace refutes.
+  if (task.checkpoints.unconfirmed !== null) return undefined
+  const canDispute = ({ node, isSettled, isResumed }: LeaseRecord): boolean | undefined =>
+    !isSettled && !isResumed && nodes[node]?.present && nodes[node].features?.includes('disputes')
+  const [one, other] = groupVotes(revealed).flatMap((group) => group.find(canDispute) ?? [])
+  return one && other && [one.id, other.id]
 }
 
 /** Discards the votes of nodes that are refuted. Without a referee, only a fraud proof refutes a vote. */

@@ -21,14 +21,11 @@ const MIN_PROBE_WAIT: Milliseconds = 600_000
 export function probeVoters(ctx: StepContext, votes: Leases): boolean {
   const { state, now } = ctx
   const { probeTask } = state.referee
-  const wait = Math.max(MIN_PROBE_WAIT, state.config.policy.stragglerFactor * (typicalTurnaround(state) ?? 0))
-  let isPending = false
   for (const vote of votes) {
     const node = state.nodes[vote.node]
     if (probeTask === undefined || node === undefined || node.hasPassedProbe) continue
-    const probe = state.leases.ofNode(node.id).find(({ isProbe }) => isProbe)
-    if (probe !== undefined) isPending ||= now - probe.issued < wait
-    else if (
+    if (state.leases.ofNode(node.id).some(({ isProbe }) => isProbe)) continue
+    if (
       !vote.hasCausedProbe &&
       !state.isHeld &&
       isNodeAvailable(state, node, now) &&
@@ -37,8 +34,17 @@ export function probeVoters(ctx: StepContext, votes: Leases): boolean {
       const id = new SeededIdGenerator(`${state.config.referee?.secret}/probe/${vote.id}/${now}`).leaseId()
       issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
       updateLease(ctx, vote, { hasCausedProbe: true })
-      isPending = true
     }
   }
-  return isPending
+  return awaitsProbe(ctx, votes)
+}
+
+/** Whether one of these voters has an unanswered probe that is not overdue. */
+export function awaitsProbe({ state, now }: StepContext, votes: Leases): boolean {
+  const wait = Math.max(MIN_PROBE_WAIT, state.config.policy.stragglerFactor * (typicalTurnaround(state) ?? 0))
+  return votes.some(({ node }) => {
+    if (state.nodes[node]?.hasPassedProbe) return false
+    const probe = state.leases.ofNode(node).find(({ isProbe }) => isProbe)
+    return probe !== undefined && now - probe.issued < wait
+  })
 }

@@ -15,10 +15,8 @@ import {
   settleAcceptedTask,
 } from '../decision.ts'
 import { discardRefutedVotes } from '../disputes.ts'
-import { isTooQuick, mayBeInvented } from '../invented-answers.ts'
+import { mayBeInvented } from '../invented-answers.ts'
 import { probeQuarantinedNodes } from '../notices.ts'
-import { probeVoters } from '../probes.ts'
-import { startRefereeRun } from '../referee.ts'
 import { findUnanimousQuorum, nextRefereedTaskAction } from '../refereed-decision.ts'
 import {
   markNodeSuspect,
@@ -50,13 +48,10 @@ export const REFEREE_ARBITER: Arbiter = {
 function decide(ctx: StepContext, task: OpenTask): void {
   discardRefutedVotes(ctx, task)
   const stages = leasesByStage(ctx.state, task)
-  const quick = stages.revealed.filter((vote) => !vote.isSettled && isTooQuick(ctx.state, vote))
-  if (quick.length > 0) probeVoters(ctx, quick)
   const next = nextRefereedTaskAction(ctx, task, stages)
   if (next.kind === 'accepted') {
     const contested = task.reference === null && stages.revealed.length > next.winners.length
-    if (mayBeInvented(ctx.state, task, next.winners)) startRefereeRun(ctx, task.index)
-    else acceptResult(ctx, task, next.winners, contested ? { contested } : {})
+    acceptResult(ctx, task, next.winners, contested ? { contested } : {})
   } else if (next.kind === 'undecidable') markUndecidable(ctx, task, next.reason)
   else if (next.kind === 'no-quorum') seekQuorum(ctx, task, stages)
 }
