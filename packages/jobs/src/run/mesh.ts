@@ -1,10 +1,9 @@
-import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { adviseOnMemory, explainTraps, formatUndecidedReasons } from '../campaign/advice.ts'
+import { formatUndecidedReasons } from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { resendLostBlocks } from '../campaign/lost-blocks.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
@@ -16,9 +15,8 @@ import {
 } from '../campaign/send.ts'
 import type { NativeCheck } from '../comparison/check.ts'
 import { readCreatedFiles } from '../comparison/native-run.ts'
-import { type Emit, type JobContext, note, warning } from '../events.ts'
+import { type Emit, type JobContext, note } from '../events.ts'
 import type { RunOptions } from '../options.ts'
-import { phrase } from '../phrase.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
 import {
@@ -29,16 +27,10 @@ import {
   reserveResultNames,
   updateResultTimestamps,
 } from '../planning/tasks.ts'
-import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { ResultCollector } from '../results/collector.ts'
 import { withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
-import {
-  createFileSaver,
-  emitOutput,
-  ignoreAcceptedExitCode,
-  suggestOkExitOption,
-} from '../results/outputs.ts'
+import { createFileSaver, emitOutput, ignoreAcceptedExitCode } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectResultChange } from '../results/verify.ts'
@@ -46,6 +38,7 @@ import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from
 import { FolderJob } from './folder-job.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
 import { reconcileEntry } from './reconcile.ts'
+import { formatSummary, reportProblems } from './report.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
@@ -419,8 +412,8 @@ class MeshRun {
 
   /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
   async conclude(): Promise<boolean> {
-    const { limits, work, options } = this.#plan
-    const { endings, outOfFuelAfter, lackedMemory, firstFailure } = this.#collector
+    const { options } = this.#plan
+    const { endings } = this.#collector
     const confidence = await this.#job.summarize(
       this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
     )
@@ -435,54 +428,12 @@ class MeshRun {
       name: task.name,
       failure: ignoreAcceptedExitCode(this.entryOf(task)?.failure, options.okExit),
     }))
-    const failed = ended.filter(({ failure }) => typeof failure === 'string')
-    const undecided = ended.filter(({ failure }) => failure === undefined).length
-    for (const { name, failure } of failed.slice(0, 10))
-      this.#emit(note('task-failed', `${escapeTerminalText(name)}: ${failure}`))
-    if (failed.length > 10) this.#emit(note('task-failed', `… and ${failed.length - 10} more that failed`))
-    const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
-    const failures = failed.map(({ failure }) => failure ?? null)
-    for (const line of explainTraps(failures, context)) this.#emit(note('advice', line))
-    if (lackedMemory)
-      this.#emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
-    const paths =
-      firstFailure && adviseOnAbsolutePaths(firstFailure, this.#plan.task.module, options.absoluteFiles)
-    if (paths !== undefined) this.#emit(note('advice', paths))
-    for (const line of suggestOkExitOption(failures, options.okExit)) this.#emit(note('advice', line))
-    const { outputDir } = options
-    if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)
-      this.#emit(
-        note(
-          'advice',
-          'After you fix the program, --retry-failed keeps the successful results and runs only the rest.',
-        ),
-      )
-    if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
-      this.#emit(
-        warning(
-          'legacy-results',
-          'an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
-        ),
-      )
-    const changed = this.changed.size
-    for (const [name, change] of [...this.changed].slice(0, 10))
-      this.#emit(note('changed-result', `${escapeTerminalText(name)}.out ${change}`))
-    if (changed > 10) this.#emit(note('changed-result', `… and ${changed - 10} more that were changed`))
-    const where = outputDir === undefined ? '' : ` in ${escapeTerminalText(outputDir)}`
-    const counts = [
-      `${ended.length - undecided - failed.length - changed} of ${formatCount(ended.length, 'result')}${where}`,
-    ]
-    if (failed.length > 0)
-      counts.push(
-        `${failed.length} failed${where && ' (see NAME.failed, and NAME.err if there was error output)'}`,
-      )
-    if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
-    if (this.aborted.size > 0) counts.push(`${this.aborted.size} failed without output`)
-    if (undecided > 0) counts.push('the same command retries the others')
+    const run = { ended, changed: this.changed, aborted: this.aborted }
+    reportProblems(run, this.#plan, this.#collector, this.#emit)
     const isAcceptable = await this.#plan.nativeCheck.conclude()
     if (confidence !== undefined) this.#emit(note('confidence', confidence))
-    this.#emit(note('summary', counts.join('; ')))
-    return isAcceptable && failed.length + undecided + changed === 0
+    this.#emit(note('summary', formatSummary(run, options.outputDir)))
+    return isAcceptable && this.changed.size === 0 && ended.every(({ failure }) => failure === null)
   }
 
   /** The task's record entry, if it has the same program, arguments and input. With `retryFailed`, the same row or input file is enough. */
