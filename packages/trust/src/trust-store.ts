@@ -79,7 +79,9 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
 }
 
 /** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
-export function createMemoryTrustStore(clock: Pick<Clock, 'now'>): CampaignTrustStore {
+export function createMemoryTrustStore(
+  clock: Pick<Clock, 'now'>,
+): CampaignTrustStore & Pick<TrustStore, 'move'> {
   const never = () => () => {}
   const unreported = { of: () => createEmptyEvidence(clock.now()) }
   return createTableTrustStore({

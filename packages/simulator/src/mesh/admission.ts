@@ -7,6 +7,8 @@ import { SimulatedVolunteer } from './volunteer.ts'
 
 /** The secret of the invitation that the scenario's volunteers hold. */
 export const MEMBERS_SECRET = 'members'
+export const SITE_SECRET = 'site'
+const SITE = { id: 'site' as NodeId, label: 'site' }
 const SECRETS = { unknown: [], guessed: ['guessed'], withdrawn: ['withdrawn'], removed: [MEMBERS_SECRET] }
 const { assign, savedAssign, resumeAssign } = COMPUTE_PROTOCOL_IDS
 const ASSIGNMENTS: readonly string[] = [assign, savedAssign, resumeAssign]
@@ -20,7 +22,7 @@ export type Outsider = { readonly joinsAt: Milliseconds } & (
 /** Whom a project admits. It admits all of the scenario's volunteers. */
 export interface AdmissionPlan {
   readonly mode: 'anyone' | 'invited' | 'approved'
-  /** The indexes of the volunteers that are the researcher's own. */
+  /** The indexes of the volunteers that are the researcher's own. They include all hosts of the site, or none. */
   readonly own: readonly number[]
   readonly outsiders: readonly Outsider[]
 }
@@ -33,7 +35,7 @@ export class SimulatedAdmission {
   readonly #plan: AdmissionPlan
   readonly #neverAdmitted = new Set<NodeId>()
   readonly #removed = new Set<NodeId>()
-  readonly #decided = new Set<NodeId>()
+  readonly #decided = new Set<string>()
   /** The inputs that could be fetched at the last poll without an assignment. Its event follows the lease a little later. */
   #unexplained = new Set<string>()
   #hasInvited = false
@@ -72,21 +74,33 @@ export class SimulatedAdmission {
       const limits = { until: world.time.now() + 365 * DAY, maxMachines: null, isOwn: false }
       for (const secret of [MEMBERS_SECRET, ...SECRETS.withdrawn])
         admission.addInvitation({ id: secret, secret, ...limits })
+      const host = this.#volunteers.findIndex(({ init }) => init.knownBy === 'site')
+      if (host >= 0)
+        admission.addInvitation({
+          ...limits,
+          id: SITE.id,
+          secret: SITE_SECRET,
+          site: SITE,
+          isOwn: own.includes(host),
+        })
       admission.withdrawInvitation('withdrawn')
       this.#hasInvited = true
     }
     for (const machine of [...this.#volunteers, ...this.outsiders.keys()]) {
       const node = machine.identity.id
-      if (this.#neverAdmitted.has(node) || this.#removed.has(node)) continue
+      if (this.#neverAdmitted.has(node) || this.#removed.has(node) || machine.init.knownBy === 'site')
+        continue
+      // A decision must move with the standing.
+      const member = machine.init.knownBy ? machine.name : node
       const outsider = this.outsiders.get(machine)
       if (outsider?.kind === 'removed' && outsider.removedAt <= world.elapsed) {
         world.log('requester', `removes ${machine.name}`)
         admission.change(node, { decision: 'removed' })
         this.#removed.add(node)
-      } else if (!this.#decided.has(node)) {
+      } else if (!this.#decided.has(member)) {
         const isOwn = own.includes(this.#volunteers.indexOf(machine))
         admission.change(node, { isOwn, decision: mode === 'approved' ? 'approved' : null })
-        this.#decided.add(node)
+        this.#decided.add(member)
       }
     }
   }

@@ -26,7 +26,7 @@ export const CLAIM_CHEATS = [
   ...(['false-failure', 'patient-failure', 'false-cpu-time', 'false-slots', 'false-start'] as const),
   ...(['refuser', 'withholder', 'plotter', 'poisoner', 'renamer'] as const),
 ] as const
-export type Cheat = FaultKind | (typeof CLAIM_CHEATS)[number] | 'hog'
+export type Cheat = FaultKind | (typeof CLAIM_CHEATS)[number] | 'hog' | 'faulty'
 /** The cheats whose machine returns under a new identity after an accusation. */
 export const RENAMING_CHEATS: readonly Cheat[] = ['coalition', 'returner', 'renamer']
 
@@ -133,7 +133,7 @@ export class Cheater {
   #chooseLie(task: number): number {
     const cheats = [...this.#cheats]
     const isLie =
-      this.has('liar', 'copier', 'colluder', 'returner') ||
+      this.has('liar', 'copier', 'colluder', 'returner', 'faulty') ||
       cheats.some((cheat) =>
         cheat === 'coalition' || cheat === 'plotter'
           ? this.#coalition.lies(cheat, task)

@@ -202,7 +202,12 @@ export abstract class Computer<S extends Service> {
 
   /** Restarts the machine with an empty disk and new keys. */
   protected reinstall(): void {
-    const restart = this.kill()
+    this.reinstallAfter(this.kill())
+  }
+
+  /** @param restart ends the fault that keeps the machine off */
+  protected reinstallAfter(restart: () => void): void {
+    this.#endProcess()
     this.disk.erase()
     this.identity = createIdentity(this.random)
     this.owner = createIdentity(this.random)

@@ -102,6 +102,7 @@ export class ProjectChecks {
   }
 
   #onAssigned(task: number, node: NodeId): void {
+    this.#checkSuccessor(node)
     if (this.#assigned.has(task)) return
     this.#assigned.add(task)
     const { volunteers, world } = this.#requester
@@ -118,9 +119,25 @@ export class ProjectChecks {
       world.violated(`the honest ${volunteer?.name} is accused`)
   }
 
-  /** The number of identities that have lied. */
+  /** The name under which the project must count a machine's votes, if it can connect the machine's identities. */
+  #voterOf(machine: string): string | undefined {
+    const knownBy = this.#volunteers.find(({ name }) => name === machine)?.init.knownBy
+    return knownBy === 'site' ? knownBy : knownBy && machine
+  }
+
+  /** A machine whose standing moves must not shed an accusation. */
+  #checkSuccessor(node: NodeId): void {
+    const { volunteers, accused, world } = this.#requester
+    const machine = volunteers.get(node)
+    if (machine?.cheater === undefined || this.#voterOf(machine.name) !== machine.name) return
+    if (accused.values().some((other) => other !== node && volunteers.get(other) === machine))
+      world.violated(`${machine.name} gets a task, although its earlier identity was accused`)
+  }
+
+  /** The number of voters that have lied. */
   #countLiars(): number {
-    return [...this.#requester.volunteers].filter(([id, { cheater }]) => cheater?.liars.has(id)).length
+    const liars = [...this.#requester.volunteers].filter(([id, { cheater }]) => cheater?.liars.has(id))
+    return new Set(liars.map(([id, { name }]) => this.#voterOf(name) ?? id)).size
   }
 
   /** Only a lie can take back an accepted result. */
@@ -140,7 +157,11 @@ export class ProjectChecks {
   #checkEnd(job: Job, { report, wrong }: JobEnd): void {
     const { world } = this.#requester
     const liars = this.#countLiars()
-    if (wrong > 0 && liars <= (job.assurance === 'adaptive' ? 0 : job.f))
+    const isOwnFaulty = this.#volunteers.some(({ name, cheater }) => cheater && this.#own.includes(name))
+    // Only a sample of an own machine's results is checked.
+    if (wrong > 0 && isOwnFaulty && report.accused.length > 0)
+      world.violated(`${wrong} results stay wrong, although the faulty machine was caught`)
+    if (wrong > 0 && !isOwnFaulty && liars <= (job.assurance === 'adaptive' ? 0 : job.f))
       world.violated(`${liars} liars were enough for a wrong result`)
     for (const { index, state, reason } of report.tasks) {
       const task = job.tasks[index] as SimulatedTask
@@ -156,9 +177,10 @@ export class ProjectChecks {
   #checkVotes({ f, assurance }: Job, { id }: SimulatedTask): void {
     const { accounts, world } = this.#requester
     const { finishedBy, isRefereed } = accounts.of(id)
-    if (isRefereed || assurance === 'adaptive' || finishedBy.length > f) return
+    const votes = new Set(finishedBy.map((name, index) => this.#voterOf(name) ?? index)).size
+    if (isRefereed || assurance === 'adaptive' || votes > f) return
     if (assurance === 'strict' || !finishedBy.some((name) => this.#own.includes(name)))
-      world.violated(`task ${id} has a result after ${finishedBy.length} computations`)
+      world.violated(`task ${id} has a result after ${votes} independent computations`)
   }
 
   /** A campaign that has finished has had its audits, unless it is so small that chance may have spared it. */

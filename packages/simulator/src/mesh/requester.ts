@@ -6,6 +6,7 @@ import {
   createTrustBasedRouter,
   createTrustComponents,
   createTrustObserver,
+  type PersonalityClaim,
   type Requester,
 } from '@askee/compute'
 import { resolveRequesterInit } from '@askee/compute/machines'
@@ -22,7 +23,7 @@ import {
   type TaskId,
 } from '@askee/core'
 import { DAY, GIB, SECOND } from '@askee/core/units'
-import { type CampaignTrustStore, createMemoryTrustStore } from '@askee/trust'
+import { createMemoryTrustStore } from '@askee/trust'
 import { WorkAccounts } from './accounts.ts'
 import { type Cheater, Coalition } from './cheating.ts'
 import { type Agent, type AgentParts, Computer } from './computer.ts'
@@ -44,6 +45,8 @@ export interface Job extends JobInit {
   readonly submittedAt: Milliseconds
   /** Set once the researcher's command has recorded the campaign's id. */
   campaign?: CampaignId
+  /** For how long the volunteers had done their part while the referee was busy, with this job or another. */
+  refereeWait?: Milliseconds
   end?: JobEnd
 }
 
@@ -78,7 +81,9 @@ export class SimulatedRequester extends Computer<Requester> {
   readonly revocations = { count: 0, delays: [] as Milliseconds[] }
   protected readonly role = 'requester'
   /** It outlives the agent's process, like the agent's database of trust. */
-  readonly #trust: CampaignTrustStore
+  readonly #trust: ReturnType<typeof createMemoryTrustStore>
+  /** Each personality's latest claim, like the agent's record of its partners. */
+  readonly #claims = new Map<NodeId, PersonalityClaim>()
   readonly #jobsByCampaign = new Map<string, Job>()
   readonly #revokedAt = new Map<string, Milliseconds>()
 
@@ -160,6 +165,7 @@ export class SimulatedRequester extends Computer<Requester> {
         ...createTrustComponents(this.#trust),
         routes: createTrustBasedRouter(this.#trust),
         verifyToken: createTokenVerifier({ clock, revocations, statuses: exchange }),
+        verifyPersonality: (announcement) => this.#readClaim(announcement),
         checkExecutor,
         ...(this.link.line && { results: this.disk.openBlocks('results') }),
       },
@@ -171,6 +177,11 @@ export class SimulatedRequester extends Computer<Requester> {
         announceLongest: Math.max(DEFAULTS.announceLongest, 20 * tick),
       },
     )
+    requester.admission.setMoveHandler((from, to) => {
+      this.world.log(this.name, `moves the standing of ${this.volunteers.get(to)?.name}`)
+      this.#trust.move(from, to)
+      return { tasks: 0, taskTime: 0 }
+    })
     requester.onEvent(createTrustObserver(this.#trust, clock))
     requester.onEvent((event) => this.#onEvent(requester, event))
     revocations.onRevoked(({ tokens }) => {
@@ -190,10 +201,18 @@ export class SimulatedRequester extends Computer<Requester> {
     }
   }
 
+  /** Simulated announcements have no signature. */
+  #readClaim(announcement: Uint8Array): [PersonalityClaim, PersonalityClaim | undefined] {
+    const claim: PersonalityClaim = JSON.parse(Buffer.from(announcement).toString())
+    const previous = this.#claims.get(claim.personality)
+    this.#claims.set(claim.personality, claim)
+    return [claim, previous]
+  }
+
   /** Submits a job, and records its id a little later. Until then, a kill makes the researcher repeat the command. */
   #send(agent: Agent<Requester>, job: Job): void {
     const { service, process } = agent
-    const { tasks, timeLimit, submittedAt: _, ...verification } = job
+    const { tasks, timeLimit, submittedAt: _, refereeWait: __, ...verification } = job
     const outputBytes = tasks.reduce((max, task) => Math.max(max, task.outputBytes ?? 0), 1024)
     const request = {
       ...verification,

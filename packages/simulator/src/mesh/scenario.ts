@@ -1,6 +1,6 @@
 import type { createWorker } from '@askee/compute'
 import { errorText, type Milliseconds } from '@askee/core'
-import { type AdmissionPlan, MEMBERS_SECRET, SimulatedAdmission } from './admission.ts'
+import { type AdmissionPlan, MEMBERS_SECRET, SITE_SECRET, SimulatedAdmission } from './admission.ts'
 import type { Computer, Service } from './computer.ts'
 import { type LineInit, SimulatedLine } from './line.ts'
 import { ProjectChecks } from './project-checks.ts'
@@ -24,7 +24,7 @@ export type Fault = {
   readonly beforeTaskEnd?: Milliseconds
 } & (
   | { readonly kind: 'kill' | 'shutdown' | 'sleep' | 'stall' | 'partition' | 'full-disk' | 'revoke' }
-  | { readonly kind: 'pause' | 'finish' | 'freeze' | 'hold' | 'cancel' }
+  | { readonly kind: 'pause' | 'finish' | 'freeze' | 'hold' | 'cancel' | 'replace' }
   | { readonly kind: 'overload'; readonly callbackTime: Milliseconds; readonly share: number }
   | { readonly kind: 'clock-jump'; readonly offset: Milliseconds }
 )
@@ -72,7 +72,12 @@ export async function runScenario(
   const secrets = plan?.mode === 'invited' ? [MEMBERS_SECRET] : []
   const volunteers = scenario.volunteers.map(
     (init, index) =>
-      new SimulatedVolunteer(requester, `v${index}`, { ...init, secrets }, options.createReleasedWorker),
+      new SimulatedVolunteer(
+        requester,
+        `v${index}`,
+        { ...init, secrets: init.knownBy === 'site' ? [SITE_SECRET] : secrets },
+        options.createReleasedWorker,
+      ),
   )
   if (scenario.lines) {
     const lines = [scenario.lines.requester, ...scenario.lines.volunteers]
@@ -115,6 +120,7 @@ export async function runScenario(
     checks.poll()
     secondChecks?.poll()
     admission?.poll()
+    for (const project of requester.projects) countRefereeWait(project, volunteers, POLL_TICKS * world.tick)
   })
   const planned = [...scenario.jobs, ...(scenario.secondProject ? [scenario.secondProject] : [])]
   const tasks = planned.reduce((sum, job) => sum + job.tasks.length, 0)
@@ -167,8 +173,25 @@ function inject(fault: Fault, machine: Computer<Service>): () => void {
       return machine.interrupt(fault.kind)
     default:
       if (!(machine instanceof SimulatedVolunteer)) throw new TypeError(`a requester cannot ${fault.kind}`)
+      if (fault.kind === 'replace') return machine.replace()
       if (fault.kind === 'revoke') return machine.revoke()
       return machine.pause(({ pause: 'nothing', finish: 'begun', freeze: 'frozen' } as const)[fault.kind])
+  }
+}
+
+/** Adds `span` to each job whose tasks volunteers have all computed and no longer run, if the referee is busy. */
+function countRefereeWait(
+  { agent, jobs, accounts }: SimulatedRequester,
+  volunteers: readonly SimulatedVolunteer[],
+  span: Milliseconds,
+): void {
+  if (!agent?.sandbox.runs.size) return
+  const running = new Set(
+    volunteers.flatMap((one) => [...(one.agent?.sandbox.runs ?? [])].map(({ task }) => task.id)),
+  )
+  for (const job of jobs) {
+    const isWaiting = !job.end && job.tasks.every(({ id }) => accounts.of(id).begun > 0 && !running.has(id))
+    if (isWaiting) job.refereeWait = (job.refereeWait ?? 0) + span
   }
 }
 

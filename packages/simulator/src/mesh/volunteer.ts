@@ -1,7 +1,7 @@
 import { type AllowedWorkLevel, createWorker, type Worker, type WorkerInit } from '@askee/compute'
 import { type ConsentRegistry, type ConsentTerms, createConsentInventory } from '@askee/consent'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
-import type { Milliseconds, NodeId } from '@askee/core'
+import { type Milliseconds, type NodeId, type Timestamp, utf8 } from '@askee/core'
 import { DAY, GIB, MINUTE, SECOND } from '@askee/core/units'
 import { type Cheat, Cheater, RENAMING_CHEATS } from './cheating.ts'
 import { type Agent, type AgentParts, Computer } from './computer.ts'
@@ -33,6 +33,8 @@ export interface VolunteerInit extends VolunteerLimits {
   readonly isReleased?: boolean
   /** The secrets of the private invitations that it presents. Default: none. */
   readonly secrets?: readonly string[]
+  /** What connects its identities: it is a host of the project's site, or its owner restores its personality. Default: nothing. */
+  readonly knownBy?: 'site' | 'personality'
 }
 
 /** A volunteer's computer: the product's worker and consents, and what its owner can do to them. */
@@ -48,6 +50,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
   readonly #createWorker: typeof createWorker
   #revocations = 0
   #hasComputed = false
+  #installedAt: Timestamp = 0
 
   constructor(
     requester: SimulatedRequester,
@@ -91,6 +94,15 @@ export class SimulatedVolunteer extends Computer<Worker> {
     })
   }
 
+  /** Stops the agent, as at the end of a cluster's job, or loses its disk. The returned function starts it with a new identity. */
+  replace(): () => void {
+    const restart = this.init.knownBy === 'site' ? this.shutDown() : this.kill()
+    return () => {
+      this.#installedAt = this.world.time.now()
+      this.reinstallAfter(restart)
+    }
+  }
+
   /** Whether a task has used CPU time since the last call. */
   hasComputedSincePoll(): boolean {
     const hasComputed = this.#hasComputed
@@ -132,7 +144,8 @@ export class SimulatedVolunteer extends Computer<Worker> {
   protected createService(parts: AgentParts, executor: SimulatedSandbox): Worker {
     const { consents, database, mesh } = parts
     const { tick } = this.world
-    const { slots, isTab, isReleased, secrets = [] } = this.init
+    const { slots, isTab, isReleased, knownBy, secrets = [] } = this.init
+    const claim = { personality: this.name, node: mesh.self, since: this.#installedAt }
     const options: WorkerInit = isTab ? { queue: 2 * slots, share: 1 } : {}
     const checkpointPeriod = Math.max(MINUTE, CHECKPOINT_TICKS * tick)
     this.#requester.volunteers.set(mesh.self, this)
@@ -145,7 +158,12 @@ export class SimulatedVolunteer extends Computer<Worker> {
         uses: consents,
         holdings: createConsentInventory(database),
         hasLiveConsent: (peer) => consents.hasLiveConsent(peer),
-        credentials: () => ({ name: null, secrets, certificate: null }),
+        credentials: () => ({
+          name: knownBy === 'site' ? this.name : null,
+          secrets,
+          certificate: null,
+          personality: knownBy === 'personality' ? utf8(JSON.stringify(claim)) : null,
+        }),
       },
       {
         journal: isReleased ? ':memory:' : 'ledger',
