@@ -1,0 +1,29 @@
+import { defineConfig } from 'vitest/config'
+import type { TestSpecification } from 'vitest/node'
+import { LongestFirst, ROOT } from '../tiers/tiers.ts'
+
+class ShortestFirst extends LongestFirst {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    return (await super.sort(files)).reverse()
+  }
+}
+
+/** The tests that are near the guards. */
+export default defineConfig({
+  root: ROOT,
+  test: {
+    include: [
+      'packages/{requester,consent}/test/**/*.test.ts',
+      'packages/compute/test/{admission,admitted-work,cancel,campaign,checkpoints,claims,provisional,sites}*.test.ts',
+    ],
+    exclude: ['**/*.heavy.test.ts'],
+    globalSetup: 'test/memory-disk.ts',
+    setupFiles: ['test/seed.ts', 'test/mutation/setup.ts'],
+    sequence: { sequencer: ShortestFirst },
+    experimental: { viteModuleRunner: false },
+    isolate: false,
+    maxWorkers: 1,
+    expect: { poll: { timeout: 60_000 } },
+    testTimeout: 240_000,
+  },
+})
