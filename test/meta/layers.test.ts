@@ -55,6 +55,20 @@ describe('the architecture layers', () => {
     expect(sources.flatMap((file) => findUpward(file, dependenciesOf(file)))).toEqual([])
   })
 
+  it('also hold between the folders of the coordinator', () => {
+    const root = 'packages/requester/src/coordinator/'
+    const folders = ['state/', 'leases/', 'verification/', 'placement/', '']
+    const levelOf = (file: string): number => folders.findIndex((folder) => file.startsWith(root + folder))
+    const files = sources.filter((file) => file.startsWith(root))
+    expect(new Set(files.map(levelOf)).size).toBe(folders.length)
+    const upward = files.flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(/from '(\.[^']+)'/g)]
+        .filter(([, path = '']) => levelOf(posix.join(file, '..', path)) > levelOf(file))
+        .map(([, path]) => `${file} imports ${path}`),
+    )
+    expect(upward).toEqual([])
+  })
+
   it('allow declared dependencies only on lower layers', () => {
     const manifests = new Set(sources.map((file) => `${file.split('/', 2).join('/')}/package.json`))
     const upward = [...manifests].flatMap((file) => {
