@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Agent, JobEvent, JobOptions } from '../../apps/cli/bin/api.js'
 import { connect } from '../../apps/cli/src/api.ts'
+import { createClient } from '../../apps/cli/src/commands/client.ts'
 import {
   ASKEE_BIN_PATH,
   askee,
@@ -17,7 +18,7 @@ import { AgentMeshFixture, type InProcessAgent, waitForCondition } from './mesh.
 const mesh = new AgentMeshFixture()
 const at = (name: string): string => join(mesh.directory, name)
 const TIMEOUT = 120_000
-const LEND = ['lend', at('site.txt'), '--slots', '1']
+const LEND = ['lend', at('site.txt'), '--slots', '1', '--name', 'rack 7']
 const env = { TMPDIR: at('tmp'), ASKEE_CACHE: at('cache') }
 let researcher: InProcessAgent
 let agent: Agent
@@ -85,6 +86,15 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
       .poll(agent.volunteers, { timeout: TIMEOUT })
       .toMatchObject([{ label: 'campus', siteNodes: 1 }])
   })
+
+  it.runIf(process.platform === 'linux')(
+    "CMP-22 presents its host's name in a form that the project accepts",
+    async () => {
+      const [folder = ''] = readdirSync(at('tmp'))
+      const client = createClient({ control: join(at('tmp'), folder, 'control.sock') })
+      expect(await client.participation()).toMatchObject({ name: 'rack-7' })
+    },
+  )
 
   it('CLI-2 yields each result and failure once, also when it resumes', async () => {
     for (const _ of ['first', 'resumed']) {

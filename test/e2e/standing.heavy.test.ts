@@ -1,9 +1,11 @@
+import { join } from 'node:path'
 import { HOUR } from '@askee/core/units'
 import type { Executor } from '@askee/sandbox'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { NO_OPERATION } from '../../apps/cli/src/simulate/design/tasks.ts'
 import { withOutcome } from '../../apps/cli/src/simulate/faults/executor.ts'
 import { describeWorkState, getMessages } from '../../apps/dashboard/src/i18n/all.ts'
+import { askee } from './askee.ts'
 import { findAccessibilityViolations, isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from './browser/window.ts'
 import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
@@ -43,10 +45,8 @@ async function expectRightResults({ client }: InProcessAgent, id: string): Promi
 const row = async ({ client }: InProcessAgent, { node }: InProcessAgent) =>
   (await client.volunteers({ search: node })).volunteers[0]
 
-/** A lab whose only machine has bad memory, and is quarantined in a job that still waits. */
-async function catchFaultyMachine(name: string) {
-  const hardware = { isFaulty: true }
-  const executor = (honest: Executor): Executor => ({
+function corruptResults(hardware: { isFaulty: boolean }) {
+  return (honest: Executor): Executor => ({
     ...honest,
     execute: async (request) =>
       withOutcome(await honest.execute(request), (outcome) =>
@@ -55,6 +55,12 @@ async function catchFaultyMachine(name: string) {
           : outcome,
       ),
   })
+}
+
+/** A lab whose only machine has bad memory, and is quarantined in a job that still waits. */
+async function catchFaultyMachine(name: string) {
+  const hardware = { isFaulty: true }
+  const executor = corruptResults(hardware)
   const project = await mesh.host(`${name}-project`)
   const machine = await mesh.host(`${name}-machine`, [], {}, { executor })
   await agree(machine, (await project.client.createInvitation({ ...TERMS, private: { own: true } })).link)
@@ -133,6 +139,54 @@ it.skipIf(!isChromiumInstalled)('TRU-7 both windows and the tray show a quaranti
     await browser.close()
   }
 })
+
+it.skipIf(!isChromiumInstalled)(
+  "CMP-22 the command and the window name a site's faulty host",
+  async () => {
+    const project = await mesh.host('site-project')
+    const run = async (...args: string[]) => askee([...args, '--data', join(mesh.directory, 'site-project')])
+    const { stdout: link } = await run(
+      'invite',
+      'create',
+      '--site',
+      'campus',
+      '--own',
+      '--purpose',
+      TERMS.purpose,
+    )
+    for (const [index, name] of ['n07', 'n07', 'n08', 'n09'].entries()) {
+      const node = await mesh.host(
+        `site-${index}`,
+        [],
+        {},
+        { executor: corruptResults({ isFaulty: name === 'n07' }) },
+      )
+      await node.client.setMachineName({ name })
+      await agree(node, link.trim())
+    }
+    const site = async () => (await project.client.volunteers()).volunteers[0]
+    await expect.poll(site, { timeout: 60_000 }).toMatchObject({ siteNodes: 4 })
+    const job = await submit(project, 240)
+    await expectRightResults(project, job)
+    const notice = /host n07 gave wrong results/
+    expect((await run('results', job)).stderr).toMatch(notice)
+    expect((await run('volunteers')).stdout).toMatch(notice)
+    const browser = await openChromium()
+    try {
+      for (const [screen, id] of [
+        ['campaign', job],
+        ['volunteer', (await site())?.node],
+      ]) {
+        const page = await openDashboardPage(project, browser, `${screen}/${id}`)
+        await page.getByText(notice).waitFor()
+        await saveScreenshot(page, `faulty-host-${screen}`)
+      }
+    } finally {
+      await browser.close()
+    }
+  },
+  480_000,
+)
 
 describe.skipIf(releasedVersionSkipReason() !== undefined)('version 0.3.0', () => {
   it('CON-9 PER-7 works as either peer, and its duplicates end and its members move', async () => {

@@ -2,16 +2,30 @@ import type { ConfidenceView } from './api/campaigns.ts'
 
 type Figures = Omit<ConfidenceView, 'summary'>
 
+const MAX_LISTED_HOSTS = 10
+
 /** Adds a summary to a campaign's confidence figures. */
 export function addConfidenceSummary(figures: Figures): ConfidenceView {
-  const { results, audited, lies, recomputed, corrected, own = 0 } = figures
+  const { results, audited, lies, recomputed, corrected, own = 0, faultyHosts } = figures
   const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
   const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
   const basis =
     own === 0
       ? ''
       : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own machines alone, which is trusted not to cheat.`
-  return { ...figures, summary: `${done}${changed}; ${boundOf(figures)}.${basis}` }
+  const hosts = faultyHosts ? ` ${describeFaultyHosts(faultyHosts)}` : ''
+  return { ...figures, summary: `${done}${changed}; ${boundOf(figures)}.${basis}${hosts}` }
+}
+
+/** Names the hosts of a site that gave wrong results, and the remedy. */
+export function describeFaultyHosts(hosts: readonly string[]): string {
+  const [noun, pronoun] = hosts.length === 1 ? ['host', 'it'] : ['hosts', 'them']
+  return `The cluster's ${noun} ${listHosts(hosts)} gave wrong results. Ask the cluster's operator to take ${pronoun} out of service.`
+}
+
+/** Lists the first few hosts. */
+export function listHosts(hosts: readonly string[]): string {
+  return hosts.slice(0, MAX_LISTED_HOSTS).join(', ') + (hosts.length > MAX_LISTED_HOSTS ? ', …' : '')
 }
 
 function boundOf({ results, audited, wrongAtMost, refereed, own = 0 }: Figures): string {
@@ -34,8 +48,9 @@ export function mergeConfidenceReports(
 ): ConfidenceView | undefined {
   const known = reports.filter((report) => report !== undefined)
   if (known.length === 0) return undefined
-  const sum = (field: Exclude<keyof Figures, 'corrected'>): number =>
+  const sum = (field: Exclude<keyof Figures, 'corrected' | 'faultyHosts'>): number =>
     known.reduce((total, report) => total + (report[field] ?? 0), 0)
+  const faultyHosts = [...new Set(known.flatMap((report) => report.faultyHosts ?? []))]
   return addConfidenceSummary({
     results: sum('results'),
     audited: sum('audited'),
@@ -46,6 +61,7 @@ export function mergeConfidenceReports(
     refereed: sum('refereed'),
     refereeBudget: sum('refereeBudget'),
     ...(sum('own') > 0 && { own: sum('own') }),
+    ...(faultyHosts.length > 0 && { faultyHosts }),
   })
 }
 

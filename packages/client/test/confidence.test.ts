@@ -41,3 +41,18 @@ it.each([
     expect(mergeConfidenceReports([report, report])?.summary).toContain(text)
   },
 )
+
+it('CMP-22 the summary of a job names each faulty host of its campaigns once', () => {
+  const done = {
+    results: 50,
+    audited: 4,
+    lies: 1,
+    recomputed: 40,
+    corrected: [],
+    wrongAtMost: 9,
+    refereed: 1,
+    refereeBudget: 3,
+  }
+  const reports = [['n7'], ['n7', 'n9']].map((faultyHosts) => addConfidenceSummary({ ...done, faultyHosts }))
+  expect(mergeConfidenceReports(reports)?.summary).toContain('hosts n7, n9 gave wrong results')
+})

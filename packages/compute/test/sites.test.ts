@@ -108,6 +108,19 @@ describe('the nodes of a site', () => {
     expect(admission.members()).toMatchObject([{ node: site }])
   })
 
+  it.each([
+    ['n07.hpc.example', 'n07.hpc.example'],
+    ['n07 is fine.\u001b[2J', undefined],
+  ])('CMP-22 have a host only if their name is a plain one (%j)', async (name, host) => {
+    const { admission } = await startProject()
+    const node = 'node' as NodeId
+    const invitations = [
+      { key: invitationKeyOf(SECRET), proof: proveInvitation(SECRET, cluster.requesterIdentity.id, node) },
+    ]
+    ;(admission as AdmissionRegistry).apply(node, { v: 2, name, invitations, certificate: null })
+    expect(admission.members().find((member) => member.node === node)).toMatchObject({ name, host })
+  })
+
   it('OPS-5 take one place, and leave no record once they and their campaigns are gone', async () => {
     const { requester, admission, site } = await startProject(true, 'journal')
     const deleted: NodeId[] = []

@@ -8,7 +8,7 @@ import { count, messages, moment, roughSpan, span } from '../i18n/index.ts'
 import { describeTransfer } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { InvitationCard } from '../volunteers/invitation.tsx'
-import { WaitingVolunteers } from '../volunteers/manage.tsx'
+import { describeFaultyHosts, WaitingVolunteers } from '../volunteers/manage.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskBar } from './task-bar.tsx'
 import { type ReplaceInput, TaskList } from './task-list.tsx'
@@ -138,6 +138,7 @@ export function ProgressDetails(props: {
               <summary>{text.confidence.audits(confidence)}</summary>
               <p>{describeBound(confidence)}</p>
             </details>
+            {confidence.faultyHosts && <p role="alert">{describeFaultyHosts(confidence.faultyHosts)}</p>}
             {confidence.corrected.length > 0 && (
               <p role="alert">{text.saveAgain(confidence.corrected.length)}</p>
             )}

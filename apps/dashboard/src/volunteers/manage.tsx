@@ -1,5 +1,6 @@
 import {
   type ControlClient,
+  listHosts,
   MAX_MACHINE_NAME_LENGTH,
   type VolunteerChange,
   type VolunteerView,
@@ -19,8 +20,13 @@ export function volunteerName({ label, name }: VolunteerView): string | undefine
   return label ?? (name === undefined ? undefined : messages.quoted(name))
 }
 
+export function describeFaultyHosts(hosts: readonly string[]): string {
+  return messages.admission.faultyHosts({ count: hosts.length, hosts: listHosts(hosts) })
+}
+
 /** The reason and the end of a standing that the volunteer's state does not explain. */
-function describeStanding({ standing }: VolunteerView): string | undefined {
+function describeStanding({ standing, faultyHosts }: VolunteerView): string | undefined {
+  if (faultyHosts) return describeFaultyHosts(faultyHosts)
   const reason = lookUp(messages.admission.standings, standing?.status ?? '')
   return reason && standing?.until ? `${reason} ${messages.why.excludedUntil(standing.until)}` : reason
 }

@@ -191,6 +191,8 @@ const confidenceSchema = z.object({
   refereeBudget: z.number().int(),
   /** The number of results that rest on one of the researcher's own machines alone. Omitted if 0. */
   own: z.number().int().optional(),
+  /** The hosts of sites that gave a wrong result, as they name themselves. Omitted if there is none. */
+  faultyHosts: z.array(z.string()).optional(),
   /** A one-sentence summary of these figures. */
   summary: z.string(),
 })

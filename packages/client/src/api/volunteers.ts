@@ -67,6 +67,8 @@ const volunteerSchema = z.object({
   own: z.literal(true).optional(),
   /** Set for a site, whose nodes share this entry: how many of them are connected. */
   siteNodes: z.number().int().optional(),
+  /** The site's hosts on which a node is excluded for a wrong result, as they name themselves. Omitted if there is none. */
+  faultyHosts: z.array(z.string()).optional(),
   transfers: transfersSchema,
 })
 export type VolunteerView = z.output<typeof volunteerSchema>

@@ -50,6 +50,8 @@ const MAX_MOVES = 32
 const MAX_CLOCK_SKEW = DAY
 /** How long a machine's report that it has stopped counts. The machine repeats it at least once an hour. */
 const STOP_REPORT_LIFETIME = 2 * HOUR
+/** Reports quote a host's name, so other text does not count as one. */
+const HOST_NAME = /^[\w.-]+$/
 
 type Components = Pick<
   RequesterComponents,
@@ -174,6 +176,12 @@ export class AdmissionRegistry implements Admission {
     return this.#store?.members.get(node)?.site
   }
 
+  /** The machine on which a site's node reports that it runs. */
+  hostOf(node: NodeId): string | undefined {
+    const { site, name = '' } = this.#store?.members.get(node) ?? {}
+    return site !== undefined && HOST_NAME.test(name) ? name : undefined
+  }
+
   /** Deletes the records of the sites' nodes that are gone. One that returns presents its invitation again. */
   pruneSiteNodes(isGone: (node: NodeId) => boolean): void {
     const store = this.#opened()
@@ -293,7 +301,18 @@ export class AdmissionRegistry implements Admission {
       const [status, isOwn] = [this.#overallStatus(node, modes), this.isOwn(node)]
       const seen = this.#applicants.get(node)?.seen ?? created
       const standing = this.standingOf(node, modes)
-      return { node, status, standing, name, label, decision, invitation, isOwn, seen, ...(site && { site }) }
+      return {
+        node,
+        status,
+        standing,
+        name,
+        label,
+        decision,
+        invitation,
+        isOwn,
+        seen,
+        ...(site && { site, host: this.hostOf(node) }),
+      }
     })
   }
 

@@ -57,6 +57,8 @@ export interface Member {
   readonly isOwn: boolean
   /** The site that it belongs to. A site's own entry names itself. */
   readonly site?: NodeId | undefined
+  /** The site's machine on which it runs, by its own report. */
+  readonly host?: string | undefined
   /** When it last applied, or else when its record was created. */
   readonly seen: Timestamp
 }

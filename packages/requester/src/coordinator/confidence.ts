@@ -23,6 +23,8 @@ export interface VerificationStats {
   readonly refereeBudget: number
   /** Number of results that rest on one of the researcher's own nodes alone. Absent when 0. */
   readonly own?: number
+  /** The hosts of sites whose nodes were proven wrong. Absent if there is none. */
+  readonly faultyHosts?: string[]
 }
 
 /** One minus the confidence level. */
@@ -69,6 +71,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
   const escaping =
     boundEscapingResults(others, exposureToAudits(state, others), alpha) +
     boundEscapingResults(own, exposureToOwnAudits(state, own), alpha)
+  const faultyHosts = [...new Set(state.accusations.flatMap(({ node }) => state.nodes[node]?.host ?? []))]
   return {
     results,
     audited: countAudits(others) + countAudits(own),
@@ -79,6 +82,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     refereed: state.referee.computed + (state.referee.failures ?? 0),
     refereeBudget: refereeBudget(state),
     ...(count.own > 0 && { own: count.own }),
+    ...(faultyHosts.length > 0 && { faultyHosts }),
   }
 }
 

@@ -158,6 +158,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
     allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
   const site = ctx.admission.siteOf(from)
+  const host = ctx.admission.hostOf(from)
   const failures = ctx.routes.met(from, site ?? grantor)
   await ctx.loop.feed(campaign, {
     type: 'offered',
@@ -167,6 +168,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     consentExpires: expires,
     operator: site ?? grantor,
     ...(site && { site }),
+    ...(host && { host }),
     reputation,
     engine: capabilities.engine,
     slots: capabilities.slots,

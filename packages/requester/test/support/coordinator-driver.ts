@@ -68,7 +68,7 @@ export class CoordinatorDriver {
 
   /**
    * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate an older node that does
-   * not report its engine. A name such as `cluster/1` belongs to a site.
+   * not report its engine. A name such as `cluster/1` belongs to a site, and `cluster/1@h` runs on its host `h`.
    */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly ProtocolFeature[] = []): void {
     this.feed({
@@ -78,6 +78,7 @@ export class CoordinatorDriver {
       consentExpires: this.now + 10_000_000,
       operator: `owner of ${name}` as NodeId,
       ...(name.includes('/') && { site: name.split('/')[0] as NodeId }),
+      ...(name.includes('@') && { host: name.split('@')[1] as string }),
       reputation: 1,
       ...(engine === undefined ? {} : { engine }),
       features,

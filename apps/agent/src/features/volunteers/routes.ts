@@ -147,9 +147,15 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
   return members.flatMap((member) => {
     if (member.site === undefined) return toView(member)
     if (member.site !== member.node) return []
-    const nodes = (bySite.get(member.site) ?? []).map(toView)
-    return sumUpSite(toView(member), nodes, (node) => mesh.isConnected(node as NodeId))
+    const nodes = bySite.get(member.site) ?? []
+    const site = sumUpSite(toView(member), nodes.map(toView), (node) => mesh.isConnected(node as NodeId))
+    const faultyHosts = [...new Set(nodes.filter(hasGivenWrongResult).flatMap(({ host }) => host ?? []))]
+    return { ...site, ...(faultyHosts.length > 0 && { faultyHosts }) }
   })
+}
+
+function hasGivenWrongResult({ standing: { status } }: Member): boolean {
+  return status === 'quarantined' || status === 'isolated'
 }
 
 /** One entry for a site: the time of all its nodes, and the CPUs and the most active state of the connected ones. It shows any node's exclusion. */

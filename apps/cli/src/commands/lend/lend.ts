@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Agent, AgentInit } from '@askee/agent'
+import { MAX_MACHINE_NAME_LENGTH } from '@askee/client'
 import {
   AskeeError,
   type Milliseconds,
@@ -35,6 +36,7 @@ const MAX_SOCKET_FOLDER = 70
 
 interface LendOptions extends Pick<AgentCommandOptions, 'network' | 'executor' | 'slots'> {
   readonly acceptTerms?: string
+  readonly name?: string
   readonly idle: Milliseconds
   readonly time?: Milliseconds
   readonly memoryMb?: number
@@ -59,6 +61,10 @@ export function createLendCommand(): Command {
       '--memory-mb <MiB>',
       "memory of the node and its tasks (default: the job's)",
       createIntegerParser(1, 2 ** 24),
+    )
+    .option(
+      '--name <name>',
+      "the host's name, which the researcher sees after a wrong result (default: the system's)",
     )
     .addOption(createNetworkKindOption())
     .addOption(createExecutorOption())
@@ -110,6 +116,11 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
     const client = createClient({ control: agent.socket })
     // An open project would take an offer before it knows the node's site.
     await client.pause({ until: 'resumed' })
+    // A project accepts only these characters in a host's name.
+    const name = (options.name || hostname() || 'unnamed')
+      .replace(/[^\w.-]/g, '-')
+      .slice(0, MAX_MACHINE_NAME_LENGTH)
+    await client.setMachineName({ name })
     const { id, requester } = await client.join(link)
     await client.agree(
       id,
@@ -122,7 +133,9 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
     const time = Number.isFinite(endsAt)
       ? ` for ${formatDuration(Math.max(0, endsAt - systemClock.now()))}`
       : ''
-    printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
+    printNote(
+      `lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}, as the host ${name}`,
+    )
     const limits = { idle: options.idle, endsAt, stopping }
     const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork()).catch(
       async (error: unknown) => {

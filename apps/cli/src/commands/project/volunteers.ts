@@ -1,4 +1,5 @@
 import {
+  describeFaultyHosts,
   MAX_VOLUNTEER_PAGE,
   VOLUNTEER_SORTS,
   VOLUNTEER_STATES,
@@ -96,10 +97,10 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
   const end = offset + volunteers.length
   const next = end < matches ? `; for the next page, add --offset ${end}` : ''
   const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
-  const standings = volunteers.flatMap(({ node, standing }) =>
+  const standings = volunteers.flatMap(({ node, standing, faultyHosts }) =>
     standing === undefined || standing.status === 'admitted'
       ? []
-      : `\n\n${node}: ${describeStanding(standing)}`,
+      : `\n\n${node}: ${faultyHosts ? escapeTerminalText(describeFaultyHosts(faultyHosts)) : describeStanding(standing)}`,
   )
   const transfers = volunteers
     .flatMap(({ node, transfers = [] }) =>

@@ -82,6 +82,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
   }
   admission: {
     waiting: (computers: number) => string
+    faultyHosts: (values: { count: number; hosts: string | number }) => string
   }
   formErrors: Record<string, string>
 }>

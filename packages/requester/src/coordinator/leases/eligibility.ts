@@ -1,9 +1,10 @@
 /** The placement filters that also decide whether a task can still find a node. The others are in `placement/filters.ts`. */
 
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { CREDIBILITY, credibilityOf, voterOf } from '../state/credibility.ts'
-import type { CoordinatorState, NodeRecord } from '../state/state.ts'
+import { CREDIBILITY, credibilityOf, suspectHostOf, voterOf } from '../state/credibility.ts'
+import type { CoordinatorState, LeaseRecord, NodeRecord } from '../state/state.ts'
 import type { TaskRecord } from '../state/task.ts'
+import { leasesOf } from '../state/votes.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 
 /**
@@ -109,5 +110,17 @@ export const TASK_FILTERS = [
         const lease = state.leases.get(id)
         return lease?.site !== undefined && !lease.away && lease.site === voterOf(state, node)
       }),
+  },
+  {
+    name: 'same-host',
+    description:
+      "The node's site has given a wrong result, and another node on its host has answered the task or is computing it.",
+    appliesTo: (_, { referee }) => referee.faultySites !== undefined,
+    rejects(node, task, state) {
+      const host = suspectHostOf(state, node)
+      const isOnHost = (lease: LeaseRecord): boolean =>
+        !lease.away && suspectHostOf(state, lease.node) === host
+      return host !== undefined && leasesOf(state, task).some(isOnHost)
+    },
   },
 ] as const satisfies readonly TaskFilter[]

@@ -43,6 +43,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     consentExpires: event.consentExpires,
     operator: event.operator,
     ...(event.site && { site: event.site }),
+    ...(event.host && { host: event.host }),
     reputation: event.reputation,
     engine: event.engine ?? null,
     ...(event.features === undefined || event.features.length === 0 ? {} : { features: event.features }),

@@ -11,7 +11,7 @@ import {
   startTogether,
 } from '../placement/assignment.ts'
 import type { StepContext, VerificationPolicy } from '../state/context.ts'
-import { CREDIBILITY, credibilityOf } from '../state/credibility.ts'
+import { CREDIBILITY, credibilityOf, isFaultySite } from '../state/credibility.ts'
 import type { EventOf } from '../state/events.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state/state.ts'
 import { soleLeaseOf } from '../state/task.ts'
@@ -98,9 +98,12 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
  * Nodes whose result may be accepted without a second replica. A node that has withheld a result is not among them, because a
  * cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
  */
-function trustedNodes({ nodes, referee }: CoordinatorState, event: EventOf<'assign'>): ReadonlySet<NodeId> {
+function trustedNodes(state: CoordinatorState, event: EventOf<'assign'>): ReadonlySet<NodeId> {
+  const { nodes, referee } = state
   const required = referee.hasConspiracy ? CREDIBILITY.own : CREDIBILITY.unproven
-  const suspects = Object.values(nodes).filter((node) => node.isSecretive || credibilityOf(node) < required)
+  const suspects = Object.values(nodes).filter(
+    (node) => node.isSecretive || credibilityOf(node) < required || isFaultySite(state, node.site),
+  )
   const { trusted = new Set() } = event
   return suspects.length === 0 ? trusted : trusted.difference(new Set(suspects.map(({ id }) => id)))
 }

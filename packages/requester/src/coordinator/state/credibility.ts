@@ -37,8 +37,26 @@ export function isOwnNode(node: NodeRecord | undefined): boolean {
   return credibilityOf(node) === CREDIBILITY.own
 }
 
-/** The nodes of one site are one voter. Own nodes are not, because they are compared only to find faulty hardware. */
+/** Whether a node of the site has given a wrong result. Its host may have worked under any of the site's identities. */
+export function isFaultySite({ referee }: CoordinatorState, site: NodeId | undefined): boolean {
+  return site !== undefined && referee.faultySites?.includes(site) === true
+}
+
+/** Identifies the node's host if its site is faulty. A node that names no host counts as a separate one. */
+export function suspectHostOf(
+  state: CoordinatorState,
+  id: NodeId,
+  site = state.nodes[id]?.site,
+): string | undefined {
+  return isFaultySite(state, site) ? `${site}/${state.nodes[id]?.host ?? id}` : undefined
+}
+
+/**
+ * The nodes of one site are one voter, unless they are compared only to find faulty hardware. That holds for own nodes, and for
+ * a faulty site in a campaign that expects no liar.
+ */
 export function voterOf(state: CoordinatorState, id: NodeId, site = state.nodes[id]?.site): NodeId {
+  if (state.config.f === 0 && isFaultySite(state, site)) return id
   return site === undefined || isOwnNode(state.nodes[id]) ? id : site
 }
 
@@ -80,15 +98,29 @@ export function quorumFor(state: CoordinatorState, task: TaskRecord, votes: read
   return hasOwnVote(state, task, votes) ? 1 : state.config.f + 1
 }
 
+/** Whether one host of a faulty site could have corrupted all these votes, directly or through the checkpoint that they resumed from. */
+function restsOnSuspectHost(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
+  if (state.referee.faultySites === undefined) return false
+  const authors = new Set(task.checkpoints.agreed?.authors?.map((id) => suspectHostOf(state, id)))
+  const sources = votes.map(({ node, site, isResumed }) => [
+    suspectHostOf(state, node, site),
+    ...(isResumed && authors.size === 1 ? authors : []),
+  ])
+  return (
+    sources[0]?.some((host) => host !== undefined && sources.every((hosts) => hosts.includes(host))) ?? false
+  )
+}
+
 /**
  * Whether a result with these equal votes must be computed once more. It stands if an own node voted for it, or an
  * auditor and f others that are not doubted. Otherwise a doubted voter puts it in doubt, and so does any collusion.
- * Once collusion is known, f no longer bounds the liars, so the auditor needs f+1 others.
+ * Once collusion is known, f no longer bounds the liars, so the auditor needs f+1 others. One host of a faulty site never suffices.
  */
 export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
   const levels = votes.map((vote) => credibilityOfVote(state, task, vote))
   const [lowest, highest] = [Math.min(...levels), Math.max(...levels)]
   if (lowest === CREDIBILITY.refuted || highest <= CREDIBILITY.probation) return true
+  if (restsOnSuspectHost(state, task, votes)) return true
   if (highest === CREDIBILITY.own) return false
   // They voted as own nodes, and have been disowned.
   const voters = new Set(votes.map(({ node, site }) => site ?? node)).size

@@ -26,6 +26,7 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       operator: NodeId
       /** The cluster that the node is borrowed from. All its nodes are one voter. */
       site?: NodeId
+      host?: string
       reputation: number
       /** The engine that the node reports. */
       engine?: EngineName

@@ -262,6 +262,8 @@ export interface NodeRecord {
   readonly operator: NodeId
   /** The cluster that the node is borrowed from. */
   readonly site?: NodeId
+  /** The site's machine on which the node runs, by its own report. */
+  readonly host?: string
   readonly reputation: number
   /** The engine that the node reports, if any. */
   readonly engine: EngineName | null

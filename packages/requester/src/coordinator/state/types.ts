@@ -69,6 +69,8 @@ export interface RefereeState {
   readonly running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   readonly hasConspiracy?: true
+  /** The sites of which a node has given a wrong result. */
+  readonly faultySites?: readonly NodeId[]
   /** The index of the next accepted result to re-examine after a node came under suspicion; absent when there is none. */
   readonly reviewFrom?: number
   /** Set if another node came under suspicion during the re-examination, which must then be repeated. */

@@ -175,10 +175,13 @@ export function accuseNode(
   putAccusation(ctx, ctx.state.accusations.length, accusation)
   ctx.effects.push({ type: 'accused', accusation })
   ctx.verification.arbiter.onAccused?.(ctx, lease)
-  const node = ctx.state.nodes[lease.node]
-  if (node === undefined || node.accused) return
-  updateNode(ctx, node, { accused: true })
-  dropUncommittedLeases(ctx, lease.node, 'accused')
+  if (ctx.state.nodes[lease.node]?.accused) return
+  // The node's standing may have moved since it answered.
+  const lineage = Object.values(ctx.state.nodes).filter(
+    ({ id, predecessors }) => id === lease.node || predecessors?.includes(lease.node),
+  )
+  for (const node of lineage) updateNode(ctx, node, { accused: true })
+  for (const { id } of lineage) dropUncommittedLeases(ctx, id, 'accused')
 }
 
 /** Handles a reveal that does not match its commitment: the vote is discarded and the commitment is the evidence. */

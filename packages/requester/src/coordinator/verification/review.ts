@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import type { StepContext } from '../state/context.ts'
-import { hasOwnVote, isResultInDoubt } from '../state/credibility.ts'
+import { hasOwnVote, isFaultySite, isResultInDoubt } from '../state/credibility.ts'
 import type { LeaseRecord } from '../state/state.ts'
 import { type AcceptedTask, type OpenTask, type TaskRecord, toOpen } from '../state/task.ts'
 import type { Vote } from '../state/types.ts'
@@ -27,7 +27,7 @@ export function recordAcceptedVote(ctx: StepContext, task: AcceptedTask, lease: 
 }
 
 /** Handles a proven lie: schedules a re-examination of all accepted results, and records collusion if there are signs of it. */
-export function recordLie(ctx: StepContext, { id, node, task: index, vote }: LeaseRecord): void {
+export function recordLie(ctx: StepContext, { id, node, site, task: index, vote }: LeaseRecord): void {
   const { state } = ctx
   const task = state.tasks[index]
   if (task === undefined) return
@@ -40,6 +40,7 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   )
   // One trusted node may have faulty hardware. Two are probably not the only ones.
   if (isShared || others.some(({ accused }) => accused)) recordCollusion(ctx)
+  markSiteFaulty(ctx, site)
   if (liar?.accused) return
   scheduleReview(ctx)
   for (const other of others) {
@@ -53,6 +54,14 @@ export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.accused || node.isDoubted) return
   updateNode(ctx, node, { isDoubted: true })
+  markSiteFaulty(ctx, node.site)
+  scheduleReview(ctx)
+}
+
+/** Puts the results in doubt that one host of the site has computed alone, until the campaign ends. */
+export function markSiteFaulty(ctx: StepContext, site: NodeId | undefined): void {
+  if (site === undefined || isFaultySite(ctx.state, site)) return
+  updateReferee(ctx, { faultySites: [...(ctx.state.referee.faultySites ?? []), site] })
   scheduleReview(ctx)
 }
 

@@ -5,7 +5,7 @@ import type { NodeRecord } from '../state/state.ts'
 import { updateNode } from '../state/updates.ts'
 import { evaluateTask } from './decision.ts'
 import { discardVote } from './disputes.ts'
-import { reopenSuspectResults, scheduleReview } from './review.ts'
+import { markSiteFaulty, reopenSuspectResults, scheduleReview } from './review.ts'
 
 const MARKS = ['isOwn', 'isStopped', 'isTrusted', 'isWatched', 'isReadmitted'] as const
 
@@ -29,6 +29,7 @@ export function markNodes(ctx: StepContext, event: EventOf<'assign'>): void {
     // A certificate that merely expires casts no doubt on earlier results.
     const isDisowned = node.isOwn && !marks.isOwn && disowned?.has(id)
     if (hasReferee && (isDisowned || (marks.isStopped && !node.isStopped))) scheduleReview(ctx)
+    if (hasReferee && marks.isStopped) markSiteFaulty(ctx, node.site)
     updateNode(ctx, node, marks)
   }
 }
