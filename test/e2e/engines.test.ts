@@ -53,12 +53,20 @@ describe('askee campaigns', () => {
       code: 0,
       output: { id: output.campaign, state: 'cancelled', cancelled: 'a wrong input' },
     })
+    expect((await json('jobs', 'story', start, '0')).output).toMatchObject({
+      events: [{ type: 'undecidable' }],
+      gap: null,
+    })
+    const story = async () => (await runAskeeInReusedProcess(['jobs', 'story', start, '0', ...at])).stdout
+    expect(await story()).toMatch(/this machine +decided: no result .*a wrong input/)
+    expect((await json('jobs', 'story', start, '1')).output.error.code).toBe('compute/unknown-task')
     await kill()
     const { client } = await mesh.host('requester', [], { executor: 'portable' })
     expect(await client.campaigns()).toMatchObject([
       { id: output.campaign, state: 'cancelled', undecided: 1 },
     ])
     expect((await client.status()).campaigns).toEqual({ running: [], over: 1 })
+    expect(await story()).toMatch(/^The agent restarted at /)
     // Waiting commands are notified. Cancelling twice succeeds; cancelling an unknown campaign fails.
     const results = await runAskeeInReusedProcess(['results', start, ...at])
     expect(results.code).toBe(1)

@@ -118,6 +118,10 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     ])
     const bars = await page.locator('.bars .unseen').allTextContents()
     expect(bars.reduce((sum, text) => sum + Number(text.split(': ')[1]), 0)).toBe(4)
+    await page.waitForSelector('.job-timeline .lane:has-text("Computing") svg')
+    await page.click('.task-list button:has-text("north.txt")')
+    await page.waitForSelector('.task-story li')
+    expect(await page.textContent('.task-story')).toMatch(/Got the task.*Answered.*Accepted the result/)
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'job')
 

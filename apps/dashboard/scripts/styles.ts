@@ -19,6 +19,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   consent: ['consent/*', 'screens/rules.tsx', 'components/translation-note.tsx'],
   asking: ['volunteers/*', 'invitation/*', 'campaign/progress.tsx', 'components/qr-code.tsx'],
   jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job}.tsx', 'project/helped.tsx'],
+  history: ['campaign/{story,timeline}.tsx'],
   volunteers: ['volunteers/*', 'screens/volunteers.tsx'],
   mesh: ['simulation/*', 'screens/{network,simulation}.tsx', 'components/mesh-picture.tsx'],
   diagrams: ['simulation/*'],

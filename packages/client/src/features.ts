@@ -30,6 +30,8 @@ export const AGENT_FEATURES = [
   'repair',
   /** `f` and `engines` in `POST /v1/campaigns/:id/schedule`. */
   'lowering',
+  /** `GET /v1/campaigns/:id/story` and `/timeline`. */
+  'history',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

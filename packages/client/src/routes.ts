@@ -7,6 +7,7 @@ import { damageRoutes } from './api/damage.ts'
 import { domainRoutes } from './api/domains.ts'
 import { fleetRoutes } from './api/fleet.ts'
 import { hardwareRoutes } from './api/hardware.ts'
+import { historyRoutes } from './api/history.ts'
 import { invitationRoutes } from './api/invitations.ts'
 import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
@@ -44,6 +45,7 @@ export const ROUTES_BY_FEATURE = {
   Runs: runRoutes,
   Jobs: jobRoutes,
   Progress: progressRoutes,
+  History: historyRoutes,
   Volunteers: volunteerRoutes,
   Trust: trustRoutes,
   Behavior: behaviorRoutes,

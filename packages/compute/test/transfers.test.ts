@@ -75,6 +75,12 @@ describe.for(['input', 'result'] as const)('the transfer of a large %s', (kind) 
     await expectFinished(requester, id)
     expectOnce(uplink)
     expect([sender.transfers(), receiver.transfers()]).toEqual([[], []])
+
+    const { events } = requester.history.story(requester.list()[0]!, 0)
+    const transfers = events.flatMap((one) => (one.type === 'transfer' && one.kind === kind ? [one] : []))
+    expect(transfers.reduce((sum, { bytes }) => sum + bytes, 0)).toBeCloseTo(SIZE, -5)
+    expect(transfers.reduce((sum, { durationMs = 0 }) => sum + durationMs, 0)).toBeGreaterThan(5 * MINUTE)
+    expect(events.find(({ type }) => type === 'computing')?.durationMs).toBeLessThan(MINUTE)
   })
 
   it('NET-8 continues after an outage', async () => {

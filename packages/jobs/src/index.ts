@@ -62,7 +62,14 @@ export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
 export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
-export { fetchJobResults, type JobPart, loadJobPart, readOutcome, withOutcome } from './results/fetch.ts'
+export {
+  fetchJobResults,
+  type JobPart,
+  loadJobPart,
+  loadTaskNames,
+  readOutcome,
+  withOutcome,
+} from './results/fetch.ts'
 export { describeFailure, ignoreAcceptedExitCode } from './results/outputs.ts'
 export { RunRecord } from './results/record.ts'
 export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'

@@ -6,6 +6,7 @@ import type { Campaign } from './campaigns/campaign.ts'
 import type { CoordinatorLoop } from './campaigns/loop.ts'
 import type { RequesterComponents } from './components.ts'
 import type { LeaseRecord } from './coordinator/state/state.ts'
+import type { History } from './history/history.ts'
 import type { ResolvedRequesterInit } from './init.ts'
 import type { Journal } from './journal/journal.ts'
 import type { OutputStore } from './transfers/outputs.ts'
@@ -18,6 +19,7 @@ export interface RequesterContext extends RequesterComponents {
   readonly journal: Journal
   readonly outputs: OutputStore
   readonly transfers: TransferMonitor
+  readonly history: History
   readonly loop: CoordinatorLoop
   /** Returns the campaign if it is still running or has undelivered settlements. */
   readonly find: (id: CampaignId) => Campaign | undefined

@@ -21,6 +21,7 @@ import type {
   CampaignRequest,
   CampaignSummary,
   Requester,
+  RequesterHistory,
   TaskNames,
   TaskOverview,
   VolunteerActivity,
@@ -89,6 +90,10 @@ class JournalingRequester implements Requester {
     this.admission = new AdmissionRegistry(components, () =>
       this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign)),
     )
+  }
+
+  get history(): RequesterHistory {
+    return this.#started().ctx.history
   }
 
   async start(signal?: AbortSignal): Promise<void> {

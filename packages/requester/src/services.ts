@@ -6,6 +6,7 @@ import { JobQueue, type JobQueueContext } from './campaigns/jobs.ts'
 import { CoordinatorLoop, type EffectRunner } from './campaigns/loop.ts'
 import type { RequesterComponents } from './components.ts'
 import type { RequesterContext } from './context.ts'
+import { History } from './history/history.ts'
 import { createJournal } from './journal/journal.ts'
 import { JOURNAL_MIGRATIONS } from './journal/migrations.ts'
 import { EffectSender } from './protocol/effect-sender.ts'
@@ -57,15 +58,16 @@ export function openServices(components: Components, owner: Owner): Services {
   admission.open(database)
   const own = { has: (node: NodeId) => admission.isOwn(node) }
   const disowned = { has: (node: NodeId) => admission.isDisowned(node) }
+  const history = new History(components.clock)
   const loop = new CoordinatorLoop(
-    { ...components, journal, log, own, disowned },
+    { ...components, journal, log, own, disowned, history },
     init.commitPeriod,
     carryOut,
   )
   const outputs = new OutputStore(journal, components.results, components.quota, campaigns)
   const find = (id: CampaignId): Campaign | undefined => campaigns.current(id)
-  const transfers = new TransferMonitor(components.clock, loop)
-  const shared = { init, admission, journal, outputs, transfers, loop, find, isRegistered, run }
+  const transfers = new TransferMonitor(components.clock, loop, history)
+  const shared = { init, admission, journal, outputs, transfers, history, loop, find, isRegistered, run }
   const ctx = { ...components, ...shared, campaigns }
   const queue = new JobQueue(ctx, campaignBlocks)
   const checkpoints = new LegacyCheckpointService(ctx)

@@ -12,6 +12,7 @@ import { describeFaultyHosts, WaitingVolunteers } from '../volunteers/manage.tsx
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskBar } from './task-bar.tsx'
 import { type ReplaceInput, TaskList } from './task-list.tsx'
+import { JobTimeline } from './timeline.tsx'
 import { VolunteerSummary } from './volunteers.tsx'
 import {
   type CampaignsWithTasks,
@@ -130,6 +131,7 @@ export function ProgressDetails(props: {
         <FailedTasks tasks={work.tasks} />
         {campaign.state === 'running' && <VolunteerSummary campaign={campaign} waiting={waiting} />}
         <TaskList tasks={work.tasks} onReplace={onReplace} />
+        <JobTimeline key={campaign.id} campaign={campaign.id} isRunning={campaign.state === 'running'} />
         <LostWork work={work} />
         <Throughput work={work} />
         {confidence !== undefined && confidence.results > 0 && (

@@ -4,6 +4,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ErrorAlert, ProgramOutput } from '../components/basics.tsx'
 import { Button, Dropdown, FileButton } from '../components/controls.tsx'
 import { bytes, duration, messages } from '../i18n/index.ts'
+import { TaskStory } from './story.tsx'
 import { TASK_STATES, type Task, type TaskState } from './work.ts'
 
 const FIRST_ROWS = 10
@@ -76,13 +77,9 @@ function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): 
   return (
     <li>
       <span class="only">
-        {task.hasOutput ? (
-          <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            {name}
-          </button>
-        ) : (
-          name
-        )}
+        <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {name}
+        </button>
       </span>
       <span class="quiet">{noteOf(task)}</span>
       {onReplace !== undefined && task.state === 'failed' && (
@@ -95,6 +92,7 @@ function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): 
       )}
       <span class="number">{messages.campaigns.states[task.state]}</span>
       {isOpen && task.hasOutput && <ResultPreview task={task} />}
+      {isOpen && <TaskStory task={task} />}
     </li>
   )
 }

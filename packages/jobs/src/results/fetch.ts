@@ -26,8 +26,17 @@ export interface JobPart {
 export async function loadJobPart(
   client: ControlClient,
   campaign: CampaignSummaryView,
-  { withReplaced = false } = {},
+  options: { withReplaced?: boolean } = {},
 ): Promise<JobPart> {
+  const names = await loadTaskNames(client, campaign, options)
+  return { campaign, ...names, format: campaign.job?.format ?? (await detectFormat(client, campaign.id)) }
+}
+
+export async function loadTaskNames(
+  client: ControlClient,
+  campaign: CampaignSummaryView,
+  { withReplaced = false } = {},
+): Promise<Pick<JobPart, 'names' | 'isNamed'>> {
   const { id, job, outcomes, tasks: length } = campaign
   const given = outcomes && (await client.taskNames(id)).names
   const prefix = job?.id === undefined ? '' : `${id.slice(0, 12)}-`
@@ -36,12 +45,7 @@ export async function loadJobPart(
     : given
   const all = named ?? Array.from({ length }, (_, index) => `${prefix}${index}`)
   const names = new Map(all.flatMap((name, index) => (name === null ? [] : [[index, name] as const])))
-  return {
-    campaign,
-    names,
-    isNamed: given !== undefined,
-    format: job?.format ?? (await detectFormat(client, id)),
-  }
+  return { names, isNamed: given !== undefined }
 }
 
 async function detectFormat(client: ControlClient, id: string): Promise<JobPart['format']> {

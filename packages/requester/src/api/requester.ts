@@ -12,6 +12,7 @@ import type {
   TaskNames,
   TaskOverview,
 } from './campaign.ts'
+import type { RequesterHistory } from './history.ts'
 
 /** A volunteer's offer and current load in one campaign. */
 export interface VolunteerLoad {
@@ -43,6 +44,7 @@ export type VolunteerActivity =
 /** The requester's side: publishes campaigns and decides their results. */
 export interface Requester extends Startable {
   readonly admission: Admission
+  readonly history: RequesterHistory
   /**
    * Validates the module, then signs, journals and announces the campaign.
    * @throws AskeeError `wasm/*` if the module is rejected, `compute/spec` if the request is out of range, `blocks/full`

@@ -6,6 +6,8 @@ import { applyCoordinatorEvent } from '../coordinator/machine.ts'
 import { serializeStateRecords } from '../coordinator/records.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from '../coordinator/state/events.ts'
 import type { StateRecordKey } from '../coordinator/state/types.ts'
+import type { History } from '../history/history.ts'
+import { type Observation, observeStep } from '../history/observations.ts'
 import type { Journal, JournalEntry } from '../journal/journal.ts'
 import { reportLeasesToRouter } from '../volunteers/routing-feedback.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
@@ -19,6 +21,7 @@ export interface CoordinatorLoopComponents extends Pick<RequesterComponents, Loo
   readonly own?: { has(node: NodeId): boolean }
   /** The machines that the researcher has disowned, removed or blocked. */
   readonly disowned?: { has(node: NodeId): boolean }
+  readonly history?: History
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: DeferredSync
@@ -168,7 +171,8 @@ export class CoordinatorLoop {
 
   #acknowledge(stepped: readonly Stepped[]): void {
     this.#scheduleNext()
-    for (const { campaign, effects, changes, pending } of stepped) {
+    for (const { campaign, effects, changes, pending, observations } of stepped) {
+      this.#components.history?.record(campaign, observations)
       for (const { done } of pending) done.resolve()
       this.#carryOut(campaign, effects, changes)
     }
@@ -185,6 +189,7 @@ export class CoordinatorLoop {
     const pending: PendingEvent[] = []
     const effects: CoordinatorEffect[] = []
     const changes = new Set<StateRecordKey>()
+    const observations: Observation[] = []
     const entry = {
       outputs: [] as Uint8Array[],
       files: [] as Digest[],
@@ -198,6 +203,7 @@ export class CoordinatorLoop {
       steps.publish({ event, result })
       if (result.violation !== undefined) violation ??= { violation: result.violation, event: event.type }
       if (!result.changed) return
+      observeStep(event, result, observations)
       for (const key of result.changes) changes.add(key)
       entry.outputs.push(...(attachments.outputs ?? []))
       entry.files.push(...(attachments.files ?? []))
@@ -237,6 +243,7 @@ export class CoordinatorLoop {
       campaign,
       effects,
       changes,
+      observations,
       entry: { campaign: campaign.signed.id, records, ...entry },
       pending,
       latest,
@@ -306,6 +313,7 @@ interface Stepped {
   readonly campaign: Campaign
   readonly effects: readonly CoordinatorEffect[]
   readonly changes: ReadonlySet<StateRecordKey>
+  readonly observations: readonly Observation[]
   readonly entry: JournalEntry
   readonly pending: readonly PendingEvent[]
   /** The campaign's latest time, before the step may have set it back. */

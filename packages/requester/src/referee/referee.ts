@@ -68,7 +68,8 @@ export class Referee {
     const signal = AbortSignal.any([campaign.abort.signal, abort.signal])
     let fault: { failure?: string; cpuTime: Milliseconds } = { cpuTime: 0 }
     try {
-      const execute = () => this.#execute(campaign, task, signal)
+      const execute = () =>
+        this.#ctx.history.recordRefereeRun(campaign, task, this.#execute(campaign, task, signal))
       const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
       // An unreadable input says nothing about the task.
       if (outcome.kind === 'fault' && outcome.code !== 'fault/input')

@@ -107,7 +107,10 @@ export function registerImageTracker(
     // A download can take hours, during which the campaign has not stalled.
     const subject = { peer: from, direction: 'upload', kind } as const
     const isAdvancing = kind === 'program' ? question.missing > 0 : question.missing < (before ?? 0)
-    if (isAdvancing) transfers.recordActivity(campaign, subject)
+    if (isAdvancing) {
+      transfers.recordActivity(campaign, subject)
+      ctx.history.recordTransfer(campaign, subject, kind, 0)
+    }
     if (question.missing === 0) transfers.end(campaign, subject, kind)
     const seed = kind === 'program' || swarm.isSeed(from)
     const candidates = before === undefined && !seed ? swarm.parentsOfNewest() : swarm.sample(random)

@@ -20,6 +20,7 @@ import type { Campaign } from '../campaigns/campaign.ts'
 import type { CoordinatorLoop } from '../campaigns/loop.ts'
 import { extendLease } from '../coordinator/liveness.ts'
 import { startOf } from '../coordinator/state/votes.ts'
+import type { History } from '../history/history.ts'
 
 /** A node's leases are extended at most this often. */
 const EXTENSION_PERIOD: Milliseconds = SECOND
@@ -38,13 +39,15 @@ type Subject = Omit<TransferSubject, 'campaign'>
 export class TransferMonitor {
   readonly #clock: Clock
   readonly #loop: CoordinatorLoop
+  readonly #history: History | undefined
   readonly #tracker: TransferTracker
   readonly #nodes = new WeakMap<
     Campaign,
     Map<NodeId, { extendedAt: Milliseconds; notifiedAt: Milliseconds }>
   >()
 
-  constructor(clock: Clock, loop: CoordinatorLoop) {
+  constructor(clock: Clock, loop: CoordinatorLoop, history?: History) {
+    this.#history = history
     this.#clock = clock
     this.#loop = loop
     this.#tracker = new TransferTracker(clock)
@@ -61,6 +64,7 @@ export class TransferMonitor {
 
   update(campaign: Campaign, subject: Subject, id: string, update: TransferUpdate): void {
     this.#tracker.update({ ...subject, campaign: campaign.signed.id }, id, update)
+    if (update.added > 0) this.#history?.recordTransfer(campaign, subject, id, update.added)
     const isActive =
       update.added > 0
         ? update.added < update.totalBytes

@@ -1,7 +1,7 @@
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
-import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
+import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
 import {
   initialCoordinatorState,
   restoreState,
@@ -35,7 +35,7 @@ export class CoordinatorDriver {
   state: CoordinatorState
   now = 1_000_000
   /** Called after each step. */
-  watch?: (event: CoordinatorEvent, effects: readonly CoordinatorEffect[]) => void
+  watch?: (event: CoordinatorEvent, effects: readonly CoordinatorEffect[], step: CoordinatorStep) => void
 
   constructor(config: Partial<CoordinatorConfig> = {}) {
     this.#config = {
@@ -53,10 +53,11 @@ export class CoordinatorDriver {
 
   feed(event: Timeless): readonly CoordinatorEffect[] {
     const whole = { ...event, now: this.now } as CoordinatorEvent
-    const { effects, changes, violation } = applyCoordinatorEvent(this.state, whole)
+    const step = applyCoordinatorEvent(this.state, whole)
+    const { effects, changes, violation } = step
     if (violation !== undefined) throw new Error(`after ${event.type}: ${violation}`)
     for (const record of serializeStateRecords(this.state, changes)) this.#journal.set(record.key, record)
-    this.watch?.(whole, effects)
+    this.watch?.(whole, effects, step)
     return effects
   }
 

@@ -1,4 +1,4 @@
-import { campaignRoutes, runRoutes } from '@askee/client'
+import { campaignRoutes, historyRoutes, runRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { jobsFeature } from '../jobs/feature.ts'
 import { progressFeature } from '../progress/feature.ts'
@@ -7,6 +7,6 @@ import { createCampaignHandlers } from './routes.ts'
 /** Submitting and managing campaigns, and fetching their results. */
 export const campaignsFeature = defineFeature({
   needs: [jobsFeature, progressFeature],
-  routes: { ...campaignRoutes, ...runRoutes },
+  routes: { ...campaignRoutes, ...historyRoutes, ...runRoutes },
   handlers: createCampaignHandlers,
 })

@@ -5,6 +5,7 @@ import {
   type campaignRoutes,
   createControlClient,
   estimateRemainingTime,
+  type historyRoutes,
   type runRoutes,
 } from '@askee/client'
 import { type CampaignSummary, storeImage } from '@askee/compute'
@@ -14,6 +15,7 @@ import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { archiveJobResults } from './archive.ts'
+import { createHistoryHandlers } from './history.ts'
 import { createLargeOutputProbe } from './peer-features.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
@@ -31,7 +33,7 @@ function throwUnknownBlock(digest: string): never {
 
 export function createCampaignHandlers(
   components: Uses<'blocks' | 'jobs' | 'mesh' | 'requester' | 'throughput'>,
-): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
+): RouteHandlers<typeof campaignRoutes & typeof historyRoutes & typeof runRoutes> {
   const { requester, blocks, init, mesh, paths, throughput, clock, jobs } = components
   const client = createControlClient(paths.socket)
   const probeLargeOutputs = createLargeOutputProbe(mesh)
@@ -48,6 +50,7 @@ export function createCampaignHandlers(
   }
 
   return {
+    ...createHistoryHandlers(requester),
     putBlock: async ({ body }) => ({ digest: await blocks.put(new Uint8Array(body ?? [])) }),
     sendBlock: async ({ params, headers, body }) => {
       const length = Number(headers['content-length'])

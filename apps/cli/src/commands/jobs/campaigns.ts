@@ -26,6 +26,7 @@ import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
 import { createWaitingCommand } from './campaigns-waiting.ts'
 import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
 import { printCampaign } from './results.ts'
+import { createStoryCommand } from './story.ts'
 import {
   formatHold,
   formatLostBlocks,
@@ -74,6 +75,7 @@ export function createCampaignsCommand(): Command {
     .description('show the queue of your jobs (default), or hold, release, prioritize, cancel or delete some')
     .addCommand(addJobFilters(listing), { isDefault: true })
     .addCommand(createWaitingCommand())
+    .addCommand(createStoryCommand())
     .addCommand(hold)
     .addCommand(release)
     .addCommand(prioritize)
