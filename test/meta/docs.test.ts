@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { REFERENCE_PAGE, renderLimitsReference } from '../../scripts/limits-reference.ts'
+import { renderSchedulerReference, SCHEDULER_PAGE } from '../../scripts/scheduler-reference.ts'
 import { listProjectFiles } from '../../scripts/test-names.ts'
 
 const files = listProjectFiles().filter((file) => existsSync(file))
@@ -61,5 +62,10 @@ describe('the documentation', () => {
   it('OPS-2 states the limits and defaults of the code', () => {
     const remedy = 'the page is outdated; run: npx node scripts/limits-reference.ts'
     expect(readFileSync(REFERENCE_PAGE, 'utf8'), remedy).toBe(renderLimitsReference())
+  })
+
+  it("CMP-22 lists the scheduler's rules as the code has them", () => {
+    const remedy = 'the page is outdated; run: npx node scripts/scheduler-reference.ts'
+    expect(readFileSync(SCHEDULER_PAGE, 'utf8'), remedy).toBe(renderSchedulerReference())
   })
 })

@@ -32,7 +32,7 @@ export {
   observationForLostLease,
 } from '@askee/requester/coordinator/blame'
 export { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from '@askee/requester/coordinator/state'
-export type { RequesterInit } from '@askee/requester/init'
+export { type RequesterInit, refereeCpusOf } from '@askee/requester/init'
 export type { ReputationSource } from '@askee/requester/reputation'
 export { createRequester } from '@askee/requester/requester'
 export { storeImage } from '@askee/requester/shared-image'

@@ -40,7 +40,7 @@ export type {
 export type { StateRecordKey } from '@askee/requester/coordinator/types'
 export { findQueueChange } from '@askee/requester/coordinator/waiting-leases'
 export { runGeneratorToEnd } from '@askee/requester/generators'
-export { resolveRequesterInit } from '@askee/requester/init'
+export { refereeCpusOf, resolveRequesterInit } from '@askee/requester/init'
 export { reportLeasesToRouter } from '@askee/requester/routing-feedback'
 export { heartbeatListOf, selectLeasesToEnd, WORKER_PAUSED_CODE } from '@askee/worker/admitted'
 export { planNextCheckpoint } from '@askee/worker/checkpoint-policy'

@@ -29,6 +29,10 @@ export interface RequesterInit {
   readonly maxNodes?: number
   /** Maximum total size of stored checkpoints. At the limit, tasks keep their older checkpoints. Default 512 MiB. */
   readonly checkpointBytes?: number
+  /** How many tasks the referee computes at once, for all campaigns together. Default 2. */
+  readonly refereeCpus?: number
+  /** The memory for these tasks. One task may always run. Default 4 GiB. */
+  readonly refereeMemoryBytes?: number
 }
 
 export type ResolvedRequesterInit = Required<Omit<RequesterInit, 'policy'>> & { policy: CoordinatorPolicy }
@@ -38,6 +42,11 @@ const MAX_RETRY_FACTOR = 8
 /** The delay before a request is retried. It doubles with each earlier failure. */
 export function retryDelayOf({ retryDelay }: ResolvedRequesterInit, failures: number): Milliseconds {
   return retryDelay * Math.min(MAX_RETRY_FACTOR, 2 ** failures)
+}
+
+/** The referee's default share of a machine's CPUs: half, but two if there are that many. */
+export function refereeCpusOf(cpus: number): number {
+  return Math.min(cpus, Math.max(2, Math.floor(cpus / 2)))
 }
 
 export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequesterInit> {
@@ -54,6 +63,8 @@ export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequ
     announceLongest: 60_000,
     maxNodes: 100_000,
     checkpointBytes: 512 * 1024 ** 2,
+    refereeCpus: 2,
+    refereeMemoryBytes: 4 * 1024 ** 3,
     ...init,
     policy: { ...DEFAULT_COORDINATOR_POLICY, ...init.policy },
   }

@@ -22,7 +22,12 @@ const setOf = (names: string): Set<NodeId> => new Set(names) as Set<NodeId>
 
 function assign(driver: CoordinatorDriver, lists: Partial<EventOf<'assign'>> = {}): Lease[] {
   const event = { ...lists, type: 'assign', entropy: `${driver.now++}` } as const
-  return driver.feed(event).filter((effect) => effect.type === 'assign')
+  // A lone own machine gets its repetitions outside the assignment rounds.
+  const leases = [...driver.state.leases.values()]
+  const repetitions = leases
+    .filter(({ id }) => leases.some(({ repetition }) => repetition === id))
+    .map(({ id, node, task }) => ({ lease: id, node, task }))
+  return [...repetitions, ...driver.feed(event).filter((effect) => effect.type === 'assign')]
 }
 
 function runToEnd(driver: CoordinatorDriver, lists: Partial<EventOf<'assign'>> = {}): void {
@@ -204,7 +209,7 @@ describe('a check that no volunteer can do', () => {
   it('CMP-20 goes to the referee if it is a random audit', () => {
     const driver = createRefereedCampaign('ab', { audited: true, count: 200 })
     runToEnd(driver)
-    const drawn = driver.state.tasks.filter(({ review }) => review.audit === 'volunteer')
+    const drawn = driver.state.tasks.filter(({ review }) => review.audit !== 'none')
     expect(drawn.length).toBeGreaterThan(3)
     expect(drawn.filter(({ reference }) => reference === null)).toEqual([])
   })

@@ -44,6 +44,8 @@ export interface AgentInit {
   readonly maxConnections?: number | undefined
   /** The number of concurrent tasks. `by-rules` derives it from the CPU share that the user's rules allow. */
   readonly slots: number | 'by-rules'
+  /** How many CPUs check the results of this node's own jobs. Default: half of them, but at least two. */
+  readonly refereeCpus?: number | undefined
   readonly allocation?: Allocation
   /** The capacity of the block store, in bytes. */
   readonly storageBytes: number

@@ -1,6 +1,7 @@
 import { refereeBudget } from './state/referee-budget.ts'
 import type { CoordinatorState } from './state/state.ts'
 import type { AcceptedTask, TaskRecord } from './state/task.ts'
+import { HONEST_SHARE } from './verification/audits.ts'
 import { hasRelaxedAudits, RELAXED_AUDIT_INTERVAL } from './verification/own-nodes.ts'
 import { SPOT_CHECK_RATE_DENOMINATOR } from './verification/provisional.ts'
 
@@ -29,8 +30,6 @@ export interface VerificationStats {
 
 /** One minus the confidence level. */
 const ALPHA = 0.05
-/** The probability that an audit by a volunteer exposes a wrong result, assuming that half of the volunteers collude. */
-const HONEST_SHARE = 0.5
 
 /** What the audits of some of a campaign's tasks covered and found. */
 interface AuditSample {
@@ -41,6 +40,8 @@ interface AuditSample {
   failed: number
   missedAudits: number
   missedSpotChecks: number
+  /** Results that were drawn for an audit, but that only their own node has computed. */
+  uncompared: number
 }
 
 /**
@@ -88,7 +89,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
 
 function createSample(): AuditSample {
   const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
-  return { results: 0, ...audits, missedAudits: 0, missedSpotChecks: 0 }
+  return { results: 0, ...audits, missedAudits: 0, missedSpotChecks: 0, uncompared: 0 }
 }
 
 function addToSample(sample: AuditSample, task: TaskRecord): void {
@@ -96,6 +97,7 @@ function addToSample(sample: AuditSample, task: TaskRecord): void {
   if (review.hasFailedAudit) sample.failed++
   if (task.status !== 'accepted') return
   sample.results++
+  if (review.audit === 'volunteer' && task.outcome.own) sample.uncompared++
   if (review.audit === 'referee' && reference !== null) sample.byReferee++
   else if (review.audit === 'volunteer' && isRepeated(task) && !task.outcome.own) sample.byVolunteer++
   else if (review.isSpotChecked) sample.spotChecked++
@@ -125,7 +127,9 @@ function exposureToAudits({ referee }: CoordinatorState, sample: AuditSample): n
 
 /** The same for own nodes. No auditor knows what a faulty machine answered, so every audit counts in full. */
 function exposureToOwnAudits({ nodes }: CoordinatorState, sample: AuditSample): number {
-  const limit = Object.values(nodes).some(hasRelaxedAudits) ? 1 / RELAXED_AUDIT_INTERVAL : 1
+  // Which audits found the referee busy is not random, so only the sample that it always takes counts then.
+  const limit =
+    sample.uncompared > 0 || Object.values(nodes).some(hasRelaxedAudits) ? 1 / RELAXED_AUDIT_INTERVAL : 1
   return Math.min(limit, countAudits(sample) / Math.max(1, sample.results))
 }
 

@@ -27,10 +27,18 @@ import { verificationPolicyOf } from './policies/index.ts'
 import { hasConsentEnded, NOT_ADMITTED } from './state/blame.ts'
 import type { StepContext } from './state/context.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './state/events.ts'
+import { isRefereeBusy } from './state/referee-budget.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state/state.ts'
 import { disputingLeasesOf } from './state/task.ts'
 import type { StateRecordKey } from './state/types.ts'
-import { putEntry, updateCampaign, updateLease, updateNode, updateTaskPart } from './state/updates.ts'
+import {
+  putEntry,
+  updateCampaign,
+  updateLease,
+  updateNode,
+  updateReferee,
+  updateTaskPart,
+} from './state/updates.ts'
 import { startOf } from './state/votes.ts'
 import { applyTimeouts } from './sweep.ts'
 import { cancelCampaign } from './termination.ts'
@@ -100,6 +108,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   'queue-changed': recordQueue,
   disputed: endDispute,
   refereed,
+  'referee-sized': (ctx, { slots }) => updateReferee(ctx, { slots }),
   returned,
   resumed,
   slept: (ctx, { span }) => discountOutage(ctx, span),
@@ -217,16 +226,17 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
   evaluateTask(ctx, event.task)
   for (const index of reviewBacklog(ctx, event.task)) evaluateTask(ctx, index)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
-  const { leases, nodes, tasks, config, referee } = ctx.state
+  const { leases, nodes, tasks, config } = ctx.state
   const voted = new Set<number>()
   const waiting = new Set<number>()
   for (const { task, node, stage } of leases.values()) {
     if (stage !== 'revealed' || tasks[task]?.status !== 'open') continue
-    if (voted.has(task) || config.f === 0) waiting.add(task)
+    if (voted.has(task) || config.f === 0 || nodes[node]?.isOwn) waiting.add(task)
     if (nodes[node]?.accused) evaluateTask(ctx, task)
     voted.add(task)
   }
-  for (const index of [...waiting].sort((a, b) => a - b)) if (!referee.running) evaluateTask(ctx, index)
+  for (const index of [...waiting].sort((a, b) => a - b))
+    if (!isRefereeBusy(ctx.state, 'missing-auditor')) evaluateTask(ctx, index)
 }
 
 function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
@@ -317,6 +327,7 @@ function resumed(ctx: StepContext): void {
   }
   const run = state.referee.running
   if (run) ctx.effects.push({ type: 'referee', ...run })
+  for (const task of state.referee.parallel ?? []) ctx.effects.push({ type: 'referee', task })
   for (const [lease, settlement] of Object.entries(state.unsettled)) {
     ctx.effects.push({ type: 'settle', lease: lease as LeaseId, ...settlement })
   }

@@ -4,7 +4,7 @@ import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
 import { isStreamed, readWholeInput } from '@askee/compute-protocol/stored-input'
 import { digestOfOutput } from '@askee/compute-protocol/task-output'
-import { type CampaignId, errorText, type Milliseconds } from '@askee/core'
+import { type CampaignId, errorText, getOrInsert, type Milliseconds } from '@askee/core'
 import { type ExecutionOutcome, type Executor, toInputFields } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
 import { type Campaign, openCampaignSharedData, openInput } from '../campaigns/campaign.ts'
@@ -12,9 +12,10 @@ import type { RequesterContext } from '../context.ts'
 import type { CoordinatorEffect } from '../coordinator/state/events.ts'
 import type { EngineName } from '../coordinator/state/types.ts'
 import type { PreparedModule } from './checking.ts'
+import { type AttachProcess, CpuShare } from './cpu-share.ts'
 
-/** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
-const MAX_CONCURRENT_RUNS = 2
+/** How many campaigns' modules are instrumented at once. */
+const MAX_PREPARATIONS = 2
 /** How long the last module stays instrumented. An optimizer submits a campaign for each step, all with one module. */
 const KEEP_MODULE: Milliseconds = 600_000
 
@@ -22,10 +23,11 @@ const KEEP_MODULE: Milliseconds = 600_000
 export class Referee {
   readonly #ctx: RequesterContext
   readonly #executor: () => Promise<Executor>
-  readonly #semaphore = new Semaphore(MAX_CONCURRENT_RUNS)
+  readonly #share: CpuShare
+  readonly #preparations = new Semaphore(MAX_PREPARATIONS)
   readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
-  /** The current run of each campaign. */
-  readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()
+  /** The current runs of each campaign, by task. */
+  readonly #runs = new Map<CampaignId, Map<number, AbortController>>()
   readonly #image = new ResidentImage()
   #last: { readonly key: string; readonly module: PreparedModule; readonly cancel: () => void } | undefined
 
@@ -33,22 +35,27 @@ export class Referee {
   constructor(ctx: RequesterContext, executor: () => Promise<Executor>) {
     this.#ctx = ctx
     this.#executor = executor
+    this.#share = new CpuShare(ctx.timers, ctx.init.refereeCpus, ctx.init.refereeMemoryBytes)
+  }
+
+  /** Whether the task's run waits while other runs have the referee's CPUs or memory. */
+  isQueued(campaign: CampaignId, task: number): boolean {
+    return this.#share.isQueued(campaign, task)
   }
 
   /** Executes the `referee` effects, and aborts a referee run whose task has been decided meanwhile. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) {
       if (effect.type === 'referee') void this.#run(campaign, effect.task)
-      else if (effect.type === 'accepted' || effect.type === 'undecidable') {
-        const run = this.#runs.get(campaign.signed.id)
-        if (run?.task === effect.task) run.abort.abort()
-      }
+      else if (effect.type === 'accepted' || effect.type === 'undecidable')
+        this.#runs.get(campaign.signed.id)?.get(effect.task)?.abort()
     }
   }
 
   /** Releases the module of a campaign that has ended. */
   forget({ signed: { id } }: Campaign): void {
     this.#runs.delete(id)
+    this.#share.forget(id)
     this.#modules.delete(id)
     if (this.#last === undefined) this.#image.release()
   }
@@ -64,13 +71,19 @@ export class Referee {
   async #run(campaign: Campaign, task: number): Promise<void> {
     const { loop, clock, logger, outputs } = this.#ctx
     const abort = new AbortController()
-    this.#runs.set(campaign.signed.id, { task, abort })
+    const runs = getOrInsert(this.#runs, campaign.signed.id, () => new Map()).set(task, abort)
     const signal = AbortSignal.any([campaign.abort.signal, abort.signal])
     let fault: { failure?: string; cpuTime: Milliseconds } = { cpuTime: 0 }
     try {
-      const execute = () =>
-        this.#ctx.history.recordRefereeRun(campaign, task, this.#execute(campaign, task, signal))
-      const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
+      const { memoryBytes } = await this.#module(campaign)
+      signal.throwIfAborted()
+      const slots = this.#share.slotsFor(memoryBytes)
+      if (slots !== (campaign.state.referee.slots ?? 1))
+        loop.post(campaign, { type: 'referee-sized', now: clock.now(), slots })
+      const request = { campaign: campaign.signed.id, task, memoryBytes, signal }
+      const execute = (attach: AttachProcess) =>
+        this.#ctx.history.recordRefereeRun(campaign, task, this.#execute(campaign, task, signal, attach))
+      const { outcome, cpuTime, engine } = await this.#share.use(request, execute)
       // An unreadable input says nothing about the task.
       if (outcome.kind === 'fault' && outcome.code !== 'fault/input')
         fault = { failure: outcome.code, cpuTime }
@@ -96,6 +109,8 @@ export class Referee {
       const about = { campaign: campaign.signed.id, task, error: errorText(error) }
       logger.warn(about, 'this computer could not verify a task')
       loop.post(campaign, { type: 'refereed', now: clock.now(), task, reference: null, ...fault })
+    } finally {
+      if (runs.get(task) === abort) runs.delete(task)
     }
   }
 
@@ -103,6 +118,7 @@ export class Referee {
     campaign: Campaign,
     task: number,
     signal: AbortSignal,
+    attach: AttachProcess,
   ): Promise<{ outcome: ExecutionOutcome; cpuTime: Milliseconds; engine: EngineName }> {
     const { manifest } = campaign.signed
     const { fuel, outputBytes, wallTime } = manifest.resources
@@ -123,6 +139,7 @@ export class Referee {
       ...(shared && { shared: this.#image.open(programDigestOf(manifest), shared) }),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })
+    attach(execution)
     const kill = (): void => void execution.kill('the task is decided').catch(() => undefined)
     if (signal.aborted) kill()
     else signal.addEventListener('abort', kill, { once: true })
@@ -150,7 +167,7 @@ export class Referee {
       this.#last = { key, module, cancel: this.#ctx.timers.after(KEEP_MODULE, () => this.stop()) }
       return module
     }
-    const prepared = this.#modules.get(id) ?? prepare().then(keep)
+    const prepared = this.#modules.get(id) ?? this.#preparations.use(1, prepare, abort.signal).then(keep)
     this.#modules.set(id, prepared)
     prepared.catch(() => this.#modules.delete(id))
     return prepared

@@ -9,7 +9,7 @@ import {
   type PersonalityClaim,
   type Requester,
 } from '@askee/compute'
-import { resolveRequesterInit } from '@askee/compute/machines'
+import { refereeCpusOf, resolveRequesterInit } from '@askee/compute/machines'
 import { createTokenVerifier } from '@askee/consent'
 import {
   type CampaignId,
@@ -68,6 +68,8 @@ interface KnownVolunteer {
 export class SimulatedRequester extends Computer<Requester> {
   declare readonly world: World
   readonly network: SimulatedNetwork
+  /** Read when the agent starts. The computer has 2 GiB of memory for each CPU, and at least 8. */
+  readonly hardware = { cpus: 4, speed: 1 }
   readonly jobs: Job[] = []
   readonly accounts: WorkAccounts
   /** The projects that share this one's volunteers, including itself. */
@@ -147,7 +149,7 @@ export class SimulatedRequester extends Computer<Requester> {
 
   protected sandboxInit(): SimulatedSandboxInit {
     return {
-      speed: 1,
+      speed: this.hardware.speed,
       hasCheckpoints: true,
       onEnd: ({ task }, outcome) => {
         if (outcome.kind === 'completed') this.accounts.of(task.id).isRefereed = true
@@ -171,6 +173,8 @@ export class SimulatedRequester extends Computer<Requester> {
       },
       {
         journal: DEFAULTS.journal,
+        refereeCpus: refereeCpusOf(this.hardware.cpus),
+        refereeMemoryBytes: Math.max(4, this.hardware.cpus) * GIB,
         silence: scale * DEFAULTS.silence,
         sweepPeriod: scale === 1 ? DEFAULTS.sweepPeriod : tick,
         announceFirst: scale * DEFAULTS.announceFirst,

@@ -35,6 +35,8 @@ export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
   /** The job of a second project, which the same volunteers work for. Its requester has no faults. */
   readonly secondProject?: JobInit & { readonly at: Milliseconds }
   readonly volunteers: readonly (VolunteerInit & { readonly joinsAt: Milliseconds })[]
+  /** The computer that referees. Default: 4 CPUs of speed 1, which is that of the median volunteer. */
+  readonly researcher?: { readonly cpus?: number; readonly speed?: number }
   readonly faults: readonly Fault[]
   /** The machines' internet lines. Default: unlimited ones. */
   readonly lines?: { readonly requester: LineInit; readonly volunteers: readonly LineInit[] }
@@ -68,6 +70,7 @@ export async function runScenario(
   const world = new World({ ...scenario, ...options })
   const { time } = world
   const requester = new SimulatedRequester(world)
+  Object.assign(requester.hardware, scenario.researcher)
   const plan = scenario.admission
   const secrets = plan?.mode === 'invited' ? [MEMBERS_SECRET] : []
   const volunteers = scenario.volunteers.map(

@@ -1,9 +1,11 @@
+import { availableParallelism } from 'node:os'
 import {
   createRequester,
   createTrustComponents,
   createTrustObserver,
   createWorker,
   type Requester,
+  refereeCpusOf,
   type Worker,
   type WorkerComponents,
 } from '@askee/compute'
@@ -116,7 +118,13 @@ export function createComputeService(
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,
     },
-    { journal: paths.journal, version: AGENT_VERSION, checkpointBytes: init.storageBytes / 2 },
+    {
+      journal: paths.journal,
+      version: AGENT_VERSION,
+      checkpointBytes: init.storageBytes / 2,
+      refereeCpus: init.refereeCpus ?? refereeCpusOf(availableParallelism()),
+      refereeMemoryBytes: usableMemoryBytes() / 2,
+    },
   )
   revocations.onRevoked(({ tokens }) => {
     for (const { id, subject } of tokens) trust.reports.withdraw(subject, id)

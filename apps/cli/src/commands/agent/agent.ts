@@ -44,6 +44,7 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
   maxConnections?: number
   unattended?: boolean
   slots?: number
+  refereeCpus?: number
   storageGb: number
   executor: ExecutorPolicy
   behavior: 'watch' | 'enforce' | 'off'
@@ -96,6 +97,11 @@ export function addAgentOptions(command: Command): Command {
     .option(
       '--slots <count>',
       'tasks run at once (default: one for each processor that the rules allow, as far as half of the memory permits)',
+      createIntegerParser(1, 256),
+    )
+    .option(
+      '--referee-cpus <count>',
+      'processors that check the results of your own jobs (default: half of them, but at least two)',
       createIntegerParser(1, 256),
     )
     .option(
@@ -181,6 +187,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     relay: options.relay === true ? 'on' : 'off',
     maxConnections: options.maxConnections,
     slots: options.slots ?? 'by-rules',
+    refereeCpus: options.refereeCpus,
     signals: isUnattended(options, process.env.ASKEE_UNATTENDED) ? 'none' : 'watch',
     storageBytes: Math.round(options.storageGb * 1e9),
     executor: options.executor,

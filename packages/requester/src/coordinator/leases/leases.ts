@@ -112,7 +112,8 @@ export function handleLostLease(
   const sparesNode = blame === 'failure' && isTaskAtFault(ctx, lease, reason)
   const isNewLoss = !lease.away
   const isRecalled = reason === 'compute/queued' && lease.recalledAt !== undefined
-  if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
+  if (blame === 'away' && task?.status === 'open' && !lease.isProbe)
+    setAway(ctx, task, lease, reason === 'frozen')
   else {
     if (lease.commitment !== null && node !== undefined) updateNode(ctx, node, { isSecretive: true })
     if (task?.status === 'open' && classifyFailure(reason) === undefined)

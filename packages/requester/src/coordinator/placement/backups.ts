@@ -6,6 +6,7 @@ import { fuelOf } from '../leases/progress.ts'
 import { requestReplicas } from '../leases/replicas.ts'
 import type { StepContext } from '../state/context.ts'
 import { establishesClaim, isCredible } from '../state/credibility.ts'
+import { isWithReferee } from '../state/referee-budget.ts'
 import type { LeaseRecord } from '../state/state.ts'
 import { type OpenTask, QUORUM_REPLICATION } from '../state/task.ts'
 import { updateLease, updateTask } from '../state/updates.ts'
@@ -30,8 +31,8 @@ export function backUpSlowReplica(
   task: OpenTask,
   takeIdleSlot: (minSpeed: number) => boolean,
 ): void {
-  const { config, plan, referee } = ctx.state
-  if (task.dispute.kind === 'running' || referee.running?.task === task.index) return
+  const { config, plan } = ctx.state
+  if (task.dispute.kind === 'running' || isWithReferee(ctx.state, task.index)) return
   const { live, committed, asked, revealed } = leasesByStage(ctx.state, task)
   const running = live.filter(({ isReplaced }) => !isReplaced)
   const late = running.filter((lease) => isLate(ctx, lease))

@@ -100,6 +100,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       cpuTime: Milliseconds
       failure?: string
     }
+  /** The requester's machine can run this many of the campaign's tasks at once. */
+  | { type: 'referee-sized'; slots: number }
   /** The settlements of these leases were delivered or are undeliverable. */
   | { type: 'settled'; leases: readonly LeaseId[] }
   | { type: 'cancelled'; reason: string }

@@ -13,6 +13,8 @@ interface PurposeEntry {
   readonly budget: string
   /** Whether the run is charged to the audits' part of the budget. */
   readonly isAudit: boolean
+  /** Set if the run may start beside others of its campaign. */
+  readonly isParallel?: true
   allows(state: CoordinatorState, task: TaskRecord): boolean
 }
 
@@ -35,6 +37,7 @@ export const REFEREE_PURPOSES = {
     description: 'A result needs a check that no volunteer can give.',
     budget: 'Unlimited.',
     isAudit: true,
+    isParallel: true,
     allows: canRefereeRun,
   },
   dispute: {
@@ -80,13 +83,16 @@ export function mayUseReferee(state: CoordinatorState, task: TaskRecord, purpose
   return REFEREE_PURPOSES[purpose].allows(state, task)
 }
 
-export function isRefereeBusy({ referee }: CoordinatorState): boolean {
-  return referee.running !== undefined
+/** Whether a run must wait for the campaign's other runs. Without a purpose, it is one that cannot run in parallel. */
+export function isRefereeBusy({ referee }: CoordinatorState, purpose?: RefereePurpose): boolean {
+  const { running, parallel = [], slots = 1 } = referee
+  if (running === undefined) return false
+  return !(purpose && 'isParallel' in REFEREE_PURPOSES[purpose]) || 1 + parallel.length >= slots
 }
 
 /** Whether the referee was asked to run the task, and has not finished. */
 export function isWithReferee({ referee }: CoordinatorState, task: number): boolean {
-  return referee.running?.task === task
+  return referee.running?.task === task || referee.parallel?.includes(task) === true
 }
 
 function isUntried({ reference, review }: TaskRecord): boolean {

@@ -243,10 +243,13 @@ export interface LeaseRecord {
   readonly isResumed?: true
   /** Set if the node is an auditor: it was picked at random after others had answered, and computes the task from the start. */
   readonly isAuditor?: true
-  /** Set if the task is already decided, and the lease only tests its node (see `probes.ts`). */
+  /** Set if the lease is no vote, and only tests its node (see `probes.ts` and `repetitions.ts`). */
   readonly isProbe?: true
   /** Set once the node was given a probe because of this vote. */
   readonly hasCausedProbe?: true
+  /** The lease under which the node was asked to compute this result again, and whether it got the same one. */
+  readonly repetition?: LeaseId
+  readonly isReproduced?: true
   /** Set if the lease was restored when its task was reopened. The node has already received credit and discarded the result. */
   readonly isSettled?: true
 }

@@ -65,8 +65,12 @@ export interface RefereeState {
   readonly volunteerAudits: number
   /** Number of audits that zone notices have added. */
   readonly extraAudits?: number
-  /** The current run. The referee runs one task at a time, because exposing one liar often settles other disputes too. */
+  /** The main run. Disputes and failures run one at a time, because one run often settles others too. */
   readonly running?: RefereeRun
+  /** The tasks that the referee audits beside it. */
+  readonly parallel?: readonly number[]
+  /** How many of the campaign's tasks the requester's machine can run at once. Default 1. */
+  readonly slots?: number
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
   readonly hasConspiracy?: true
   /** The sites of which a node has given a wrong result. */

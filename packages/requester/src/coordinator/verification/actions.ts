@@ -8,6 +8,7 @@ import { startDispute } from './disputes.ts'
 import { findQuickVotes } from './invented-answers.ts'
 import { probeVoters } from './probes.ts'
 import { requestReferee } from './referee.ts'
+import { startRepetition } from './repetitions.ts'
 import { recordCollusion } from './review.ts'
 import type { Action, ActionName, Evaluation } from './rules/rule.ts'
 
@@ -32,6 +33,7 @@ const ACTIONS: Readonly<Record<ActionName, (evaluation: Evaluation) => void>> = 
     requestReplicas(ctx, task, outstandingLeases(stages).length > 0 ? 0 : stages.revealed.length + 1),
   'add-deciding-replicas': ({ ctx, state, task, stages }) =>
     requestReplicas(ctx, task, countDecidingReplicas(state, stages.revealed)),
+  'start-repetition': ({ ctx, task, leading: [vote] }) => vote && startRepetition(ctx, task, vote),
   'start-bisection': ({ ctx, task, stages }) => startDispute(ctx, task, stages.revealed),
 }
 

@@ -1,9 +1,15 @@
 import { hash } from 'node:crypto'
-import type { Milliseconds } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
+import { isEligibleForTask, mayReturn } from '../leases/pool.ts'
 import { maxReplicas, requestReplicas } from '../leases/replicas.ts'
 import type { StepContext } from '../state/context.ts'
 import { hasOwnVote } from '../state/credibility.ts'
-import { AUDIT_BUDGET_FRACTION, isRefereeBusy, mayUseReferee } from '../state/referee-budget.ts'
+import {
+  AUDIT_BUDGET_FRACTION,
+  canRefereeRun,
+  isRefereeBusy,
+  mayUseReferee,
+} from '../state/referee-budget.ts'
 import type { CoordinatorState } from '../state/state.ts'
 import type { OpenTask, TaskRecord } from '../state/task.ts'
 import type { RefereeSettings } from '../state/types.ts'
@@ -13,6 +19,8 @@ import { drawExtraAudit } from './notices.ts'
 import { isDrawnForOwnAudit } from './own-nodes.ts'
 import { requestReferee } from './referee.ts'
 
+/** The probability that an audit by a volunteer exposes a wrong result, assuming that half of the volunteers collude. */
+export const HONEST_SHARE = 0.5
 const MAX_VOLUNTEER_RATE = 0.1
 /** The probability of a volunteer audit in any campaign once collusion has been detected. */
 const CONSPIRACY_RATE = 0.2
@@ -33,8 +41,8 @@ export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, vo
 
 /**
  * Decides, once per task, whether the task's matching results are audited and by whom. The random choice depends on the
- * requester's secret and on the commitments, so no node can predict the choice before committing. Audits never queue for the
- * referee: while it is busy, volunteers take over.
+ * requester's secret and on the commitments, so no node can predict the choice before committing. While the referee is busy,
+ * volunteers take over its audits if there are any.
  */
 export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
   if (task.review.audit !== 'undrawn') return
@@ -88,12 +96,27 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
   if (isIdle && (isDrawn || isSuspicious)) {
     updateTaskPart(ctx, task, 'review', { audit: 'referee' })
     requestReferee(ctx, task, isDrawn ? 'random-audit' : 'quick-first-answers')
-  } else if (isDrawn || forVolunteer < volunteerRate(state)) {
+  } else if (!isDrawn && forVolunteer >= volunteerRate(state))
+    updateTaskPart(ctx, task, 'review', { audit: 'none' })
+  else if (isRefereeOnlyAuditor(ctx, task)) {
+    // The referee cannot be a colluder, so fewer of its audits expose a wrong result with the same probability.
+    const isKept = isDrawn || forVolunteer < HONEST_SHARE * volunteerRate(state)
+    updateTaskPart(ctx, task, 'review', { audit: isKept ? 'referee' : 'none' })
+    if (isKept) requestReferee(ctx, task, 'missing-auditor')
+  } else {
     if (isDrawn) updateReferee(ctx, { hasDelegatedAudit: true })
     updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
     updateTask(ctx, task, { needsAuditor: true })
     updateReferee(ctx, { volunteerAudits: referee.volunteerAudits + 1 })
-  } else updateTaskPart(ctx, task, 'review', { audit: 'none' })
+  }
+}
+
+/** Whether every volunteer that is present or may return has the task already. After collusion, no audit is spared. */
+function isRefereeOnlyAuditor(ctx: StepContext, task: OpenTask): boolean {
+  const { state } = ctx
+  if (state.referee.hasConspiracy || !canRefereeRun(state, task)) return false
+  const couldAudit = (id: NodeId): boolean => mayReturn(ctx, id) && isEligibleForTask(state, task, id)
+  return !state.present.values().some(couldAudit) && !state.absent.values().some(couldAudit)
 }
 
 function volunteerRate({ config, plan, referee }: CoordinatorState): number {

@@ -15,16 +15,9 @@ import {
   toAccepted,
   toUndecidable,
 } from '../state/task.ts'
-import {
-  putAccusation,
-  putEntry,
-  putTask,
-  updateNode,
-  updateReferee,
-  updateTask,
-  updateTaskPart,
-} from '../state/updates.ts'
+import { putAccusation, putEntry, putTask, updateNode, updateTask, updateTaskPart } from '../state/updates.ts'
 import { isSameVote, type Leases, leasesByStage, leasesOf } from '../state/votes.ts'
+import { releaseRefereeSlot } from './referee.ts'
 import { recordCorrection } from './review.ts'
 
 /** Digests of signed documents. */
@@ -40,7 +33,7 @@ export function evaluateTask(ctx: StepContext, index: number): void {
 
 function close(ctx: StepContext, task: Exclude<TaskRecord, OpenTask>): void {
   putTask(ctx, task)
-  if (ctx.state.referee.running?.task === task.index) updateReferee(ctx, { running: undefined })
+  releaseRefereeSlot(ctx, task.index)
 }
 
 /** Accepts a result for the task: the referee's if the referee ran the task, otherwise that of the winning leases. */

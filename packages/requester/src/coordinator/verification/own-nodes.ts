@@ -20,13 +20,17 @@ export function hasRelaxedAudits(node: NodeRecord | undefined): boolean {
  * Whether an own node's result for this task is audited. The requester's secret picks exactly one task of each interval, so
  * that neither the cost nor the number of audits depends on luck.
  */
-export function isDrawnForOwnAudit(
-  { config, nodes }: CoordinatorState,
-  task: number,
-  votes: readonly Voter[],
-): boolean {
-  const isRelaxed = votes.every(({ node }) => hasRelaxedAudits(nodes[node]))
-  const interval = isRelaxed ? RELAXED_AUDIT_INTERVAL : AUDIT_INTERVAL
+export function isDrawnForOwnAudit(state: CoordinatorState, task: number, votes: readonly Voter[]): boolean {
+  const isRelaxed = votes.every(({ node }) => hasRelaxedAudits(state.nodes[node]))
+  return isInSample(state, task, isRelaxed ? RELAXED_AUDIT_INTERVAL : AUDIT_INTERVAL)
+}
+
+/** Whether the task is audited even at the relaxed rate. Another machine always does these audits. */
+export function isInRelaxedSample(state: CoordinatorState, task: number): boolean {
+  return isInSample(state, task, RELAXED_AUDIT_INTERVAL)
+}
+
+function isInSample({ config }: CoordinatorState, task: number, interval: number): boolean {
   const draw = (size: number, block: number): number =>
     sha256(`${config.referee?.secret}/own/${size}/${block}`).readUInt32LE(0) % size
   const block = Math.floor(task / AUDIT_INTERVAL)

@@ -1,7 +1,8 @@
 import { settleLease } from '../leases/leases.ts'
 import type { StepContext } from '../state/context.ts'
 import type { LeaseRecord } from '../state/state.ts'
-import { updateNode } from '../state/updates.ts'
+import type { TaskRecord } from '../state/task.ts'
+import { updateLease, updateNode, updateTaskPart } from '../state/updates.ts'
 import { isSameVote } from '../state/votes.ts'
 import { accuseNode } from './decision.ts'
 import { markNodeSuspect } from './review.ts'
@@ -16,7 +17,9 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
   const node = state.nodes[probe.node]
   const reference = state.tasks[probe.task]?.reference
   if (node?.isStopped) updateNode(ctx, node, { lastProbe: probe.task })
-  if (node === undefined || !reference) settleLease(ctx, probe, 'cancelled')
+  const first = state.leases.ofNode(probe.node).find(({ repetition }) => repetition === probe.id)
+  if (first !== undefined) judgeRepetition(ctx, first, probe)
+  else if (node === undefined || !reference) settleLease(ctx, probe, 'cancelled')
   else if (isSameVote(probe.vote, reference.vote)) {
     updateNode(ctx, node, { hasPassedProbe: true })
     if (node.isStopped) ctx.effects.push({ type: 'probe-passed', node: node.id })
@@ -31,4 +34,17 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
     accuseNode(ctx, probe, 'wrong-result', [])
   }
   return state.leases.ofNode(probe.node).map(({ task }) => task)
+}
+
+/** A task is deterministic, so two different receipts of one node prove that one of them is wrong. */
+function judgeRepetition(ctx: StepContext, first: LeaseRecord, second: LeaseRecord): void {
+  if (isSameVote(first.vote, second.vote)) {
+    updateLease(ctx, first, { isReproduced: true })
+    settleLease(ctx, second, 'accepted')
+    return
+  }
+  updateTaskPart(ctx, ctx.state.tasks[first.task] as TaskRecord, 'review', { hasFailedAudit: true })
+  ctx.effects.push({ type: 'judged', node: second.node, verdict: 'dissented' })
+  settleLease(ctx, second, 'rejected')
+  accuseNode(ctx, second, 'wrong-result', first.receipt === null ? [] : [first.receipt])
 }

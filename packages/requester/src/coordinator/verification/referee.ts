@@ -4,6 +4,7 @@ import type { StepContext } from '../state/context.ts'
 import type { EventOf } from '../state/events.ts'
 import {
   isRefereeBusy,
+  isWithReferee,
   mayUseReferee,
   REFEREE_PURPOSES,
   type RefereePurpose,
@@ -17,20 +18,35 @@ const MIN_CHARGE: Milliseconds = 500
 /** The referee's only entry. Starts a run unless the referee is busy or the purpose's budget is used up. */
 export function requestReferee(ctx: StepContext, task: TaskRecord, purpose: RefereePurpose): void {
   const { state } = ctx
-  if (isRefereeBusy(state) || !mayUseReferee(state, task, purpose)) return
+  if (
+    isWithReferee(state, task.index) ||
+    isRefereeBusy(state, purpose) ||
+    !mayUseReferee(state, task, purpose)
+  )
+    return
   if (REFEREE_PURPOSES[purpose].isAudit) updateReferee(ctx, { audits: (state.referee.audits ?? 0) + 1 })
-  updateReferee(ctx, { running: { task: task.index } })
+  const { running, parallel = [] } = state.referee
+  updateReferee(ctx, running ? { parallel: [...parallel, task.index] } : { running: { task: task.index } })
   ctx.effects.push({ type: 'referee', task: task.index })
 }
 
-/** Records the end of the referee's current run. Returns false if the referee was not running this task. */
+/** Frees the slot of the task's run, if it has one. */
+export function releaseRefereeSlot(ctx: StepContext, task: number): void {
+  const { running, parallel } = ctx.state.referee
+  if (running?.task === task) updateReferee(ctx, { running: undefined })
+  else if (parallel?.includes(task))
+    updateReferee(ctx, { parallel: parallel.filter((other) => other !== task) })
+}
+
+/** Records the end of a run. Returns false if the referee was not running this task. */
 export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): boolean {
   const { state } = ctx
   const { task: index, reference, cpuTime, failure } = event
   const { referee } = state
   const task = state.tasks[index]
-  if (referee.running?.task !== index || task === undefined) return false
-  updateReferee(ctx, { running: undefined, cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
+  if (!isWithReferee(state, index) || task === undefined) return false
+  releaseRefereeSlot(ctx, index)
+  updateReferee(ctx, { cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
   if (reference === null) updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true })
   if (failure !== undefined) updateTaskPart(ctx, task, 'review', { refereeFailure: failure })
   if (reference !== null || isConfirmedByReferee(task)) {

@@ -3,6 +3,7 @@ import { isResultInDoubt, quorumFor } from '../../state/credibility.ts'
 import { canRefereeRun, isRefereeBusy, isWithReferee } from '../../state/referee-budget.ts'
 import { countMissingReplicas, longestTimeToCommit, startOf } from '../../state/votes.ts'
 import { isSuspiciouslyFast } from '../audits.ts'
+import { awaitsRepetition } from '../repetitions.ts'
 import { AUDITOR_RULES, lacksAuditor } from './auditor.ts'
 import { type Evaluation, type RuleList, waitFor } from './rule.ts'
 
@@ -49,7 +50,9 @@ export const AGREEMENT_RULES: RuleList = {
     {
       name: 'referee-drawn',
       description: 'The draw chose the referee.',
-      when: ({ state, task }) => isWithReferee(state, task.index),
+      when: ({ state, task }) =>
+        isWithReferee(state, task.index) || (task.review.audit === 'referee' && canRefereeRun(state, task)),
+      actions: [{ referee: 'missing-auditor' }],
       outcome: waitFor('referee'),
     },
     {
@@ -65,6 +68,19 @@ export const AGREEMENT_RULES: RuleList = {
       description: 'The task needs no auditor, or its auditor agrees.',
       when: (facts) => !facts.task.needsAuditor || isAudited(facts),
       outcome: ACCEPTED,
+    },
+    {
+      name: 'reproduced',
+      description:
+        'An own machine has computed the same result twice. This does not count as an audit in the bound on wrong results.',
+      when: ({ leading }) => leading.some(({ isReproduced }) => isReproduced),
+      outcome: ACCEPTED,
+    },
+    {
+      name: 'repetition-running',
+      description: 'An own machine computes the task again, and is on time.',
+      when: ({ ctx, leading }) => leading.some((vote) => awaitsRepetition(ctx, vote)),
+      outcome: waitFor('repetition'),
     },
     {
       name: 'audit-impossible',

@@ -5,6 +5,8 @@ import { maxReplicas } from '../../leases/replicas.ts'
 import { isResultInDoubt } from '../../state/credibility.ts'
 import { canRefereeRun, isRefereeBusy, isRefereeUnable } from '../../state/referee-budget.ts'
 import { MIN_LATENESS } from '../../state/timing.ts'
+import { RELAXED_AUDIT_INTERVAL } from '../own-nodes.ts'
+import { MIN_REPEATED, mayRepeat } from '../repetitions.ts'
 import { type Evaluation, type RuleList, waitFor } from './rule.ts'
 
 const NO_AUDITOR_RULES: RuleList = {
@@ -20,9 +22,16 @@ const NO_AUDITOR_RULES: RuleList = {
       outcome: waitFor('reconnection'),
     },
     {
+      name: 'own-machine-repeats',
+      description: `The referee is busy, and an own machine took at least ${MIN_REPEATED / 1000} s for the only answer. Another of its results was or is being compared, and this is not the one task in ${RELAXED_AUDIT_INTERVAL} that always needs another machine.`,
+      when: (facts) => wouldQueue(facts) && mayRepeat(facts.ctx, facts.task, facts.stages.revealed),
+      actions: ['start-repetition'],
+      outcome: waitFor('repetition'),
+    },
+    {
       name: 'referee-busy',
       description: 'The referee is busy, so a volunteer that becomes available may be sooner.',
-      when: (facts) => canRefereeRun(facts.state, facts.task) && isRefereeBusy(facts.state) && !isFull(facts),
+      when: (facts) => wouldQueue(facts) && !isFull(facts),
       actions: ['add-replica'],
     },
     {
@@ -67,6 +76,10 @@ export const AUDITOR_RULES: RuleList = {
 
 export function lacksAuditor(facts: Evaluation): boolean {
   return isFull(facts) || lacksVolunteers(facts.ctx, facts.task)
+}
+
+function wouldQueue({ state, task }: Evaluation): boolean {
+  return canRefereeRun(state, task) && isRefereeBusy(state, 'missing-auditor')
 }
 
 function isFull({ ctx, stages }: Evaluation): boolean {

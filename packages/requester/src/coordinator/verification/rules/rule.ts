@@ -32,6 +32,7 @@ export type ActionName =
   | 'add-replica'
   | 'add-deciding-replicas'
   | 'start-bisection'
+  | 'start-repetition'
 
 export type Action = ActionName | { readonly referee: RefereePurpose }
 
