@@ -21,6 +21,18 @@ function compile(name: string, text: string, ...flags: string[]) {
 }
 
 describe('askee cc and askee c++', () => {
+  it("WSM-8 builds LightGBM's use of aligned memory and socket options", () => {
+    const source = `#include <xmmintrin.h>
+      #include <mm_malloc.h>
+      #include <sys/socket.h>
+      int options[] = {SO_RCVTIMEO, SO_RCVBUF, SO_SNDBUF};
+      int main() { void *volatile p = _mm_malloc(5, 256); int rest = (long)p % 256; _mm_free(p); return !p || rest; }`
+    writeFileSync(join(folder, 'aligned.cpp'), source)
+    const built = askee('c++', 'aligned.cpp', '-o', 'aligned.wasm')
+    expect(built.status, built.stderr).toBe(0)
+    expect(askee('run', 'aligned.wasm', '--local').status).toBe(0)
+  })
+
   it.for([
     ['posix.c', ['-lz']],
     ['threads.c', ['-pthread']],

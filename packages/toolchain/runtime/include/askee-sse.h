@@ -3,6 +3,7 @@
  * Results equal those on x86, except that flushing denormals to zero cannot be enabled, and NaN has one bit pattern.
  */
 #pragma once
+#include <mm_malloc.h>
 #include <stdlib.h>
 #include <wasm_simd128.h>
 
@@ -230,7 +231,3 @@ __SSE_2(__m128d, hadd_pd, wasm_f64x2_add(wasm_i64x2_shuffle(a, b, 0, 2), wasm_i6
 #define _mm_getcsr() 0x1f80u
 #define _mm_setcsr(value) ((void)(value))
 #pragma clang deprecated(_mm_setcsr, "in a task, this has no effect: numbers are rounded to nearest, and denormals are kept")
-#define _mm_free free
-__SSE_INLINE void *_mm_malloc(size_t bytes, size_t alignment) {
-  return aligned_alloc(alignment, (bytes + alignment - 1) / alignment * alignment);
-}

@@ -3,8 +3,16 @@
 
 /* Programs with optional network code compile. These functions always fail (unsupported.c). */
 #define SO_REUSEADDR 2
+#define SO_ERROR 4
+#define SO_BROADCAST 6
+#define SO_SNDBUF 7
+#define SO_RCVBUF 8
 #define SO_KEEPALIVE 9
 #define SO_LINGER 13
+#define SO_REUSEPORT 15
+#define SO_RCVTIMEO 66
+#define SO_SNDTIMEO 67
+#define SOMAXCONN 128
 
 #ifdef __cplusplus
 extern "C" {
