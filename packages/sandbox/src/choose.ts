@@ -1,4 +1,5 @@
 import { AskeeError, errorText } from '@askee/core'
+import { findWasmtimeAddressProblem } from './address-space.ts'
 import type { EngineDescription, Executor } from './executor.ts'
 import { createFastestEngineExecutor } from './fastest-engine.ts'
 import { listIsolatingLayers } from './layers.ts'
@@ -43,10 +44,16 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
   return {
     async start(signal) {
       if (chosen !== null) return
+      const problem = ['best', 'native'].includes(init.policy) ? findWasmtimeAddressProblem() : undefined
+      if (problem !== undefined && init.policy === 'native') throw new AskeeError('sandbox/start', problem)
+      const policy = problem === undefined ? init.policy : 'v8'
       const sandboxed =
-        init.policy === 'portable' ? 'portable was asked for' : await startSandboxed(components, init, signal)
+        policy === 'portable'
+          ? 'portable was asked for'
+          : await startSandboxed(components, { ...init, policy }, signal)
       if (typeof sandboxed !== 'string') {
         chosen = sandboxed
+        fallbackReason = problem ?? null
         return
       }
       fallbackReason = sandboxed

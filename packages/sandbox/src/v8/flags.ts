@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { V8_STACK_KB } from '@askee/wasm'
+import { addressSpaceFlags } from '../address-space.ts'
 import { RUNNER_FOLDER_IN_SANDBOX } from './files.ts'
 
 /** Folder of the runner's script, with a slash at its end. */
@@ -29,6 +30,7 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
     '--max-old-space-size=1024',
     `--stack-size=${V8_STACK_KB}`,
     ...COMPILER_FLAGS,
+    ...addressSpaceFlags(),
     '--permission',
     `--allow-fs-read=${folder}*`,
     ...more,
