@@ -4,7 +4,7 @@ import { type IncomingMessage, type RequestOptions, request } from 'node:http'
 import { dirname, join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { AskeeError } from '@askee/core'
+import { AskeeError, findOtherLockHost } from '@askee/core'
 import { REPAIR_NEEDED_FILE } from './repair-markers.ts'
 import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 
@@ -86,14 +86,20 @@ export async function assertOwnSocket(path: string, dataDirectory: string = dirn
   )
 }
 
+function suggestRemedy(dataDirectory: string): string {
+  if (existsSync(join(dataDirectory, REPAIR_NEEDED_FILE)))
+    return 'It cannot start, because its data is damaged. Repair it with: askee data repair'
+  const host = findOtherLockHost(dataDirectory)
+  return host === undefined
+    ? 'Is it running? Start it with: askee agent'
+    : `It was started on the computer ${host}: work there, or add --host ${host}. If it has ended, start it with: askee agent`
+}
+
 function unreachable(path: string, dataDirectory: string, cause: unknown): AskeeError {
-  const remedy = existsSync(join(dataDirectory, REPAIR_NEEDED_FILE))
-    ? 'It cannot start, because its data is damaged. Repair it with: askee data repair'
-    : 'Is it running? Start it with: askee agent'
   const isDenied = ['EACCES', 'EPERM'].includes(String((cause as NodeJS.ErrnoException).code))
   const text = isDenied
     ? `${path}: this user has no permission for it. Only the user who runs the agent may talk to it.`
-    : `no agent answers at ${path}. ${remedy}`
+    : `no agent answers at ${path}. ${suggestRemedy(dataDirectory)}`
   return new AskeeError('client/unreachable', text, {}, { cause })
 }
 

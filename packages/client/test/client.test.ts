@@ -1,6 +1,10 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fromUtf8, utf8 } from '@askee/core'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { type ControlClient, createClient } from '../src/client.ts'
+import { createControlClient } from '../src/index.ts'
 
 /** Calls the client against a fake agent that returns `response`. Returns the request and the call's outcome. */
 async function exchange(use: (client: ControlClient) => Promise<unknown>, response = '') {
@@ -35,4 +39,13 @@ describe('the control API client', () => {
     const { result } = await exchange((client) => client.recoveryKey(), '{"key":1}')
     expect(result).toMatchObject({ code: 'client/answer' })
   })
+})
+
+it('names the other computer whose agent has the data directory', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'askee-client-'))
+  onTestFinished(() => rmSync(data, { recursive: true }))
+  writeFileSync(join(data, 'lock-host'), 'login1.example.org')
+  await expect(createControlClient(join(data, 'control.sock')).status()).rejects.toThrow(
+    '--host login1.example.org',
+  )
 })

@@ -4,6 +4,7 @@
  * `browser.ts` instead.
  */
 export * from './adapters/hash.ts'
+export * from './adapters/lock-host.ts'
 export * from './adapters/pino-logger.ts'
 export * from './adapters/rename.ts'
 export * from './adapters/sync-files.ts'

@@ -104,7 +104,7 @@ const OTHER_FILES: readonly (readonly [RegExp, StoredFile])[] = [
   [/^\.askee-try\//, replaceable('the temporary agents of the practice project')],
   [/^server\//, replaceable('the settings and certificates of askee serve')],
   [
-    /^(lock|alone|unsure|repair-(needed|requested)|runtime\.json|agent\.log|control\.sock)$/,
+    /^(lock|lock-host|alone|unsure|repair-(needed|requested)|runtime\.json|agent\.log|control\.sock)$/,
     replaceable('the state of the running agent'),
   ],
 ]

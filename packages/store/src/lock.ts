@@ -1,16 +1,56 @@
-import { mkdirSync, statSync, truncateSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { AskeeError } from '@askee/core'
+import {
+  AskeeError,
+  findOtherLockHost,
+  LOCK_HOST_FILE,
+  orUndefined,
+  shellQuote,
+  toFileError,
+} from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { asStoreError, isCorruption } from './errors.ts'
 
+/** Linux's numbers for the file systems that several computers may mount, each with file locks of its own. */
+const SHARED_FILE_SYSTEMS = Object.values({
+  nfs: 0x6969,
+  lustre: 0x0bd00bd0,
+  gpfs: 0x47504653,
+  beegfs: 0x19830326,
+  panfs: 0xaad7aaea,
+  ceph: 0x00c36400,
+  afs: 0x5346414f,
+  kafs: 0x6b414653,
+  cifs: 0xff534d42,
+  smb2: 0xfe534d42,
+  gfs2: 0x01161970,
+  ocfs2: 0x7461636f,
+  fuse: 0x65735546,
+})
+
 /**
  * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the process ends.
+ * On a network file system, a file with this computer's name also excludes other computers.
  * @returns a function that releases the lock
  * @throws AskeeError `store/in-use` if another process holds it, `file/*` for disk and permission errors
  */
 export function lockDirectory(directory: string): () => void {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
+  const lock = takeFileLock(directory)
+  try {
+    recordHost(directory)
+  } catch (error) {
+    lock.close()
+    throw error
+  }
+  return () => {
+    if (lock.open) orUndefined(() => rmSync(join(directory, LOCK_HOST_FILE)))
+    lock.close()
+  }
+}
+
+function takeFileLock(directory: string): SQLite {
   const path = join(directory, 'lock')
   let lock: SQLite | undefined
   try {
@@ -22,11 +62,32 @@ export function lockDirectory(directory: string): () => void {
     // The file holds no data.
     if (isCorruption(cause) && statSync(path).size > 0) {
       truncateSync(path)
-      return lockDirectory(directory)
+      return takeFileLock(directory)
     }
     if ((cause as { code?: string }).code !== 'SQLITE_BUSY') throw asStoreError(path, cause)
-    const text = `${directory} is in use by another agent. Stop it, or use another data directory.`
+    const host = findOtherLockHost(directory)
+    const where = host === undefined ? '' : ` on the computer ${host}`
+    const text = `${directory} is in use by another agent${where}. Stop it, or use another data directory.`
     throw new AskeeError('store/in-use', text, { directory }, { cause })
   }
-  return () => lock.close()
+  return lock
+}
+
+function recordHost(directory: string): void {
+  const path = join(directory, LOCK_HOST_FILE)
+  const type = process.platform === 'linux' ? orUndefined(() => statfsSync(directory).type) : undefined
+  // On a local disk the name serves only messages. A laptop or container may have another after a crash, and must still start.
+  if (!SHARED_FILE_SYSTEMS.includes(type ?? 0))
+    return void orUndefined(() => writeFileSync(path, hostname(), { mode: 0o600 }))
+  if (orUndefined(() => readFileSync(path, 'utf8')) === hostname()) return
+  try {
+    writeFileSync(path, hostname(), { flag: 'wx', mode: 0o600, flush: true })
+  } catch (cause) {
+    const { code, syscall } = cause as NodeJS.ErrnoException
+    if (syscall !== 'open') rmSync(path, { force: true })
+    if (code !== 'EEXIST') throw toFileError(cause, path) ?? cause
+    const host = findOtherLockHost(directory) ?? 'another computer'
+    const text = `${directory} is in use by another agent on ${host}. Stop it, or use another data directory. If you are sure that it no longer runs: rm ${shellQuote(path)}`
+    throw new AskeeError('store/in-use', text, { directory }, { cause })
+  }
 }
