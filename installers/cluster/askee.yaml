@@ -22,11 +22,11 @@ spec:
       containers:
         - name: askee
           image: registry.example.org/askee:latest
-          args: [lend, /site/site.txt, --accept-terms, $(TERMS), --idle, 1m, --name, $(HOST)]
+          # After one pod has exited with 0, the Job creates no more.
+          args: [lend, /site/site.txt, --accept-terms, $(TERMS), --idle, 1m, --name, $(HOST), --evicted-exit-code, '143', --no-cache]
           env:
             - { name: TERMS, valueFrom: { secretKeyRef: { name: askee, key: terms } } }
             - { name: HOST, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
-            - { name: ASKEE_CACHE, value: /tmp/cache }
           resources:
             limits: { cpu: '1', memory: 2Gi, ephemeral-storage: 12Gi }
           securityContext:

@@ -67,12 +67,12 @@ it.skipIf(!canStartMachine)(
       'askee invite create --data researcher --own --site pods --purpose tests > site/site.txt',
     )
     const podman =
-      'podman run --rm --init --read-only --cap-drop all --security-opt no-new-privileges --env ASKEE_CACHE=/tmp/cache --volume ~/site:/site:ro askee'
+      'podman run --rm --init --read-only --cap-drop all --security-opt no-new-privileges --volume ~/site:/site:ro askee'
     const { executor } = JSON.parse(await machine.run(`${podman} doctor --json --data /data`))
     expect(executor.tier).toBe('contained')
     const terms = await machine.readTerms(`${podman} lend /site/site.txt`)
     const args: string[] = parse(JOB).spec.template.spec.containers[0].args
-    const node = machine.try(`${podman} ${args.join(' ').replace('$(TERMS)', terms)}`)
+    const node = machine.try(`${podman} ${args.join(' ').replace('$(TERMS)', terms).replace('$(HOST)', 'host')}`)
     await writeJobProgram(at('job.wasm'))
     const job = machine.run('askee run job.wasm --data researcher --sweep n=1..3 -- {n}')
     expect(await Promise.race([job, node])).toBe('123')

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { Agent, JobEvent, JobOptions } from '../../apps/cli/bin/api.js'
 import { connect } from '../../apps/cli/src/api.ts'
 import { createClient } from '../../apps/cli/src/commands/client.ts'
@@ -22,6 +22,7 @@ const LEND = ['lend', at('site.txt'), '--slots', '1', '--name', 'rack 7']
 const env = { TMPDIR: at('tmp'), ASKEE_CACHE: at('cache') }
 let researcher: InProcessAgent
 let agent: Agent
+let terms: string
 let node: { stop(): Promise<FinishedCommand> }
 
 const run = (words: string[], options?: JobOptions) =>
@@ -71,7 +72,7 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
   it('OPS-5 joins only under accepted terms, as a part of its site', async () => {
     const refused = await askee(LEND, env)
     expect(refused.code).not.toBe(0)
-    const [, terms = ''] = /--accept-terms (\w{64})/.exec(refused.stderr) ?? []
+    terms = /--accept-terms (\w{64})/.exec(refused.stderr)?.[1] ?? ''
     const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...LEND, '--accept-terms', terms], {
       env: { ...process.env, ...env },
     })
@@ -138,4 +139,28 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
     expect(readdirSync(at('tmp'))).toEqual([])
     await expect.poll(agent.volunteers).toMatchObject([{ state: 'offline', cpus: 0, siteNodes: 0 }])
   })
+
+  it.runIf(process.platform === 'linux')(
+    "OPS-5 stops at its scheduler's warning, with the chosen exit code",
+    async () => {
+      const options = [
+        '--accept-terms',
+        terms,
+        '--time',
+        '4:00:00',
+        '--evicted-exit-code',
+        '143',
+        '--no-cache',
+      ]
+      const child = spawn(process.execPath, ['--disable-sigusr1', ASKEE_BIN_PATH, ...LEND, ...options], {
+        env: { ...process.env, ...env, ASKEE_CACHE: at('unused') },
+      })
+      onTestFinished(() => void child.kill())
+      const exit = waitForCommandExit(child)
+      await expect.poll(agent.volunteers, { timeout: TIMEOUT }).toMatchObject([{ siteNodes: 1 }])
+      child.kill('SIGUSR1')
+      expect(await exit).toMatchObject({ code: 143, stderr: expect.stringMatching(/for 3h5.*: evicted/s) })
+      expect(existsSync(at('unused'))).toBe(false)
+    },
+  )
 })

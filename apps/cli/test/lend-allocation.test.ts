@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import { instrumentInThread, LARGE_MODULE_BYTES } from '@askee/wasm'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { detectSlotLimits, openRuntimeCache } from '../src/commands/lend/lend-allocation.ts'
+import { detectSlotLimits, openRuntimeCache, parseSlurmTime } from '../src/commands/lend/lend-allocation.ts'
 
 vi.mock('../src/terminal/output.ts')
+vi.mock('node:os', async (original) => ({ ...(await original<object>()), availableParallelism: () => 64 }))
 vi.mock('@askee/wasm', async (original) => ({
   ...(await original<object>()),
   instrumentInThread: vi.fn(async (bytes: Uint8Array) => ({ bytes: bytes.slice(0, 1) })),
@@ -55,4 +56,34 @@ it.skipIf(process.platform === 'win32')('OPS-5 uses no cache that other users ca
   expect(openRuntimeCache()).toBeUndefined()
   vi.stubEnv('ASKEE_CACHE', join(folder, 'below'))
   expect(openRuntimeCache()).toBeUndefined()
+})
+
+it.each([
+  [{ SLURM_STEP_TASKS_PER_NODE: '2' }, 2, 600],
+  [{ SLURM_STEP_TASKS_PER_NODE: '2(x3),3', SLURM_NODEID: '2' }, 2, 600],
+  [{ SLURM_STEP_TASKS_PER_NODE: '2(x3),3', SLURM_NODEID: '3' }, 1, 400],
+  [{ SLURM_STEP_TASKS_PER_NODE: '2', SLURM_CPUS_PER_TASK: '1' }, 1, 600],
+  [{ SLURM_STEP_TASKS_PER_NODE: '8', SLURM_MEM_PER_CPU: '100' }, 1, 50],
+  [{ SLURM_TASKS_PER_NODE: '2' }, 4, 1200],
+])('OPS-5 takes its share of a Slurm job with %o', (step, cpus, megabytes) => {
+  const env = { SLURM_CPUS_ON_NODE: '4', SLURM_MEM_PER_NODE: '1200', ...step }
+  expect(detectSlotLimits(env, 0)).toMatchObject({ cpus, memoryBytes: megabytes * MIB })
+})
+
+it.each(['NCPUS', 'PBS_NUM_PPN', 'NSLOTS', 'LSB_DJOB_NUMPROC'])('OPS-5 takes the CPUs in %s', (name) => {
+  expect(detectSlotLimits({ PBS_JOBID: '1', [name]: '3' }, 0).cpus).toBe(3)
+})
+
+it.each([
+  ['90', 5400],
+  ['2:30', 150],
+  ['4:00:00', 14_400],
+  ['1-2', 93_600],
+  ['1-0:01', 86_460],
+  ['1-00:00:05', 86_405],
+  ['UNLIMITED', Infinity],
+  ['1:2:3:4', undefined],
+  ['4h', undefined],
+])("OPS-5 reads Slurm's time %s as %s seconds", (text, seconds) => {
+  expect(parseSlurmTime(text)).toBe(seconds && seconds * 1000)
 })

@@ -17,14 +17,15 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { followAgentLoad, tuneGarbageCollection } from '../../garbage-collection.ts'
 import { ignoreStdoutFailures, printNote } from '../../terminal/output.ts'
-import { type AgentCommandOptions, createStopSignal } from '../agent/agent.ts'
+import type { AgentCommandOptions } from '../agent/agent.ts'
 import { waitForDirectPath } from '../agent/peer-paths.ts'
 import { createClient } from '../client.ts'
 import { askForAgreement, buildConsentPrompt } from '../consent/agreement.ts'
 import { createExecutorOption, createIntegerParser, createNetworkKindOption } from '../options.ts'
 import { resolveInvitation } from '../volunteer/join.ts'
 import { ADMISSION_REASONS } from '../volunteer/join-admission.ts'
-import { detectSlotLimits, openRuntimeCache } from './lend-allocation.ts'
+import { createEvictionSignal } from './eviction.ts'
+import { detectSlotLimits, openRuntimeCache, parseSlurmTime } from './lend-allocation.ts'
 
 /** The memory that the agent itself needs. Tasks get the rest. */
 const AGENT_BYTES = 256 * MIB
@@ -40,6 +41,8 @@ interface LendOptions extends Pick<AgentCommandOptions, 'network' | 'executor' |
   readonly idle: Milliseconds
   readonly time?: Milliseconds
   readonly memoryMb?: number
+  readonly evictedExitCode: number
+  readonly cache: boolean
 }
 
 /** @internal */
@@ -55,7 +58,11 @@ export function createLendCommand(): Command {
         .argParser(parseTime)
         .default(5 * MINUTE, '5m'),
     )
-    .option('--time <time>', "hand over and exit within this time (default: the job's limit)", parseTime)
+    .option(
+      '--time <time>',
+      "hand over and exit within this time, such as 4h or Slurm's 4:00:00 (default: the job's limit)",
+      (text) => parseSlurmTime(text) || parseTime(text),
+    )
     .option('--slots <count>', "tasks run at once (default: the job's CPUs)", createIntegerParser(1, 256))
     .option(
       '--memory-mb <MiB>',
@@ -66,6 +73,13 @@ export function createLendCommand(): Command {
       '--name <name>',
       "the host's name, which the researcher sees after a wrong result (default: the system's)",
     )
+    .option(
+      '--evicted-exit-code <code>',
+      'exit code after a signal; Kubernetes replaces a pod only if it is not 0',
+      createIntegerParser(0, 255),
+      0,
+    )
+    .option('--no-cache', "do not share prepared runtimes with this user's other nodes")
     .addOption(createNetworkKindOption())
     .addOption(createExecutorOption())
     .action((invitation: string, options: LendOptions) =>
@@ -84,9 +98,7 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
   tuneGarbageCollection()
   ignoreStdoutFailures()
   process.umask(0o077)
-  const stopping = createStopSignal()
-  // A scheduler may repeat its signal, which must not cut the handover short.
-  process.on('SIGTERM', () => {})
+  const stopping = createEvictionSignal()
   const link = await resolveInvitation(invitation)
   if (!(await import('@askee/discovery')).isSiteLink(link))
     throw usageError(
@@ -144,6 +156,7 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
       },
     )
     printNote(`stopping after ${formatCount(agent.worker.status().completed, 'task')}: ${reason}`)
+    if (stopping.aborted) process.exitCode = options.evictedExitCode
   } finally {
     await agent.stop()
   }
@@ -168,7 +181,11 @@ function fitToSlot(options: LendOptions) {
   return {
     slots: options.slots ?? Math.min(limits.cpus, 256),
     storageBytes: Math.min(10e9, Math.floor(0.9 * limits.diskBytes)),
-    allocation: { memoryBytes: memoryBytes - AGENT_BYTES, endsAt, instrument: openRuntimeCache() },
+    allocation: {
+      memoryBytes: memoryBytes - AGENT_BYTES,
+      endsAt,
+      instrument: options.cache ? openRuntimeCache() : undefined,
+    },
   } satisfies Partial<AgentInit>
 }
 
