@@ -25,13 +25,13 @@ export function bundlePrograms(
   return bundleWithPlugins(programs, [externalizeUnbundled(), pinSourceUrls(onSource)])
 }
 
-/** Lists the entry files of all programs, as named by the `run('…')` and `load('…')` calls in `apps/…/bin`. */
+/** Lists the entry files of all programs, as named by the `run('…')` and `locate('…')` calls in `apps/…/bin`. */
 export function listProgramEntryFiles(): string[] {
   const scripts = globSync('apps/*/bin/*.js', { cwd: ROOT }).map((path) =>
     readFileSync(join(ROOT, path), 'utf8'),
   )
   const paths = scripts.flatMap((text) =>
-    [...text.matchAll(/\b(?:run|load)\('([^']+)'\)/g)].map(([, path = '']) => path),
+    [...text.matchAll(/\b(?:run|locate)\('([^']+)'\)/g)].map(([, path = '']) => path),
   )
   return [...new Set(paths)].sort()
 }

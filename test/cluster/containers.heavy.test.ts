@@ -72,7 +72,9 @@ it.skipIf(!canStartMachine)(
     expect(executor.tier).toBe('contained')
     const terms = await machine.readTerms(`${podman} lend /site/site.txt`)
     const args: string[] = parse(JOB).spec.template.spec.containers[0].args
-    const node = machine.try(`${podman} ${args.join(' ').replace('$(TERMS)', terms).replace('$(HOST)', 'host')}`)
+    const node = machine.try(
+      `${podman} ${args.join(' ').replace('$(TERMS)', terms).replace('$(HOST)', 'host')}`,
+    )
     await writeJobProgram(at('job.wasm'))
     const job = machine.run('askee run job.wasm --data researcher --sweep n=1..3 -- {n}')
     expect(await Promise.race([job, node])).toBe('123')

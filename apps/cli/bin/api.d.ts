@@ -6,7 +6,18 @@
  */
 export function connect(options?: ConnectOptions): Promise<Agent>
 
-export interface ConnectOptions {
+/** Runs all of a job's tasks on this machine, one after another, in the volunteers' sandbox. It needs no agent, and sends nothing. */
+export function runLocally(
+  program: string,
+  options?: Omit<JobOptions, 'local'>,
+): AsyncGenerator<JobEvent, void, undefined>
+
+export interface CallOptions {
+  /** Ends the wait for the agent. The call then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ConnectOptions extends CallOptions {
   /** The agent's data directory. */
   readonly data?: string | undefined
   /** The agent's control socket. */
@@ -22,15 +33,19 @@ export interface Agent {
    */
   run(program: string, options?: JobOptions): AsyncGenerator<JobEvent, void, undefined>
   /** Whether the agent's own machine works as a volunteer, and why or why not, as in `askee why`. */
-  status(): Promise<VolunteerStatus>
+  status(options?: CallOptions): Promise<VolunteerStatus>
   /** The agent's volunteers, as in `askee volunteers`. */
-  volunteers(): Promise<Volunteer[]>
+  volunteers(options?: CallOptions): Promise<Volunteer[]>
 }
 
-/** Options without a comment are those of `askee run`. Paths are relative to the working directory. */
+/** Options without a comment are those of `askee run`. An unknown option or a wrong value throws `cli/usage`. */
 export interface JobOptions {
   /** The program's arguments, with placeholders such as `{}` and `{seed}`. */
-  readonly args?: readonly string[]
+  readonly args?: readonly (string | number)[]
+  /** The folder at which relative paths start. Default: the working directory at the time of the call. */
+  readonly cwd?: string
+  /** Runs the job as {@link runLocally} does. */
+  readonly local?: boolean
   /** Cancels the job on the volunteers too. The iteration then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined
   /** One task for each combination of values, and each input. */
@@ -42,7 +57,7 @@ export interface JobOptions {
   readonly files?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
   readonly outputDir?: string
-  readonly results?: string
+  readonly results?: string | readonly string[]
   readonly return?: readonly string[]
   readonly okExit?: readonly number[]
   readonly memoryMb?: number
@@ -52,6 +67,31 @@ export interface JobOptions {
   readonly purpose?: string
   readonly f?: number
   readonly assurance?: 'strict' | 'audited' | 'adaptive'
+  readonly inputDir?: readonly string[]
+  readonly absoluteFiles?: readonly string[]
+  readonly followLinks?: boolean
+  readonly literal?: boolean
+  readonly header?: boolean
+  readonly decimalComma?: boolean
+  readonly retryFailed?: boolean
+  readonly resend?: boolean
+  readonly deepStack?: boolean
+  readonly attested?: boolean
+  readonly referee?: boolean
+  readonly placeholder?: string
+  readonly runtime?: string
+  readonly check?: string
+  readonly task?: string
+  readonly kind?: string
+  readonly admit?: string
+  readonly outputKb?: number
+  readonly fuel?: number
+  readonly maxFailures?: number
+  readonly deadlineMinutes?: number
+  readonly minReputation?: number
+  readonly provisional?: number
+  readonly refereeBudget?: number
+  readonly engines?: 'any' | 'diverse'
 }
 
 export type JobEvent = TaskResult | WithdrawnResult | JobProgress | JobNotice

@@ -1,7 +1,8 @@
-// The entry point of `import … from 'askee'`.
-import { load } from './bundle.js'
+// The entry point of `import … from 'askee'` and of `require('askee')`, which forbids a top-level await.
+import { createRequire } from 'node:module'
+import { locate } from './bundle.js'
 
 if (Number.parseInt(process.versions.node, 10) < 24)
   throw new Error(`the askee API needs Node 24 (this is ${process.version}). To get it: npm install node@24`)
 
-export const { connect } = await load('apps/cli/src/api.ts')
+export const { connect, runLocally } = createRequire(import.meta.url)(locate('apps/cli/src/api.ts'))

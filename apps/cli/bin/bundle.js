@@ -17,17 +17,15 @@ export async function run(source) {
   const folder = existsSync(packaged) ? packaged : freshBundle()
   const compiled = folder === undefined ? cache : `${folder}/compiled`
   if (isTrustedFolder(compiled)) module.enableCompileCache(compiled)
-  await load(source, folder)
+  await import(pathToFileURL(locate(source, folder)).href)
 }
 
 /**
- * Imports a module from its bundle, or else from its source.
+ * Returns the path of a module's bundle, or else of its source.
  * @param {string} source
  */
-export function load(source, folder = existsSync(packaged) ? packaged : freshBundle()) {
-  return import(
-    pathToFileURL(folder === undefined ? `${checkout}${source}` : `${folder}/${bundled(source)}`).href
-  )
+export function locate(source, folder = existsSync(packaged) ? packaged : freshBundle()) {
+  return folder === undefined ? `${checkout}${source}` : `${folder}/${bundled(source)}`
 }
 
 /**

@@ -1,6 +1,14 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { DEFAULT_RUN_OPTIONS, planJob, type RunOptions, runJobLocally } from '@askee/jobs'
-import { expect, it, vi } from 'vitest'
+import { existsSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs'
+import { createControlClient } from '@askee/client'
+import {
+  DEFAULT_RUN_OPTIONS,
+  listSentFiles,
+  planJob,
+  type RunOptions,
+  runJobLocally,
+  runJobOnMesh,
+} from '@askee/jobs'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { compileForWasi } from '../../../packages/wasi/test/programs/compile.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
@@ -53,6 +61,91 @@ it.each([
   const { run, at, agent } = await createResearcherFixture({ 'a.in': '1', 'b.in': '2' })
   await expect(run(['a.in', 'b.in'], '--results', `${at('')}/${pattern}`)).rejects.toThrow(message)
   expect(agent.requests).toEqual([])
+})
+
+it('CMP-9 --results leaves unchanged files alone, for each of its patterns', async () => {
+  const { run, at, write } = await createResearcherFixture({ 'a.in': '1', 'b.in': '2' })
+  const runAll = () => run(['a.in', 'b.in'], '--results', `${at('')}/x/{/}`, '--results', `${at('')}/y/{/}`)
+  const copies = ['x/a.in', 'y/a.in', 'x/b.in'].map(at)
+  await runAll()
+  for (const path of copies) utimesSync(path, 1, 1)
+  write('b.in', '3')
+  await runAll()
+  expect(copies.map((path) => statSync(path).mtimeMs === 1000)).toEqual([true, true, false])
+})
+
+async function createJobFixture(table = 'n,out\n1,x/1.txt\n') {
+  const fixture = await createResearcherFixture({ 'data/a.txt': '1', 'samples/a/reads': '2', 't.csv': table })
+  const { at } = fixture
+  const plan = (args: string[], options: Partial<RunOptions>) =>
+    planJob(
+      'p.wasm',
+      args,
+      { ...DEFAULT_RUN_OPTIONS, ...options },
+      { emit() {}, root: at(''), usesStdio: false },
+    )
+  /** Runs a job, and returns the files that it has sent. */
+  const send = async (args: string[], options: Partial<RunOptions>) => {
+    const job = await plan(args, options)
+    const sent = listSentFiles(job).map(({ source }) => source)
+    expect(await runJobOnMesh(job, createControlClient(at('control.sock')))).toBe(true)
+    return sent
+  }
+  return { ...fixture, plan, send }
+}
+
+it.each<[string, Partial<RunOptions>]>([
+  ['{}', { each: ['samples/a'], results: '{}/result.txt', outputDir: 'out' }],
+  ['{}', { each: ['samples/*'], results: '{}.txt' }],
+  ['{}', { each: ['data/*.txt'], results: '{.}.res.txt' }],
+  ['{}', { inputDir: ['data'], results: 'data/{#}.txt' }],
+  ['{n}', { params: 't.csv', files: ['.'], results: '{n}.txt' }],
+  ['{out}', { params: 't.csv', results: '{out}' }],
+])('CMP-9 a repeated job does not send its own results: %s %o', async (word, options) => {
+  const { send } = await createJobFixture()
+  expect(await send([word], options)).toEqual(await send([word], options))
+})
+
+it('CMP-9 later jobs can read earlier results, even with the same pattern', async () => {
+  const { send, at } = await createJobFixture()
+  const round = (n: string) =>
+    send(['{n}'], { sweep: [{ name: 'n', values: [n] }], files: ['data'], results: 'data/{n}' })
+  await round('1')
+  expect(await round('2')).toContain(at('data/1'))
+  await send([], { each: ['data/a.txt'], results: '{}.next' })
+  expect(await send([], { each: ['data/*.next'], results: '{}.next' })).toContain(at('data/a.txt.next'))
+})
+
+it('CMP-9 an edited result among the inputs is not overwritten', async () => {
+  const { send, write } = await createJobFixture()
+  const options = { each: ['data/*'], results: '{}.res' }
+  await send([], options)
+  write('data/a.txt.res', 'edited')
+  await expect(send([], options)).rejects.toThrow(/is an input/)
+})
+
+it.each<[string, Partial<RunOptions>]>([
+  ['', { results: '{group}/{n}.txt' }],
+  ['/elsewhere', { results: '{group}/{n}.txt' }],
+  ['..', { results: 'sums/{group}/{n}.txt' }],
+  ['../sums2', { results: 'sums/{group}/{n}.txt' }],
+  ['..', { return: ['fits/{group}/{n}.txt'] }],
+])('CMP-9 the cell "%s" cannot lead out of %o', async (cell, options) => {
+  const { plan } = await createJobFixture(`n,group\n1,${cell}\n`)
+  await expect(plan(['{n}'], { params: 't.csv', ...options })).rejects.toThrow(/is outside the folder/)
+})
+
+it('CMP-9 --results writes beside an input that is outside the working directory', async () => {
+  const { run, at } = await createResearcherFixture({ 'a.in': '1' })
+  await run(['a.in'], '--results', '{.}.res')
+  expect(readFileSync(at('a.res'), 'utf8')).toBe('1')
+})
+
+it('CMP-9 --results refuses names that differ only in case on macOS', async () => {
+  const { plan } = await createJobFixture('n\nx\nX\n')
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin')
+  onTestFinished(() => platform.mockRestore())
+  await expect(plan(['{n}'], { params: 't.csv', results: '{n}.txt' })).rejects.toThrow(/several results/)
 })
 
 const writer = compileForWasi('write.c')

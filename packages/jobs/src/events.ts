@@ -95,6 +95,8 @@ export interface ResultEvent {
   readonly name: string
   /** Why the task failed. Null if it succeeded, and undefined if it has no result. */
   readonly failure: string | null | undefined
+  /** Set if a local run has left the volunteers' stored result in place. */
+  readonly isUnsaved?: boolean
   /** Reads what the program wrote. Valid until the task's next event. */
   readonly read: () => Omit<ProgramOutput, 'exitCode'>
 }
@@ -124,10 +126,14 @@ export type Emit = (event: JobEvent) => void
 /** What a job needs from the program that runs it. */
 export interface JobContext {
   readonly emit: Emit
-  /** The local folder that corresponds to a task's working directory: a task sees the files below it at their relative paths. */
+  /** The folder at which relative paths start. A task sees the files below it at their relative paths. */
   readonly root: string
   /** Whether the job may read this process's standard input, and let a download write to its standard error. */
   readonly usesStdio: boolean
+  /** Whether the caller takes created files from the `result` events, so that they need no temporary folder. */
+  readonly takesFiles?: boolean
+  /** Ends the download of a runtime. */
+  readonly signal?: AbortSignal
 }
 
 export function note(code: NoticeCode, message: string | Phrase): JobNotice {

@@ -57,6 +57,7 @@ export {
   type RunOptions,
 } from './options.ts'
 export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
+export { OPTION_RANGES, type ParsedRunOptions, parseRunOptions } from './parse-options.ts'
 export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'

@@ -39,8 +39,8 @@ export interface RunOptions extends CampaignOptions, JobOptions {
   readonly absoluteFiles?: readonly string[]
   /** Whether links may lead outside the named files and folders. */
   readonly followLinks?: boolean
-  /** A pattern for the file that receives each task's standard output. */
-  readonly results?: string
+  /** Patterns for the files that receive each task's standard output. */
+  readonly results?: string | readonly string[]
   /** Patterns for files that each task writes, which are copied to the same relative paths here. */
   readonly return?: readonly string[]
   /** The interpreter for a script. */

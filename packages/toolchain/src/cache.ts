@@ -29,11 +29,13 @@ export function toolchainCachePath(env: NodeJS.ProcessEnv = process.env): string
  * so neither an interruption nor a power cut leaves a partial one. Concurrent callers, as under `make -j`, wait until the first caller has
  * filled the folder.
  * @param note receives a line while this caller waits
+ * @param signal ends that wait
  */
 export async function ensureCachedFolder(
   name: string,
   fill: (folder: string) => Promise<void>,
   note: (text: string) => unknown = (text) => process.stderr.write(`${text}\n`),
+  signal?: AbortSignal,
 ): Promise<string> {
   const folder = join(toolchainCachePath(), name)
   for (let polls = 0; !existsSync(folder); polls++) {
@@ -41,7 +43,7 @@ export async function ensureCachedFolder(
     if (lock === undefined) {
       if (polls % NOTE_PERIOD_POLLS === FIRST_NOTE_POLLS)
         note(`Waiting for another build, which prepares ${folder}`)
-      await systemTimers.sleep(LOCK_POLL_MS)
+      await systemTimers.sleep(LOCK_POLL_MS, signal)
       continue
     }
     const scratch = folder + scratchSuffix()

@@ -20,6 +20,8 @@ export interface DownloadListener {
   readonly note: (text: string) => void
   /** Receives pip's output. If undefined, pip writes to this process's standard error, with a progress bar on a terminal. */
   readonly output?: ((bytes: Uint8Array) => void) | undefined
+  /** Ends the download. */
+  readonly signal?: AbortSignal | undefined
 }
 
 const PIP_COMMANDS = [
@@ -37,9 +39,9 @@ const PIP_COMMANDS = [
  */
 export function fetchWheel(
   { name, version, sha256, description }: PinnedWheel,
-  { note, output }: DownloadListener,
+  { note, output, signal }: DownloadListener,
 ): Promise<string> {
-  return ensureCachedFolder(`${name}-${version}`, async (folder) => {
+  const download = async (folder: string): Promise<void> => {
     // pip starts in the empty folder: Python would run a `pip.py` of the current one, which may hold uploaded files.
     const [command, ...pip] = PIP_COMMANDS.find((one) => isInstalled(one, folder)) ?? []
     if (command === undefined) {
@@ -60,6 +62,7 @@ export function fetchWheel(
     const child = spawn(command, args, {
       cwd: folder,
       env,
+      signal,
       stdio: ['ignore', target, target],
       windowsHide: output !== undefined,
     })
@@ -69,7 +72,8 @@ export function fetchWheel(
       const text = `cannot download ${description}: pip could not install ${name} ${version}, for the reason above`
       throw new AskeeError('cli/download', text)
     }
-  })
+  }
+  return ensureCachedFolder(`${name}-${version}`, download, note, signal)
 }
 
 function isInstalled([command = '', ...args]: readonly string[], cwd: string): boolean {

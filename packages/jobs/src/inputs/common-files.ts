@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { basename, isAbsolute, posix, resolve, sep } from 'node:path'
+import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import { systemClock } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -36,11 +36,14 @@ export interface CommonFilesInit {
   /** The files and folders of single tasks. Their links are checked together with those of `names`. */
   readonly inputs?: readonly string[]
   readonly followLinks?: boolean | undefined
+  /** Whether the job itself has written a file in an earlier run. Such a file is left out too. */
+  readonly isOwnOutput?: (path: string) => boolean
 }
 
-function createSkipFilter({ outputDir }: CommonFilesInit): (source: string) => boolean {
+function createSkipFilter({ outputDir, isOwnOutput }: CommonFilesInit): (source: string) => boolean {
   const output = outputDir && resolve(outputDir)
-  return (source) => source === output || PRIVATE_FOLDERS.includes(basename(source))
+  return (source) =>
+    source === output || PRIVATE_FOLDERS.includes(basename(source)) || isOwnOutput?.(source) === true
 }
 
 /** The files that are available to every task of a run. */
@@ -66,7 +69,13 @@ export class CommonFiles {
   /** @throws AskeeError `cli/usage` for a missing file, a link that leads outside, or two files with one path */
   static async find(init: CommonFilesInit, context: JobContext): Promise<CommonFiles> {
     const folders: string[] = []
-    const files = await expandInputs(init.names, context.emit, (folder) => folders.push(folder))
+    const listed = await expandInputs(
+      init.names,
+      context.emit,
+      (folder) => folders.push(folder),
+      context.root,
+    )
+    const files = listed.filter((path) => !init.isOwnOutput?.(path))
     const code = (init.code ?? []).map(({ source }) => source)
     if (init.followLinks !== true)
       checkLinks(
@@ -88,8 +97,9 @@ export class CommonFiles {
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
       const [source, path] = [resolve(typed), toTaskPath(typed, root)]
-      if (isAbsolute(typed) || typed.startsWith('..'))
-        this.#moved.push([typed.endsWith(sep) ? typed.slice(0, -1) : typed, path || '.'])
+      for (const one of new Set([typed, relative(root, source)]))
+        if (isAbsolute(one) || one.startsWith('..'))
+          this.#moved.push([one.endsWith(sep) ? one.slice(0, -1) : one, path || '.'])
       const isPipe = tryStat(source)?.isFIFO() === true
       if (isPipe && this.#add(path, source)) piped.push({ path, bytes: createInputReader(source)() })
       for (const file of isPipe ? [] : walkFiles(source, path, emit, this.skips))

@@ -1,5 +1,6 @@
 import { readdirSync, type Stats, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { isAbsolute, resolve } from 'node:path'
 import { fileErrorReason, orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
@@ -27,4 +28,9 @@ export function listFolder(folder: string): string[] {
   } catch (error) {
     throw usageError(`cannot read the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`)
   }
+}
+
+/** Makes a path start at `root`. If that is the working directory, it keeps the spelling that messages show. */
+export function fromRoot(root: string, path: string): string {
+  return root === '.' || isAbsolute(path) ? path : resolve(root, path)
 }

@@ -3,7 +3,8 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { assertInputSize, inputFileSize } from '../campaign/inputs.ts'
 import { createUnreadableFileError, usageError } from '../errors.ts'
-import { type Emit, type JobContext, note, warning } from '../events.ts'
+import { type Emit, note, warning } from '../events.ts'
+import type { PlanningContext } from '../results/copy-record.ts'
 import { RESULT_SUFFIXES } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { isResultsTable } from '../results/table.ts'
@@ -41,17 +42,18 @@ export interface InputOptions {
  */
 export async function findInputs(
   { each, inputDir, outputDir }: InputOptions,
-  { emit, usesStdio }: JobContext,
+  { emit, root, usesStdio, copies }: PlanningContext,
 ): Promise<InputFile[]> {
   if (each !== undefined && inputDir !== undefined) throw usageError('give --each or --input-dir, not both')
   if (each === undefined && inputDir === undefined)
     return [usesStdio ? standardInput(emit) : { path: null, read: () => new Uint8Array() }]
   const folders: string[] = []
   const onFolder = (path: string): void => void folders.push(path)
-  const found =
+  const listed =
     each === undefined
       ? (inputDir ?? []).flatMap((directory) => listInputFiles(directory, onFolder, emit))
-      : await expandInputs(each, emit, onFolder)
+      : await expandInputs(each, emit, onFolder, root)
+  const found = copies?.withoutCopies(listed, folders) ?? listed
   const named = new Set(
     (found.length > 0 ? found : folders).map((path) => (path === STANDARD_INPUT ? path : resolve(path))),
   )

@@ -4,7 +4,7 @@ import { fileErrorReason } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, warning } from '../events.ts'
-import { tryStat } from './files.ts'
+import { fromRoot, tryStat } from './files.ts'
 
 const WILDCARD = /[*?[]|[@!+]\(/
 /** Matches an innermost brace expansion: `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
@@ -15,18 +15,21 @@ const SEPARATORS = sep === '/' ? '/' : /[/\\]/
  * Expands file names and glob patterns to paths, in argument order. The matches of each pattern are sorted. An existing
  * path is taken literally, because the shell may have expanded it already.
  * @param onFolder called for each folder that is found; by default a folder is an error
+ * @param root the folder at which relative names start. Its own name is never a pattern
  * @throws AskeeError `cli/usage` for a missing file, or a pattern that matches nothing
  */
 export async function expandInputs(
   names: readonly string[],
   emit: Emit,
   onFolder: (path: string) => void = refuseFolder,
+  root = '.',
 ): Promise<string[]> {
   const files: string[] = []
   for (const name of names) {
-    for (const path of tryStat(name) === undefined && name !== '/dev/stdin'
-      ? expandPattern(name, emit)
-      : [name]) {
+    const literal = fromRoot(root, name)
+    for (const path of tryStat(literal) === undefined && name !== '/dev/stdin'
+      ? expandPattern(name, root, emit)
+      : [literal]) {
       // A broken link stays in the list: reading it reports that its data is missing.
       if (tryStat(path)?.isDirectory() === true) onFolder(path)
       else files.push(path)
@@ -40,16 +43,16 @@ function refuseFolder(path: string): never {
 }
 
 /** Returns a pattern's matches, and throws if there are none. Warns if one alternative, such as `b` in `{a,b}`, has no match. */
-function expandPattern(pattern: string, emit: Emit): string[] {
+function expandPattern(pattern: string, root: string, emit: Emit): string[] {
   if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
     try {
-      statSync(pattern)
+      statSync(fromRoot(root, pattern))
     } catch (error) {
       throw createUnreadableFileError(pattern, error)
     }
   }
   const alternatives = [...new Set(expandBraces(pattern))]
-  const matches = alternatives.map((one) => matchesOf(one, emit))
+  const matches = alternatives.map((one) => matchesOf(one, root, emit))
   const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
   if (unmatched.length === alternatives.length)
     throw usageError(`no file matches ${escapeTerminalText(pattern)}`)
@@ -87,10 +90,10 @@ function range(ends: string, step: number): string[] {
 }
 
 /** Expands a glob one path segment at a time. Given the whole pattern, `fs.glob` silently skips linked and unreadable folders. */
-function matchesOf(pattern: string, emit: Emit): string[] {
-  if (!WILDCARD.test(pattern)) return tryStat(pattern) === undefined ? [] : [pattern]
+function matchesOf(pattern: string, base: string, emit: Emit): string[] {
+  if (!WILDCARD.test(pattern)) return [fromRoot(base, pattern)].filter(tryStat)
   const { root } = parse(pattern)
-  let paths = [root || '.']
+  let paths = [root || base]
   for (const segment of pattern.slice(root.length).split(SEPARATORS))
     paths = paths
       .filter((path) => isSearchable(path, emit))

@@ -3,8 +3,9 @@ import { homedir } from 'node:os'
 import { basename, join, resolve, sep } from 'node:path'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { usageError } from '../errors.ts'
-import { type Emit, note, warning } from '../events.ts'
+import { type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
+import type { PlanningContext } from '../results/copy-record.ts'
 
 /** Matches text that looks like a path: it has a separator or an extension, and is not a number. */
 export const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
@@ -18,18 +19,25 @@ const HOME = /^~(?=[/\\])/
  * Returns the local file or folder that each value of a parameter names. Emits a note about these files, because volunteers
  * will be able to read them. A plain word such as `test` counts as a path only if every value of the parameter names an
  * existing path. A folder counts only if it is inside one of `folders`.
+ * @param index the parameter's position among the job's parameters
  * @param folders where the paths may start. All start at the first of those that have the most of them
  */
 export function findReferencedFiles(
   parameter: string,
+  index: number,
   texts: readonly string[],
   folders: readonly string[],
-  emit: Emit,
+  { emit, copies }: PlanningContext,
 ): (string | undefined)[] {
   const bases = [...new Set(folders.map((folder) => resolve(folder)))]
   const count = (paths: readonly unknown[]): number => paths.filter(Boolean).length
   const [found = [], other = []] = bases
     .map((base) => texts.map((text) => findReferencedFile(text, base)))
+    .map((paths) =>
+      paths.map((path, i) =>
+        path && copies?.isCopyForValue(path, index, texts[i] ?? '') ? undefined : path,
+      ),
+    )
     .sort((a, b) => count(b) - count(a))
   const isEach = found.every((path, i) => path !== undefined || texts[i] === '')
   const isOutside = (path: string): boolean => !bases.some((base) => path.startsWith(join(base, sep)))
@@ -75,11 +83,11 @@ export function reportMissingFiles(
   parameter: string,
   texts: readonly string[],
   shared: readonly string[],
-  emit: Emit,
+  { root, emit }: JobContext,
 ): void {
   const names = new Set(shared.map((path) => basename(path)))
   const isMissing = (text: string): boolean =>
-    !names.has(text.split('/').find(Boolean) ?? '') && findReferencedFile(text, '.') === undefined
+    !names.has(text.split('/').find(Boolean) ?? '') && findReferencedFile(text, root) === undefined
   const problem = (text: string): string => `${parameter}: there is no file ${escapeTerminalText(text)}`
   const outside = texts.find((text) => OUTSIDE_TASK.test(text) && isMissing(text))
   if (outside !== undefined) throw usageError(`${problem(outside)}. If it is meant as text, add --literal`)

@@ -9,7 +9,7 @@ export const DEFAULT_PLACEHOLDER = '{}'
 /** Matches a placeholder such as `{name}`, with an optional modifier. Doubled braces escape it. */
 const FIELD = /\{(\{[^{}]+\})\}|\{([^{}]*?)(\/\/|\/\.|\/|\.)?\}/g
 /** Matches text in braces that looks like a parameter name, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
-const NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
+export const PARAMETER_NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
 /** Matches the characters that are typical of JSON, scripts and regular expressions. */
 const CODE = /["$;=,|\\]/g
 
@@ -92,7 +92,8 @@ function reportUnknownName(name: string, parameters: readonly string[], emit: Em
   const problem = escapeTerminalText(
     `{${name}} is no parameter; there are ${parameters.map((one) => `{${one}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
   )
-  if (NAME.test(name) || parameters.some((one) => isMisspelling(name, one))) throw usageError(problem)
+  if (PARAMETER_NAME.test(name) || parameters.some((one) => isMisspelling(name, one)))
+    throw usageError(problem)
   const isCode = name.match(CODE)?.some((character) => !parameters.join('').includes(character))
   if (!isCode) emit?.(warning('unused-parameter', problem))
 }

@@ -25,6 +25,7 @@ import {
   listTemplateFields,
   parseTemplate,
 } from '../parameters/template.ts'
+import type { PlanningContext } from '../results/copy-record.ts'
 import { RunRecord } from '../results/record.ts'
 
 /** Matches numbers with thousands separators (1,250.5 or 1 250,5) and spreadsheet errors such as `#N/A`. */
@@ -81,7 +82,7 @@ export interface JobList {
 export async function generateJobs(
   options: JobOptions,
   words: readonly string[],
-  context: JobContext,
+  context: PlanningContext,
 ): Promise<JobList> {
   const { emit } = context
   const { params, sweep: sweeps = [], placeholder, literal } = options
@@ -109,7 +110,7 @@ export async function generateJobs(
     !wanted.some(isColumn) &&
     !columns.some(isNumberedColumn)
   )
-    checkHeader(params, columns, used, emit)
+    checkHeader(params, columns, used, context)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
@@ -126,11 +127,13 @@ export async function generateJobs(
           `no argument has {${name}}, so it changes only the tasks' random numbers`,
         ),
       )
-    const files = isUsed ? findReferencedFiles(`--sweep ${name}`, values, ['.'], emit) : []
+    const files = isUsed
+      ? findReferencedFiles(`--sweep ${name}`, columns.length + i, values, [context.root], context)
+      : []
     const rows = values.map((text, k) => [{ text, file: files[k] }])
     return assignLabels(rows, ([cell]) => `${name}=${labelText(cell)}`)
   })
-  if (table !== undefined) factors.unshift(choicesOf(table, options, used, emit))
+  if (table !== undefined) factors.unshift(choicesOf(table, options, used, context))
   const choices = factors.reduce(product, [{ cells: [], label: '', repeats: [], legacyRepeat: 0 }])
   for (const source of literal ? [] : findPossibleInputs(templates)) {
     const i = source === 'input' && isParameterUsedAsInput(options, parameters) ? 0 : source
@@ -139,7 +142,7 @@ export async function generateJobs(
       choices.flatMap(({ cells }) => (cells[i]?.file === undefined ? (cells[i]?.text ?? []) : [])),
     )
     const parameter = `${i < columns.length ? 'column' : '--sweep'} ${escapeTerminalText(parameters[i] ?? '')}`
-    reportMissingFiles(parameter, [...texts], options.files ?? [], emit)
+    reportMissingFiles(parameter, [...texts], options.files ?? [], context)
   }
   const jobs = inputs.flatMap((input, i) =>
     choices.map((choice, k) => ({ ...choice, input, number: i * choices.length + k + 1 })),
@@ -173,8 +176,9 @@ function choicesOf(
   table: ParameterTable,
   options: JobOptions,
   used: ReadonlySet<unknown>,
-  emit: Emit,
+  context: PlanningContext,
 ): Combination[] {
+  const { emit } = context
   const { columns } = table
   if (!options.literal) checkStrayRows(table, options.params ?? '', used, emit)
   checkShortRows(table, options, used, emit)
@@ -189,7 +193,7 @@ function choicesOf(
   }
   const byColumn = columns.map((_, i) =>
     used.has(i)
-      ? usedColumn(table, i, options, emit)
+      ? usedColumn(table, i, options, context)
       : table.rows.map(({ cells }) => ({ text: cells[i] ?? '' })),
   )
   const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as ParameterValue))
@@ -227,7 +231,13 @@ function checkShortRows(
  * Returns the values of a table column that the command uses, each with the local file that it names, if any. A number such as
  * 0,5 is an error unless an option says how to read it. In a comma-separated table it was quoted on purpose, and only warns.
  */
-function usedColumn(table: ParameterTable, index: number, options: JobOptions, emit: Emit): ParameterValue[] {
+function usedColumn(
+  table: ParameterTable,
+  index: number,
+  options: JobOptions,
+  context: PlanningContext,
+): ParameterValue[] {
+  const { root, emit } = context
   const { columns, rows, delimiter } = table
   const { params = '', decimalComma } = options
   const column = `column ${escapeTerminalText(columns[index] ?? '')}`
@@ -247,7 +257,7 @@ function usedColumn(table: ParameterTable, index: number, options: JobOptions, e
       `${where(formatted)}: a program would misread ${escapeTerminalText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,
     )
   }
-  const files = findReferencedFiles(column, texts, ['.', dirname(params)], emit)
+  const files = findReferencedFiles(column, index, texts, [root, dirname(params)], context)
   const cells = texts.map((text, row) => ({
     text: decimalComma === true && DECIMAL_COMMA.test(text) ? text.replace(',', '.') : text,
     file: files[row],
@@ -275,10 +285,10 @@ function checkHeader(
   params: string,
   columns: readonly string[],
   used: ReadonlySet<unknown>,
-  emit: Emit,
+  { root, emit }: JobContext,
 ): void {
   const isFile = (cell: string): boolean =>
-    ['.', dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
+    [root, dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
   const isValue = (cell: string): boolean => !Number.isNaN(Number(cell)) || isFile(cell)
   const refused = columns.find((cell, i) => used.has(i) && isValue(cell))
   const value = refused ?? columns.find(isValue)

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
+import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
 import { assertInputSize } from '../campaign/inputs.ts'
@@ -33,7 +33,7 @@ export interface TaskCommandBuilderInit {
   readonly parameters: readonly string[]
   readonly isParameterUsedAsInput: boolean
   /** The patterns of `--results` and `--return`. */
-  readonly results?: string | undefined
+  readonly results?: readonly string[] | undefined
   readonly returns?: readonly string[] | undefined
   readonly common: CommonFiles
   readonly context: JobContext
@@ -53,6 +53,16 @@ export interface TaskCommand {
   readonly returns: readonly string[]
 }
 
+/** A local file that receives a part of a task's result. */
+interface Destination {
+  readonly pattern: string
+  readonly path: string
+  /** The folder that the pattern names, and that no value may lead out of. */
+  readonly folder: string
+  /** The created file that it receives. Default: standard output. */
+  readonly file?: string
+}
+
 /** Turns jobs into the commands and inputs of tasks. */
 export class TaskCommandBuilder {
   /** The path of the script, or the program's name if there is no script. */
@@ -63,7 +73,7 @@ export class TaskCommandBuilder {
   readonly #args: readonly ArgumentTemplate[]
   readonly #env: readonly (readonly [string, ArgumentTemplate])[]
   readonly #inputFields: readonly TemplateField[]
-  readonly #results: ArgumentTemplate | undefined
+  readonly #results: readonly ArgumentTemplate[]
   readonly #returns: readonly ArgumentTemplate[]
   readonly #commonFolders: ReadonlySet<string>
 
@@ -81,9 +91,9 @@ export class TaskCommandBuilder {
     this.parameters = init.parameters
     this.#args = init.args.map((word) => parse(init.common.translate(word)))
     this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(init.common.translate(value))])
-    this.#results = init.results === undefined ? undefined : parse(init.results)
+    this.#results = (init.results ?? []).map(parse)
     this.#returns = (init.returns ?? []).map(parse)
-    const texts = [this.#results ?? [], ...this.#returns].flat().filter((part) => typeof part === 'string')
+    const texts = [...this.#results, ...this.#returns].flat().filter((part) => typeof part === 'string')
     const [unknown] = /\{[^{}]*\}/.exec(texts.join('/')) ?? []
     if (unknown !== undefined)
       throw usageError(
@@ -141,14 +151,32 @@ export class TaskCommandBuilder {
     return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached, returns }
   }
 
-  /** The local paths for a task's result. `file` names the created file that a path receives, and else it gets standard output. */
-  destinationsOf(job: JobDefinition): { readonly path: string; readonly file?: string }[] {
-    const files = this.commandOf(job).returns.map((path) => ({ path, file: path }))
-    if (this.#results === undefined) return files
-    const { path } = job.input
-    const input = path === null ? 'stdin' : relative(this.#init.context.root, path).replaceAll(sep, '/')
+  destinationsOf(job: JobDefinition): Destination[] {
+    const { context, results = [], returns = [] } = this.#init
+    const source = job.input.path
+    const input = source === null ? 'stdin' : relative(context.root, source).replaceAll(sep, '/') || '.'
     const values = { input, number: job.number, parameters: job.cells.map(({ text }) => text) }
-    return [{ path: fillTemplate(this.#results, values) }, ...files]
+    const isInputPath = ({ source, modifier }: TemplateField): boolean =>
+      ['', '.', '//'].includes(modifier) &&
+      (source === 'input' || job.cells[Number(source)]?.file !== undefined)
+    const outputs = this.#results.map((template, i) => {
+      const [first = '', ...rest] = template.filter((part) => part !== '')
+      // A pattern that starts with an input's path names the place of that input, wherever it is.
+      const start =
+        (typeof first !== 'string' && isInputPath(first) && fillTemplate([first], values)) || first
+      return {
+        pattern: results[i] ?? '',
+        path: fillTemplate(template, values),
+        folder: fixedFolderOf([start, ...rest]),
+      }
+    })
+    const files = this.commandOf(job).returns.map((path, i) => ({
+      pattern: returns[i] ?? '',
+      path,
+      folder: fixedFolderOf(this.#returns[i] ?? []),
+      file: path,
+    }))
+    return [...outputs, ...files]
   }
 
   /** The folders that a command names as the place of a file, and that its task would lack. */
@@ -266,6 +294,12 @@ export class TaskCommandBuilder {
       )
     }
   }
+}
+
+/** The folder in the text before a template's first placeholder. */
+function fixedFolderOf(template: ArgumentTemplate): string {
+  const end = template.findIndex((part) => typeof part !== 'string')
+  return dirname(`${template.slice(0, end < 0 ? undefined : end).join('')}name`)
 }
 
 /** For `a/b/c`, returns `a` and `a/b`. */

@@ -5,12 +5,13 @@ import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
 import type { Emit, JobContext } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
-import { tryStat } from '../inputs/files.ts'
+import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
+import { CopyRecord } from '../results/copy-record.ts'
 import { ResultDestinations } from '../results/destinations.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
@@ -45,17 +46,24 @@ export interface PlannedJob {
  * @throws AskeeError `cli/usage`, `cli/download`, `wasm/malformed`
  */
 export async function planJob(
-  program: string,
+  path: string,
   args: readonly string[],
-  options: RunOptions,
+  given: RunOptions,
   context: JobContext,
 ): Promise<PlannedJob> {
+  const program = fromRoot(context.root, path)
+  const options = withPathsFrom(context.root, given)
   const { placeholder, env = {}, outputDir } = options
+  const results = [options.results ?? []].flat()
+  const copies = new CopyRecord(outputDir ?? context.root, [...results, ...(options.return ?? [])])
   if (placeholder === '') throw usageError('--placeholder is empty')
   // Node replaces the bytes of other encodings, so the program would get another argument.
   const damaged = args.find((word) => word.includes('\u{fffd}'))
   if (damaged !== undefined) throw usageError(`the argument ${escapeTerminalText(damaged)} is not in UTF-8`)
-  const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)], context)
+  const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)], {
+    ...context,
+    copies,
+  })
   const started = await findProgram(program, options, context)
   const module = await readModule(started.module)
   const files = {
@@ -65,6 +73,7 @@ export async function planJob(
     library: started.library,
     outputDir,
     inputs: listOwnPaths(jobs),
+    isOwnOutput: copies.createFilter(jobs),
     followLinks: options.followLinks,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
     inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
@@ -77,7 +86,7 @@ export async function planJob(
     placeholder,
     parameters,
     isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
-    results: options.results,
+    results,
     returns: options.return,
     common,
     context,
@@ -99,13 +108,23 @@ export async function planJob(
   }
   if (options.results === undefined && options.return === undefined) return job
   const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
-  const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root)
+  const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root, copies)
   const emit: Emit = (event) => {
-    if (event.type === 'result') destinations.update(event, context.emit)
+    if (event.type === 'result' && !event.isUnsaved) destinations.update(event, context.emit)
     if (event.type !== 'output' || event.stream !== 'stdout' || options.results === undefined)
       context.emit(event)
   }
   return { ...job, destinations, context: { ...context, emit } }
+}
+
+/** Makes the options' paths start at `root`. Patterns are resolved when they are expanded. */
+function withPathsFrom(root: string, options: RunOptions): RunOptions {
+  const moved = { ...options }
+  for (const name of ['params', 'outputDir', 'runtime', 'check'] as const)
+    if (moved[name] !== undefined) moved[name] = fromRoot(root, moved[name])
+  for (const name of ['inputDir', 'absoluteFiles'] as const)
+    if (moved[name] !== undefined) moved[name] = moved[name].map((path) => fromRoot(root, path))
+  return moved
 }
 
 /** Returns the files and folders that are inputs or values of single tasks. */

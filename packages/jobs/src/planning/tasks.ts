@@ -127,9 +127,8 @@ export async function buildPlannedTasks(
     }),
   )
   if (outputDir === undefined) {
-    const paths = jobs.map((job) => namingPathOf(job, resolve()))
-    const common = commonParentFolder(paths)
-    return tasks.map((task, i) => ({ ...task, source: '', name: relative(common, paths[i] ?? '') }))
+    const names = nameWithoutFolder(jobs)
+    return tasks.map((task, i) => ({ ...task, source: '', name: names[i] ?? '' }))
   }
   const directory = realpathSync(outputDir)
   const rowOf = (job: JobDefinition): ResultNamingInput['row'] => {
@@ -364,4 +363,11 @@ export function updateResultTimestamps(
     const foreign = findConflictingUserPath(outputDir, name)
     for (const one of existingResultPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
   }
+}
+
+/** The names of the tasks of a run without an output folder. */
+export function nameWithoutFolder(jobs: readonly JobDefinition[]): string[] {
+  const paths = jobs.map((job) => namingPathOf(job, resolve('/job')))
+  const common = commonParentFolder(paths)
+  return paths.map((path) => relative(common, path))
 }

@@ -46,17 +46,21 @@ export async function convertModuleWithCache<T>(
   let fresh: T | undefined
   const name = PREFIX + key.digest('hex').slice(0, 32)
   const load = async (): Promise<T | undefined> => {
-    const folder = await ensureCachedFolder(name, async (scratch) => {
-      emit(
-        note(
-          'preparing',
-          `Preparing the program ${purpose}. This takes some seconds, and happens only once.`,
-        ),
-      )
-      fresh = await convert()
-      const bytes = serialize(fresh)
-      await writeFile(join(scratch, 'result'), [bytes, checksumOf(bytes)])
-    })
+    const folder = await ensureCachedFolder(
+      name,
+      async (scratch) => {
+        emit(
+          note(
+            'preparing',
+            `Preparing the program ${purpose}. This takes some seconds, and happens only once.`,
+          ),
+        )
+        fresh = await convert()
+        const bytes = serialize(fresh)
+        await writeFile(join(scratch, 'result'), [bytes, checksumOf(bytes)])
+      },
+      (text) => emit(note('preparing', text)),
+    )
     const now = new Date(systemClock.now())
     await utimes(folder, now, now)
     if (fresh !== undefined) await evict()

@@ -66,10 +66,11 @@ export interface RuntimeContents {
  */
 export async function findRuntime(
   path: string | undefined,
-  { emit, usesStdio }: JobContext,
+  { emit, usesStdio, signal }: JobContext,
 ): Promise<InterpreterRuntime> {
   const listener: DownloadListener = {
     note: (text) => emit(note('downloading', text)),
+    signal,
     output: usesStdio ? undefined : (bytes) => emit({ type: 'output', stream: 'stderr', bytes }),
   }
   const module = moduleAt(

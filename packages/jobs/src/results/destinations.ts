@@ -1,7 +1,7 @@
 /** Copies results to the paths that `--results` and `--return` name. The output folder remains the record of the job. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import { renameWithRetrySync, syncFiles } from '@askee/core'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve, sep } from 'node:path'
+import { orUndefined, renameWithRetrySync, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type ResultEvent, warning } from '../events.ts'
@@ -9,6 +9,8 @@ import { tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
+import type { CopyRecord } from './copy-record.ts'
+import { PART_FILE } from './outputs.ts'
 
 export class ResultDestinations {
   /** Whether every successful task has written the files that `--return` names. */
@@ -16,33 +18,40 @@ export class ResultDestinations {
   readonly #invocation: TaskCommandBuilder
   readonly #jobs: readonly JobDefinition[]
   readonly #root: string
+  readonly #record: CopyRecord
   /** The indexes of the tasks whose files this run has written. */
   readonly #written = new Set<number>()
 
   /**
    * @param sources the files that the job reads
-   * @throws AskeeError `cli/usage` if a destination is a folder, a source or another result's destination
+   * @throws AskeeError `cli/usage` if a destination is outside its pattern's folder, or is a folder, a source or another result's destination
    */
   constructor(
     invocation: TaskCommandBuilder,
     jobs: readonly JobDefinition[],
     sources: string[],
     root: string,
+    record: CopyRecord,
   ) {
+    this.#record = record
     this.#invocation = invocation
     this.#jobs = jobs
     this.#root = root
     const read = new Set(sources.map(tryRealPath).filter(Boolean))
     const taken = new Set<string>()
-    for (const { path } of jobs.flatMap((job) => invocation.destinationsOf(job))) {
+    for (const { path, pattern, folder } of jobs.flatMap((job) => invocation.destinationsOf(job))) {
       const target = resolve(root, path)
       const problem =
-        (taken.has(target) && 'is named for several results. Add a placeholder that differs, such as {#}') ||
-        (read.has(tryRealPath(target)) && 'is an input of the job, and would be overwritten') ||
+        (taken.has(foldCase(target)) &&
+          'is named for several results. Add a placeholder that differs, such as {#}') ||
+        (read.has(tryRealPath(target)) &&
+          'is an input of the job, and would be overwritten. If it is an earlier result, delete it') ||
         ((/[/\\]$/.test(path) || tryStat(target)?.isFile() === false) &&
-          'must name a file, as in out/{/.}.txt')
+          'must name a file, as in out/{/.}.txt') ||
+        (!target.startsWith(join(resolve(root, folder), sep)) &&
+          `is outside the folder that ${escapeTerminalText(pattern)} names: a value is empty, absolute or contains ".."`)
       if (problem) throw usageError(`${escapeTerminalText(path)} ${problem}`)
-      taken.add(target)
+      taken.add(foldCase(target))
     }
   }
 
@@ -54,18 +63,21 @@ export class ResultDestinations {
     return syncFiles(destinations.map(({ path }) => resolve(this.#root, path)))
   }
 
-  /** Writes a successful result atomically. Removes only files that this run wrote, if their result is taken back. */
+  /** Writes a successful result atomically, unless the file has that content. Removes only files whose result this run takes back. */
   update({ index, name, failure, read }: ResultEvent, emit: Emit): void {
     const isWritten = this.#written.delete(index)
     if (failure === undefined && !isWritten) return
     if (failure === null) this.#written.add(index)
     const output = failure === null ? read() : undefined
-    for (const { path, file } of this.#invocation.destinationsOf(this.#jobs[index] as JobDefinition)) {
+    const job = this.#jobs[index] as JobDefinition
+    for (const { path, pattern, file } of this.#invocation.destinationsOf(job)) {
       const target = resolve(this.#root, path)
       const bytes =
         file === undefined ? output?.stdout : output?.files.find((one) => one.path === file)?.bytes
       if (bytes !== undefined) {
-        const part = join(dirname(target), `.askee-${process.pid}.part`)
+        this.#record.add(job, pattern, target, bytes)
+        if (hasContent(target, bytes)) continue
+        const part = join(dirname(target), PART_FILE)
         mkdirSync(dirname(target), { recursive: true })
         writeFileSync(part, bytes)
         renameWithRetrySync(part, target)
@@ -81,4 +93,15 @@ export class ResultDestinations {
       emit(warning('written-files', escapeTerminalText(`${name}: the program did not write ${path}`)))
     }
   }
+}
+
+function hasContent(path: string, bytes: Uint8Array): boolean {
+  return (
+    tryStat(path)?.size === bytes.byteLength && orUndefined(() => readFileSync(path).equals(bytes)) === true
+  )
+}
+
+/** On Windows and macOS, names that differ only in case are usually one file. */
+function foldCase(path: string): string {
+  return ['win32', 'darwin'].includes(process.platform) ? path.normalize().toLowerCase() : path
 }

@@ -10,15 +10,19 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { threadId } from 'node:worker_threads'
 import { type Digest, fileErrorReason, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
-import { type Emit, note, warning } from '../events.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 
 /** The suffixes of the files and folders that make up one result. */
 export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
+
+/** The name of a file until it is complete. Several threads may write to one folder. */
+export const PART_FILE = `.askee-${process.pid}-${threadId}.part`
 
 /** How a task ended, and what its program wrote. */
 export interface TaskOutcome {
@@ -49,10 +53,13 @@ export function emitOutput({ output }: TaskOutcome, emit: Emit): void {
 }
 
 /** Returns a function that saves the files of tasks in a temporary folder, for a run without an output folder. */
-export function createFileSaver(emit: Emit): (ending: TaskOutcome, number: number) => void {
+export function createFileSaver({
+  emit,
+  takesFiles,
+}: JobContext): (ending: TaskOutcome, number: number) => void {
   let parent: string | undefined
   return ({ output: { files } }, number) => {
-    if (files.length === 0) return
+    if (files.length === 0 || takesFiles) return
     parent ??= mkdtempSync(join(tmpdir(), 'askee-files-'))
     const folder = join(parent, String(number))
     const problem = writeFiles(folder, files)
@@ -115,7 +122,7 @@ export function writeOutcome(
   // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
   const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
   if (stderr.byteLength > 0) writeContent(`${path}.err`, stderr, ending.staged)
-  const part = join(dirname(path), `.askee-${process.pid}.part`)
+  const part = join(dirname(path), PART_FILE)
   try {
     writeContent(part, stdout, ending.staged)
     if (ignoreAcceptedExitCode(failure, okExit) === null) renameWithRetrySync(part, `${path}.out`)

@@ -4,7 +4,7 @@ import { digestOf, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
-import { ignoreAcceptedExitCode } from './outputs.ts'
+import { ignoreAcceptedExitCode, PART_FILE } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
@@ -80,7 +80,7 @@ export function writeResultsTable(
         `${escapeTerminalText(defaultPath)} is yours, was edited or is open in another program, so the table is ${escapeTerminalText(path)}`,
       ),
     )
-  const part = join(directory, `.askee-${process.pid}.part`)
+  const part = join(directory, PART_FILE)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`, { flush: true })
   writeFileSync(part, bytes, { flush: true })
   renameWithRetrySync(part, path)

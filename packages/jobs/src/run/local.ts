@@ -17,7 +17,12 @@ import { type Emit, type JobContext, type JobNotice, note, warning, withProgress
 import { phrase, withFlags } from '../phrase.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
-import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../planning/tasks.ts'
+import {
+  buildPlannedTasks,
+  nameWithoutFolder,
+  type PlannedTask,
+  reserveResultNames,
+} from '../planning/tasks.ts'
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
@@ -72,6 +77,7 @@ export async function runLocally(
     outputDir === undefined && wanted === undefined
       ? []
       : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
+  const names = tasks.length > 0 ? tasks.map(({ name }) => name) : nameWithoutFolder(jobs)
   const first = wanted === undefined ? 0 : findTask(tasks, wanted)
   const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)
@@ -88,13 +94,14 @@ export async function runLocally(
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
   let failures = 0
-  const saveFiles = createFileSaver(emit)
+  const saveFiles = createFileSaver(context)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
     for (const [offset, job] of chosen.entries()) {
       if (failures === maxFailures)
         return emit(note('summary', `stopped after ${formatCount(failures, 'failed task')}`))
+      plan.signal?.throwIfAborted()
       const i = first + offset
       const isKept = verified[i] === true
       const named = isKept ? undefined : tasks[i]
@@ -114,8 +121,14 @@ export async function runLocally(
         tasks[i]?.name ??
         ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
           'output')
-      if (!isKept)
-        emit({ type: 'result', index: i, name, failure: isSuccess ? null : failure, read: () => output })
+      emit({
+        type: 'result',
+        index: i,
+        name: names[i] ?? name,
+        isUnsaved: isKept,
+        failure: isSuccess ? null : failure,
+        read: () => output,
+      })
       if (outputDir === undefined) saveFiles(result.ending, job.number)
       else if (isKept) {
         emit(describeKeptResult(join(outputDir, `${name}.out`), outcomes[i] !== undefined))

@@ -91,7 +91,7 @@ export async function runOnMesh(
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir)
-  const isSuccess = await run.conclude()
+  const isSuccess = await run.conclude(context)
   if (plan.options.isStaging) await record.sync(tasks.map(({ name }) => name))
   else if (outputDir !== undefined && run.changed.size === 0) await confirmFetched(client, record, campaigns)
   return isSuccess
@@ -411,13 +411,13 @@ class MeshRun {
   }
 
   /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
-  async conclude(): Promise<boolean> {
+  async conclude(context: JobContext): Promise<boolean> {
     const { options } = this.#plan
     const { endings } = this.#collector
     const confidence = await this.#job.summarize(
       this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
     )
-    const saveFiles = createFileSaver(this.#emit)
+    const saveFiles = createFileSaver(context)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
       if (ending === undefined) continue

@@ -22,14 +22,15 @@ import {
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
 } from '../campaign/inputs.ts'
-import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '../campaign/limits.ts'
+import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
 import { type CampaignDraft, MAX_CAMPAIGN_TASKS, submitCampaign } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { type UsageDetails, usageError } from '../errors.ts'
 import { type Emit, warning } from '../events.ts'
 import { createDuplicatePathError } from '../inputs/task-paths.ts'
-import { type CampaignOptions, DEFAULT_RUN_OPTIONS } from '../options.ts'
+import type { CampaignOptions } from '../options.ts'
+import { parseRunOptions } from '../parse-options.ts'
 import { option, phrase, withFlags } from '../phrase.ts'
 
 /** How many inputs are encoded before the agent's other work gets a turn. */
@@ -124,24 +125,18 @@ async function resolve(client: ControlClient, settings: RunSettings): Promise<Re
   const { time, wallSeconds, ...others } = settings
   if (time !== undefined && wallSeconds !== undefined)
     throw usageError(phrase`give ${option('time')} or ${option('wall-seconds')}, not both`, 'limit')
-  assertInRange('memory-mb', settings.memoryMb, 1, MAX_MEMORY_MB)
-  assertInRange('output-kb', settings.outputKb, 0, MAX_OUTPUT_KB)
-  assertInRange('fuel', settings.fuel, 1, MAX_FUEL)
-  const options = { ...DEFAULT_RUN_OPTIONS, ...others, time: parseTime(time ?? wallSeconds) }
+  const { memoryMb, outputKb, fuel } = settings
+  const options = {
+    ...parseRunOptions({ memoryMb, outputKb, fuel }),
+    ...others,
+    time: parseTime(time ?? wallSeconds),
+  }
   // Unlike the command line, the API accepts a purpose together with an invitation.
   const { invitation = '', ...terms } = options
   const invitations = async () =>
     (await client.invitations('terms')).filter(({ id }) => id.startsWith(invitation))
   const work = await resolveCampaignTerms({ invitations }, options.purpose === undefined ? options : terms)
   return { work, options }
-}
-
-function assertInRange(name: string, value: number | undefined, min: number, max: number): void {
-  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return
-  throw usageError(
-    phrase`${option(name)}: expected a whole number from ${min} to ${max}, received ${value}`,
-    'limit',
-  )
 }
 
 function parseTime(given: string | number | undefined): number | undefined {

@@ -1,6 +1,6 @@
 import { ADMISSION_MODES, MAX_CAMPAIGN_NAME_LENGTH, MAX_CAMPAIGN_PRIORITY } from '@askee/client'
 import { TASK_KINDS } from '@askee/consent/terms'
-import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
+import { DEFAULT_RUN_OPTIONS, OPTION_RANGES } from '@askee/jobs'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { createDetailsOption } from '../../terminal/details.ts'
 import { createLimitOptions } from '../limits.ts'
@@ -12,8 +12,6 @@ import {
   createFaultToleranceOption,
   createIntegerParser,
 } from '../options.ts'
-
-const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
 const PRIORITY_RANGE = `-${MAX_CAMPAIGN_PRIORITY} to ${MAX_CAMPAIGN_PRIORITY}`
 export const PRIORITY_HELP = `${PRIORITY_RANGE}; your jobs with a higher priority run first`
@@ -48,7 +46,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
   const deadline = new Option(
     '--deadline-minutes <minutes>',
     `deadline for the whole job, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
-  ).argParser(createIntegerParser(1, MAX_DEADLINE_MINUTES))
+  ).argParser(createIntegerParser(...OPTION_RANGES.deadlineMinutes))
   command
     .option(
       '--name <text>',
@@ -60,7 +58,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     .option(
       '--max-failures <count>',
       'cancel the job when this many tasks have failed',
-      createIntegerParser(1, 1_000_000),
+      createIntegerParser(...OPTION_RANGES.maxFailures),
     )
     .addOption(
       new Option(
@@ -93,7 +91,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     .option(
       '--provisional <count>',
       "with --assurance adaptive: how many results at a time may rest on a single volunteer's answer",
-      createIntegerParser(0, 100_000),
+      createIntegerParser(...OPTION_RANGES.provisional),
       DEFAULT_RUN_OPTIONS.provisional,
     )
     .option(

@@ -7,15 +7,16 @@ import {
   DEFAULT_RUN_OPTIONS,
   listSentFiles,
   type ParameterSweep,
+  type ParsedRunOptions,
   type PlannedJob,
+  parseRunOptions,
   parseSweep,
   planJob,
-  type RunOptions,
   runJobLocally,
   runJobOnMesh,
 } from '@askee/jobs'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { EXIT_CODES, usageError } from '../../exit.ts'
+import { EXIT_CODES } from '../../exit.ts'
 import { tuneForLargeInputs } from '../../garbage-collection.ts'
 import { structureHelp } from '../../help.ts'
 import { printNote, printToStdout } from '../../terminal/output.ts'
@@ -28,9 +29,9 @@ import { createTerminalContext } from './job-events.ts'
 import { legacyPythonOptions } from './python-staging.ts'
 import { reportWhileWaiting } from './waiting.ts'
 
-interface RunCommandOptions extends RunOptions, ClientOptions {
+interface RunCommandOptions extends ParsedRunOptions, ClientOptions {
   readonly dryRun?: boolean
-  readonly local?: boolean
+  readonly details?: boolean
 }
 
 export function runProgramCommand(): Command {
@@ -79,7 +80,11 @@ export function runProgramCommand(): Command {
       '--output-dir <directory>',
       'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
     )
-    .option('--results <file>', "also write each task's standard output to this file, as in sums/{/.}.txt")
+    .option(
+      '--results <file>',
+      "also write each task's standard output to this file, as in sums/{/.}.txt; can be repeated",
+      collectOptionValues,
+    )
     .option(
       '--return <file>',
       'a file that each task writes, as its arguments name it: it is copied to the same path here; can be repeated',
@@ -158,18 +163,24 @@ function parseSweepOption(text: string, earlier?: readonly ParameterSweep[]): Pa
 }
 
 async function run(program: string, args: readonly string[], options: RunCommandOptions): Promise<void> {
-  if (options.all === true && options.local !== true) throw usageError('--all needs --local')
-  if (options.task !== undefined && options.local !== true) throw usageError('--task needs --local')
-  if (options.retryFailed && options.outputDir === undefined)
-    throw usageError('--retry-failed needs the --output-dir of the earlier run')
+  const {
+    data: _data,
+    control: _control,
+    host: _host,
+    json: _json,
+    details: _details,
+    dryRun,
+    ...given
+  } = options
+  const parsed = parseRunOptions({ ...given, ...legacyPythonOptions(options.files) })
   const again = options.outputDir === undefined ? undefined : ', and the same command resumes it'
   const notice = new InterruptNotice(again)
   const context = createTerminalContext(
     (awaited) => reportWhileWaiting(createClient(options), { ...awaited, again, onPoll: notice.onPoll }),
     notice.onEvent,
   )
-  const job = await planJob(program, args, { ...options, ...legacyPythonOptions(options.files) }, context)
-  if (options.dryRun === true) printTaskCommands(job)
+  const job = await planJob(program, args, parsed, context)
+  if (dryRun === true) printTaskCommands(job)
   else if (options.local === true) process.exitCode ||= await runJobLocally(job)
   else {
     using _listener = notice.listen()
