@@ -1,3 +1,4 @@
+import { digestOf, utf8 } from '@askee/core'
 import type { SharedImageReader } from '@askee/sandbox'
 
 const MAX_BYTES = 256 * 1024 * 1024
@@ -19,6 +20,7 @@ export class ResidentImage {
       this.#content ??= { bytes: new Uint8Array(stored.size), loaded: new Set() }
     this.#key = key
     return {
+      id: digestOf(utf8(key)),
       size: stored.size,
       read: async (offset, length) => {
         if (key !== this.#key || this.#content === undefined) return stored.read(offset, length)

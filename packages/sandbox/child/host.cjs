@@ -1,7 +1,7 @@
 'use strict'
 /** The host functions of a task, and the engines' names for traps. */
 const pipes = require('./pipes.cjs')
-const { createSharedReader } = require('./shared.cjs')
+const { readShared } = require('./shared.cjs')
 
 const MAX_LOG_LINE_BYTES = 4096
 /** Minimum bytes charged for a log line, so that a task cannot flood the log with empty lines. */
@@ -67,7 +67,6 @@ function createHost(task, run) {
   const { input } = task
   let memory = null
   let logLeft = task.logBytes
-  let readShared = createSharedReader()
   const pieces = []
   /** The unused end of the last piece. */
   let free = Buffer.alloc(0)
@@ -134,9 +133,6 @@ function createHost(task, run) {
     setOutput(bytes) {
       pieces.push(bytes)
       used = bytes.length
-    },
-    forgetSharedData() {
-      readShared = createSharedReader()
     },
     setMemory(value) {
       memory = value

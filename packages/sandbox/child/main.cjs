@@ -6,7 +6,9 @@
  */
 const pipes = require('./pipes.cjs')
 const { createHost, trapOf } = require('./host.cjs')
+const { acquireInstance, releaseInstance } = require('./instances.cjs')
 const { configureEngine, releaseTask, start, writeUsage } = require('./platform.cjs')
+const { openImage } = require('./shared.cjs')
 const { restoreState, writeState } = require('./state.cjs')
 
 const PROGRESS_PERIOD_MS = 100
@@ -58,7 +60,7 @@ function compile(load) {
 
 function instantiate(module, host) {
   try {
-    return new WebAssembly.Instance(module, { askee: host.functions })
+    return acquireInstance(module, host.functions)
   } catch (error) {
     if (error instanceof WebAssembly.RuntimeError) throw error
     if (error instanceof RangeError) throw new Fault(FAULTS.hostMemory, String(error))
@@ -91,6 +93,13 @@ function createRun(task) {
     },
   }
   return run
+}
+
+/** Follows each GO. A checkpoint does not identify the shared data, so even a task that continues may have another image. */
+function begin(exports) {
+  // Only a language runtime is resettable, and only its memory allowance covers a large cache.
+  openImage(exports.askee_reset !== undefined)
+  pipes.listen()
 }
 
 /** @returns whether the task stopped for a checkpoint */
@@ -150,7 +159,7 @@ async function runTask(load) {
   let error = null
   try {
     const module = compile(load)
-    exports = instantiate(module, host).exports
+    exports = instantiate(module, host)
     run.setExports(exports)
     host.setMemory(exports.memory)
     exports.askee_fuel.value = task.fuel
@@ -159,23 +168,19 @@ async function runTask(load) {
       if (shortage !== null) throw new Fault(FAULTS.hostMemory, shortage)
       task.stopAt = readGo()
     }
-    pipes.listen()
+    begin(exports)
     while (await drive(exports, run, task)) {
       if (!writeState(exports, host, run.fuelUsed())) continue
       if (!(await pipes.isNextPossible())) return null
       task.stopAt = readGo()
-      // A checkpoint does not identify the shared data, so it may be another image from now on.
-      host.forgetSharedData()
-      pipes.listen()
+      begin(exports)
     }
   } catch (caught) {
     if (caught instanceof Fault) throw caught
     error = caught
   }
   sendResult(run, host, trapCode(error, exports))
-  return host
-    .output()
-    .reduce((sum, piece) => sum + piece.length, input.length + (exports?.memory.buffer.byteLength ?? 0))
+  return host.output().reduce((sum, piece) => sum + piece.length, input.length + releaseInstance(exports))
 }
 
 async function main() {

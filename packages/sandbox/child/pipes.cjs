@@ -183,10 +183,10 @@ function takeOverPending() {
 }
 
 /** Sends READ and waits for DATA. @returns how many bytes of `target` were filled */
-function requestData(offset, target) {
+function requestData(offset, target, wanted = target.length) {
   const request = Buffer.alloc(12)
   request.writeBigUInt64LE(BigInt(offset), 0)
-  request.writeUInt32LE(target.length, 8)
+  request.writeUInt32LE(wanted, 8)
   write('read', request)
   if (WATCH) {
     Atomics.wait(cells, 2, 0)

@@ -3,18 +3,45 @@
 const pipes = require('./pipes.cjs')
 
 const PAGE_BYTES = 32 * 1024
-const SLOTS = 256
+/** The ring holds 8 MiB of an image without an id, and otherwise 160 MiB, which is enough for a snapshot of Python. */
+const [FEW_SLOTS, MANY_SLOTS] = [256, 5120]
 /** Pages requested at once when a task reads sequentially, and at most. */
 const READ_AHEAD_PAGES = 8
 const MAX_PAGES = pipes.CAPS.data / PAGE_BYTES
 /** No image is larger, so offsets below it are exact as numbers. */
 const MAX_SIZE = 2 ** 48
+const ID_BYTES = 32
 
 /** Allocated at the first read, and reused by later tasks. */
 let ring = null
+let cached = { id: '', read: null }
+/** The current task's reader, or null until its first read. */
+let read = null
+let mayCache = false
 
-/** Returns a function that fills `target` from `offset`, and returns how many bytes the image had there. */
-function createSharedReader() {
+/** @param isCacheable whether the pages of the last task may serve this one, if its image has the same id */
+function openImage(isCacheable) {
+  mayCache = isCacheable
+  read = null
+}
+
+/** Returns '' for an image without an id. */
+function requestId() {
+  const id = Buffer.alloc(ID_BYTES)
+  return id.toString('hex', 0, pipes.requestData(0, id, 0))
+}
+
+/** Fills `target` from `offset`, and returns how many bytes the image had there. */
+function readShared(target, offset) {
+  if (read === null) {
+    const id = mayCache ? requestId() : ''
+    if (id === '' || id !== cached.id) cached = { id, read: createReader(id === '' ? FEW_SLOTS : MANY_SLOTS) }
+    read = cached.read
+  }
+  return read(target, offset)
+}
+
+function createReader(slotCount) {
   /** The page in each slot, and the slot of each page. */
   const pages = []
   const slots = new Map()
@@ -26,14 +53,14 @@ function createSharedReader() {
     const most = Math.min(MAX_PAGES, Math.max(wanted, slots.has(first - 1) ? READ_AHEAD_PAGES : 1))
     let count = 1
     while (count < most && !slots.has(first + count)) count++
-    const start = nextSlot + count > SLOTS ? 0 : nextSlot
+    const start = nextSlot + count > slotCount ? 0 : nextSlot
     nextSlot = start + count
     for (let i = 0; i < count; i++) {
       slots.delete(pages[start + i])
       pages[start + i] = first + i
       slots.set(first + i, start + i)
     }
-    ring ??= Buffer.allocUnsafeSlow(SLOTS * PAGE_BYTES)
+    if ((ring?.length ?? 0) < slotCount * PAGE_BYTES) ring = Buffer.allocUnsafeSlow(slotCount * PAGE_BYTES)
     const offset = first * PAGE_BYTES
     const received = pipes.requestData(offset, ring.subarray(start * PAGE_BYTES, nextSlot * PAGE_BYTES))
     if (received < count * PAGE_BYTES) end = Math.min(end, offset + received)
@@ -58,4 +85,4 @@ function createSharedReader() {
   }
 }
 
-module.exports = { createSharedReader }
+module.exports = { openImage, readShared }

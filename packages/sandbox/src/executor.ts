@@ -93,6 +93,8 @@ export type OutputSpool = (parts: AsyncIterable<Uint8Array>) => Promise<SpooledO
 
 /** The image: a campaign's shared files as one read-only range of bytes. */
 export interface SharedImageReader {
+  /** Identifies the content. A runner may cache what it has read for later tasks of its series whose image has the same id. */
+  readonly id?: Digest
   readonly size: number
   /** Resolves to `length` bytes, or to fewer at the end of the image. */
   read(offset: number, length: number): Promise<Uint8Array>
@@ -110,8 +112,8 @@ export interface ExecutionRequest {
   /** Whether the compiled module may be cached on disk, if the executor has a cache. Default `kept`. */
   readonly compiled?: 'kept' | 'not-kept'
   /**
-   * Tasks with the same series, module and limits may reuse one process, each with a fresh instance and memory. Without
-   * a series the process is not reused.
+   * Tasks with the same series, module and limits may reuse one process, each with an instance in its initial state.
+   * Without a series the process is not reused.
    */
   readonly series?: string
   /** If set, the task runs on the engine that `Executor.describe()` names. By default the fastest engine for the task is used. */

@@ -1,4 +1,12 @@
-import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
+import {
+  AskeeError,
+  type Clock,
+  digestToBytes,
+  errorText,
+  type Fuel,
+  type Logger,
+  type Timers,
+} from '@askee/core'
 import type { Freezer } from '@askee/freezer'
 import { ENVELOPE_BYTES, readSpooledState } from './checkpoint.ts'
 import { type CheckpointReceiver, receiveCheckpoint } from './checkpoint-receiver.ts'
@@ -239,7 +247,9 @@ export class TaskExecution implements RunningTaskHandle {
       // The task would take a short answer for the end of the image, and return a wrong result.
       if (bytes.byteLength !== count) throw new Error(`expected ${count} bytes, received ${bytes.byteLength}`)
       this.#isReading = false
-      if (!this.#decided) this.#process.send('data', bytes)
+      // A READ of no bytes asks for the image's id.
+      if (!this.#decided)
+        this.#process.send('data', length === 0 && shared?.id ? digestToBytes(shared.id) : bytes)
     } catch (error) {
       this.#fault('fault/shared-data', errorText(error))
     }

@@ -43,7 +43,7 @@ interface WarmRunnerPool {
 
 /**
  * Keeps finished runners for the next task with the same series, module and limits, because starting a runner takes longer than
- * running a small task. Each task gets a fresh instance and memory.
+ * running a small task. Each task gets an instance in its initial state.
  *
  * A runner whose task stopped at the fuel count `stopAt` is kept too. Resuming the task in that runner reuses the compiled code,
  * which would take seconds to rebuild for a large program.

@@ -15,6 +15,8 @@ const PAGE_BYTES = 65_536
 const STACK_PAGES = 128
 /** A program's stack is enlarged to `STACK_PAGES` only if that takes at most a quarter of the task's memory. */
 const STACK_DIVISOR = 4
+/** The default initial memory of Python: the lowest limit that the window offers to a volunteer. */
+const PYTHON_INITIAL_BYTES = 128 * 1024 * 1024
 
 /**
  * How a WASI program exchanges data with its task.
@@ -38,6 +40,7 @@ export async function linkAdapter(
   memoryBytes: number,
   input: InputFormat,
   shared: boolean,
+  initialBytes: number = PYTHON_INITIAL_BYTES,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const stackFits = STACK_PAGES <= maxPages / STACK_DIVISOR
@@ -46,7 +49,9 @@ export async function linkAdapter(
     moved === undefined
       ? { size: 'memory_size', grow: 'memory_grow' }
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
-  const bare = withMergedDataSegments(withoutCustomSections(moved ?? withSnapshotEntry(program)))
+  const wrapped = moved ?? withSnapshotEntry(program)
+  const isPython = moved === undefined && wrapped !== program
+  const bare = withMergedDataSegments(withoutCustomSections(wrapped))
   const module = linkLibrary(bare, await loadAdapter(shared), {
     provides: WASI_IMPORT_MODULE_NAME,
     start: '_start',
@@ -57,6 +62,7 @@ export async function linkAdapter(
     ended: 'ended',
     memory,
     maxPages,
+    initialPages: isPython ? Math.floor(Math.min(initialBytes, memoryBytes / 2) / PAGE_BYTES) : 0,
     guard: 'max_pages',
   })
   return { module, warnings: moved === undefined && canStackOverwriteData(program) ? [STACK_WARNING] : [] }

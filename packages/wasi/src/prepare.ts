@@ -16,6 +16,11 @@ import { reasonsToRefuse } from './reasons.ts'
 export interface PrepareOptions {
   /** The task's memory limit. If the module declares no maximum for its memory, this limit becomes the maximum. */
   readonly memoryBytes: number
+  /**
+   * The initial memory of the default Python runtime, up to half of `memoryBytes`. A runner reuses its instance after tasks that
+   * need no more, but a node with a lower limit cannot run it. Default 128 MiB.
+   */
+  readonly initialMemoryBytes?: number
   /** Input and output format of a WASI program. Default `plain`. */
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`computeImageLayout`). Older nodes reject such tasks. */
@@ -52,6 +57,7 @@ export async function prepareTask(
   compiled: Uint8Array,
   {
     memoryBytes,
+    initialMemoryBytes,
     input = 'plain',
     shared = false,
     stack = 'usual',
@@ -64,7 +70,9 @@ export async function prepareTask(
   const isProgram = survey.imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME)
   try {
     const limits = { maxMemoryBytes: memoryBytes }
-    const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined
+    const linked = isProgram
+      ? await linkAdapter(bytes, memoryBytes, input, shared, initialMemoryBytes)
+      : undefined
     let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
     let admission = isKnownAdmissible ? checkInterface(module, memoryBytes) : checkAdmissible(module, limits)
     if (stack === 'deep' && !admission.deepStack) {

@@ -6,7 +6,6 @@ import { decodeProgramOutput, encodeProgramInput, prepareTask } from '../src/ind
 
 const PAGE = 65_536
 const STACK_TOP = 256 * PAGE
-const memoryBytes = 300 * PAGE
 const [LOAD_BYTE, STORE_BYTE] = [
   [0x2d, 0, 0],
   [0x3a, 0, 0],
@@ -38,12 +37,14 @@ function interpreter(stackTop = STACK_TOP): Uint8Array {
   return Uint8Array.of(...module, 0, names.length, ...names)
 }
 
-async function run(path: string, bytes: Uint8Array) {
+async function run(path: string, bytes: Uint8Array, maxPages = 300) {
+  const memoryBytes = maxPages * PAGE
   const { module } = await prepareTask(interpreter(), { memoryBytes, input: 'described' })
   const [stdin, seed] = [new Uint8Array(), new Uint8Array(8)]
   const input = encodeProgramInput({ args: ['python'], env: {}, stdin, seed, files: [{ path, bytes }] })
   const task = instrument(module, { maxMemoryBytes: memoryBytes }).bytes
-  return decodeProgramOutput((await runInV8(task, { input, outputBytes: 4 * PAGE })).output)
+  const { output, memory } = runInV8(task, { input, outputBytes: 4 * PAGE })
+  return { ...decodeProgramOutput(output), pages: memory.length / PAGE }
 }
 
 function snapshot(pages: number): Uint8Array {
@@ -68,6 +69,18 @@ describe('the Python runtime', () => {
     ['ignores a snapshot above the memory limit', '.askee/snapshot', 100, 1],
   ])('WSM-8 %s', async (_, path, pages, exitCode) => {
     expect(await run(path, snapshot(pages))).toMatchObject({ exitCode })
+  })
+
+  it('WSM-8 starts with 128 MiB or half of its limit, and does not grow while that lasts', async () => {
+    expect(await run('.askee/snapshot', snapshot(100), 1000)).toMatchObject({ exitCode: 42, pages: 500 })
+    expect(await run('.askee/snapshot', snapshot(100), 32_768)).toMatchObject({ exitCode: 42, pages: 2048 })
+    const options = { memoryBytes: 32_768 * PAGE, initialMemoryBytes: 4096 * PAGE }
+    expect((await prepareTask(interpreter(), options)).admission.memory?.min).toBe(4096)
+  })
+
+  it('WSM-8 grows beyond its spare memory, up to its limit', async () => {
+    expect(await run('.askee/snapshot', snapshot(735), 1000)).toMatchObject({ exitCode: 42 })
+    expect(await run('.askee/snapshot', snapshot(744), 1000)).toMatchObject({ exitCode: 1, pages: 500 })
   })
 
   it('WSM-8 is not changed if its memory has another layout', () => {

@@ -2,7 +2,7 @@
 export const INSTRUMENTATION_PASS_VERSION = 1
 
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */
-export const INSTRUMENTATION_CACHE_VERSION = 3
+export const INSTRUMENTATION_CACHE_VERSION = 4
 
 /** From this size on, a module is usually a language runtime, and each pass over its code takes seconds. */
 export const LARGE_MODULE_BYTES = 16 * 1024 * 1024
@@ -38,6 +38,8 @@ export const STATE_WORD_COUNT_EXPORT = 'askee_state_words'
 export const STATE_GETTER_EXPORT = 'askee_state_get'
 /** Name of the exported function `(index i32, word i64)` that restores one 64-bit word of a task's state from a checkpoint. */
 export const STATE_SETTER_EXPORT = 'askee_state_set'
+/** Name of the exported function that returns all of an instance's state, except its exported memory, to the initial values. */
+export const RESET_EXPORT = 'askee_reset'
 
 /**
  * A task's initial stack budget in bytes. Each call is charged at least the size of its stack frame in V8's baseline

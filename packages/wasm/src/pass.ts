@@ -1,12 +1,14 @@
 import { ChunkedWriter, joinParts } from './binary/chunked-writer.ts'
-import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP } from './constants.ts'
+import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP, LARGE_MODULE_BYTES } from './constants.ts'
 import { isAdmissionError, refuseModule } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
 import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
+import { withReset } from './instrument/reset.ts'
 import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import { type Module, PAGE_BYTES } from './module/model.ts'
+import { optimizeKernels } from './optimize/kernels.ts'
 import { DEFAULT_OPTIMIZER, STRESS_OPTIMIZER } from './optimize/optimizer.ts'
 import { makeResumable } from './resumable/module.ts'
 
@@ -35,6 +37,11 @@ export interface InstrumentationOptions {
    * `stress`, which treats small functions like large ones.
    */
   readonly optimize?: boolean | 'stress'
+  /**
+   * A task with `run` of at least this many bytes is treated as a language runtime: its instance can be reset, and its vector
+   * kernels are optimized even without checkpoints. Neither changes a result. Default {@link LARGE_MODULE_BYTES}; tests use 0.
+   */
+  readonly runtimeFrom?: number
 }
 
 export interface InstrumentationResult {
@@ -84,22 +91,34 @@ export function instrumentInParts(bytes: Uint8Array, options: InstrumentationOpt
   const { sliceFuel = FUEL_PER_STEP, compactFrom = COMPACT_CODE_THRESHOLD_BYTES } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)
-  if (!checkpoints || admission.entry !== 'run') return { parts: meteredModule(module, admission), admission }
+  const isRuntime =
+    admission.entry === 'run' && bytes.byteLength >= (options.runtimeFrom ?? LARGE_MODULE_BYTES)
+  if (!checkpoints || admission.entry !== 'run')
+    return { parts: meteredModule(module, admission, isRuntime), admission }
   const settings = options.optimize === 'stress' ? STRESS_OPTIMIZER : DEFAULT_OPTIMIZER
   const optimizer = options.optimize === false ? null : settings
   try {
-    return { parts: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer }), admission }
+    return {
+      parts: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer, isResettable: isRuntime }),
+      admission,
+    }
   } catch (error) {
     if (!isAdmissionError(error)) throw error
-    return { parts: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
+    return {
+      parts: meteredModule(module, admission, isRuntime),
+      admission,
+      withoutCheckpoints: error.message,
+    }
   }
 }
 
-function meteredModule(module: Module, admission: AdmittedModuleInfo): Uint8Array[] {
+function meteredModule(module: Module, admission: AdmittedModuleInfo, isRuntime: boolean): Uint8Array[] {
   const plan = planInstrumentation(module, admission, false)
   const code = new ChunkedWriter()
-  meterFunctions(module, plan, code)
-  return partsOf(writeInstrumentedModule(module, plan, code.chunks, null))
+  const functions = meterFunctions(module, plan, code)
+  const metered = writeInstrumentedModule(module, plan, code.chunks, null)
+  if (!isRuntime || functions.some(({ changesTables }) => changesTables)) return partsOf(metered)
+  return partsOf(withReset(optimizeKernels(metered, module, plan, functions), module))
 }
 
 function withinMemory(module: Module, bytes: number): Module {

@@ -74,7 +74,7 @@ describe('a task that is made resumable', () => {
   })
 
   it('WSM-7 has exactly the bytes recorded for the current INSTRUMENTATION_CACHE_VERSION', () => {
-    expect([INSTRUMENTATION_CACHE_VERSION, digestOfConversions('stress')]).toEqual([3, 'fa4ebb64a31afde7'])
+    expect([INSTRUMENTATION_CACHE_VERSION, digestOfConversions('stress')]).toEqual([4, 'fa4ebb64a31afde7'])
   })
 
   it('WSM-7 reports the same fuel at a trap in a loop, however often it was resumed', () => {

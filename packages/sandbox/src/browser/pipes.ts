@@ -68,10 +68,10 @@ export function write(name: string, ...parts: Uint8Array[]): void {
   postMessage({ name, payload }, [payload.buffer])
 }
 
-export function requestData(offset: number, target: Uint8Array): number {
+export function requestData(offset: number, target: Uint8Array, wanted: number = target.length): number {
   const request = Buffer.alloc(12)
   request.writeBigUInt64LE(BigInt(offset), 0)
-  request.writeUInt32LE(target.length, 8)
+  request.writeUInt32LE(wanted, 8)
   const waitingSince = performance.now()
   write('read', request)
   // The notification for the previous DATA can arrive late, and end a wait early.

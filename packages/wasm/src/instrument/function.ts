@@ -54,6 +54,7 @@ export function chargedFrameBytes(body: BodyValidator): number {
 /**
  * Writes the instrumented form of a validated function body, without the length prefix.
  * @param resultType block type of the function's results, signed LEB128
+ * @param hasHints whether the function gets branch hints, so that NaN checks can be branches
  * @returns the locals that were added
  */
 export function emitFunction(
@@ -61,6 +62,7 @@ export function emitFunction(
   body: BodyValidator,
   globals: InstrumentationGlobals,
   resultType: number,
+  hasHints: boolean = globals.slices !== null,
 ): ScratchLocals {
   const { tape } = body
   const { bytes } = body.context
@@ -83,7 +85,7 @@ export function emitFunction(
       out.range(bytes, copied, at)
       copied = at
     }
-    copied += emitEdit(out, body, globals, scratch, index)
+    copied += emitEdit(out, body, globals, scratch, index, hasHints)
   }
   out.range(bytes, copied, body.reader.end)
   if (stackBytes > 0) releaseFrame(out, globals, stackBytes).u8(OP.end)
@@ -158,6 +160,7 @@ function emitEdit(
   globals: InstrumentationGlobals,
   scratch: ScratchLocals,
   index: number,
+  hasHints: boolean,
 ): number {
   const at = tape.at(index)
   const a = tape.a(index)
@@ -186,9 +189,8 @@ function emitEdit(
       out.op(OP.br, a + 1).u8(OP.end)
       return instructionLength(bytes, at)
     case EDIT_KIND.canonical:
-      // Only resumable tasks have branch hints.
-      if (globals.slices === null) emitCanonicalNaN(out, a, scratch.nan[a]!)
-      else emitCanonicalNaNBranch(out, a, scratch.nan[a]!)
+      if (hasHints) emitCanonicalNaNBranch(out, a, scratch.nan[a]!)
+      else emitCanonicalNaN(out, a, scratch.nan[a]!)
       return 0
     case EDIT_KIND.call:
       out.op(OP.call, b)

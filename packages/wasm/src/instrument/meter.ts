@@ -3,6 +3,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
 import { type ByteRange, type Module, typeOfFunction } from '../module/model.ts'
+import { NAN_KIND_F32X4 } from '../opcodes/types.ts'
 import { type BodyValidationContext, BodyValidator } from '../validate/body.ts'
 import { validateBody } from '../validate/function.ts'
 import { encodeAddedFunction } from './added-functions.ts'
@@ -19,6 +20,9 @@ export interface MeteredFunction extends ByteRange {
   readonly nanLocals: readonly number[]
   /** The stack budget that a call of this function is charged. */
   readonly frameBytes: number
+  readonly changesTables: boolean
+  /** Whether it has loops and floating-point vector arithmetic, but no calls. */
+  readonly isVectorKernel: boolean
 }
 
 /**
@@ -44,7 +48,17 @@ export function meterFunctions(
     const frameBytes = chargedFrameBytes(body)
     // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
     const mayUnwind = frameBytes > 0 || body.tape.loopParent.length > 0
-    return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal, nanLocals, frameBytes }
+    const isVectorKernel = !body.calls && body.tape.loopParent.length > 0 && nan[NAN_KIND_F32X4] !== -1
+    const range = appendBody(code, one.view(), start, limit)
+    return {
+      ...range,
+      mayUnwind,
+      fuelLocal,
+      nanLocals,
+      frameBytes,
+      changesTables: body.changesTables,
+      isVectorKernel,
+    }
   })
   const added = plan.functions.map((one) => ({
     ...appendBody(code, encodeAddedFunction(one, plan, module), module.bytes.byteLength, limit),
@@ -52,6 +66,8 @@ export function meterFunctions(
     fuelLocal: -1,
     nanLocals: [],
     frameBytes: 0,
+    changesTables: false,
+    isVectorKernel: false,
   }))
   return [...own, ...added]
 }

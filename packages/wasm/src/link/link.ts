@@ -20,6 +20,7 @@ import {
 } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
 import { writeRemappedBodies } from './bodies.ts'
+import { withSparePages } from './spare-pages.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -39,6 +40,8 @@ export interface LinkPlan {
   readonly memory: { readonly size: string; readonly grow: string }
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
+  /** Raises the initial memory to this size. Program and library see the added pages only as they grow their memory. */
+  readonly initialPages?: number
   /**
    * The name of the library's exported i32 global that is initialized to `maxPages`. If this name is given, the linked module
    * exports the memory guard `memory_guard_<maxPages>`. That export declares that the module traps when it is refused memory
@@ -57,7 +60,8 @@ export interface LinkPlan {
 export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: LinkPlan): Uint8Array {
   const { own, flag } = lowerProgram(program, plan)
   const stubs = own.imports.filter(({ module, name }) => plan.stubs?.includes(`${module}.${name}`))
-  const linked = withStubs(decodeModule(library), own, stubs)
+  const sparePages = Math.max(0, (plan.initialPages ?? 0) - (own.memory?.min ?? 0))
+  const linked = withSparePages(withStubs(decodeModule(library), own, stubs), sparePages)
   const kept = own.imports.filter((one) => one.module !== plan.provides && !stubs.includes(one))
   const added = linked.imports.filter(({ module }) => module !== 'program')
   const indexOf = mapFunctionIndices(own, linked, kept, added, plan)
@@ -90,7 +94,11 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   out.section(SECTION_ID.function, functions.view())
   if (own.raw.has(SECTION_ID.table)) concatenate(SECTION_ID.table, [own])
   if (own.memory !== null && !own.memory.imported) {
-    const memory = new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(plan.maxPages)
+    const memory = new ByteWriter()
+      .u32(1)
+      .u8(1)
+      .u32(own.memory.min + sparePages)
+      .u32(plan.maxPages)
     out.section(SECTION_ID.memory, memory.view())
   }
   // Append an i32 constant global that replaces `plan.guard`.

@@ -28,6 +28,26 @@ export interface FunctionContext extends ModuleContext, OptimizerSettings {
   spend(work: number): void
 }
 
+/** The part of the context that does not depend on checkpoints. */
+export type PlainFunctionContext = Pick<
+  FunctionContext,
+  'module' | 'metered' | 'lowered' | 'scratch' | 'spend'
+>
+
+/** Returns a copy of the function, to which `scratch` adds locals. */
+export function createScratchLocals(lowered: LoweredFunction): Pick<FunctionContext, 'lowered' | 'scratch'> {
+  const locals = [...lowered.locals]
+  const scratch = new Map<number, number>()
+  return {
+    lowered: { ...lowered, locals },
+    scratch(type, ordinal = 0) {
+      const key = ordinal * 128 + type
+      if (!scratch.has(key)) scratch.set(key, locals.push(type) - 1)
+      return scratch.get(key)!
+    },
+  }
+}
+
 export interface OptimizerSettings {
   readonly optimizations: readonly Optimization[]
   /** Whether suspension points that save this many locals in all should each have their own code for that. */

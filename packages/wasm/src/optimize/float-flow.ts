@@ -6,7 +6,7 @@ import { LANE_INSTRUCTIONS, SIMD_SIGNATURES } from '../opcodes/simd.ts'
 import { F32, F64, I32, NAN_KIND_F32, NAN_KIND_F32X4, V128 } from '../opcodes/types.ts'
 import { liveLocals } from '../resumable/liveness.ts'
 import type { ControlAction, Label, LoweredFunction } from '../resumable/model.ts'
-import type { FunctionContext } from './context.ts'
+import type { PlainFunctionContext } from './context.ts'
 import { BULK_PREFIX, type Instruction, successors, VECTOR_PREFIX } from './instructions.ts'
 
 /** Bit flags for what a value may hold: floats of 32 bits, floats of 64 bits, and a NaN whose bits must be preserved. */
@@ -55,7 +55,7 @@ export class FloatFlowBuilder {
   readonly #flow: FloatFlow = { values: [], results: [], uses: [], escapes: [] }
   readonly #function: LoweredFunction
   readonly #module: Module
-  readonly #spend: FunctionContext['spend']
+  readonly #spend: PlainFunctionContext['spend']
   /** Stands for all integers, and for floats that come from outside the function's arithmetic. */
   readonly #foreign = this.#value(I32, EXACT)
   readonly #number = this.#value(I32, 0)
@@ -67,7 +67,7 @@ export class FloatFlowBuilder {
   #depth = 0
   #at = 0
 
-  constructor({ lowered, module, spend }: FunctionContext) {
+  constructor({ lowered, module, spend }: PlainFunctionContext) {
     this.#spend = spend
     this.#function = lowered
     this.#module = module

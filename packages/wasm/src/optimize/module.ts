@@ -21,12 +21,12 @@ export function referenceDigestOf(module: Uint8Array): Digest {
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('') as Digest
 }
 
-/** Returns the parts of the reference module with new bodies, which are given by function index, and records its digest. */
+/** Returns the reference module with new bodies, which are given by function index, and records its digest. */
 export function writeOptimizedModule(
   reference: EncodedModule,
   importedFunctions: number,
   bodies: ReadonlyMap<number, Uint8Array>,
-): Uint8Array[] {
+): EncodedModule {
   const digest = partsOf(reference)
     .reduce((hash, part) => hash.update(part), createHash('sha256'))
     .digest()
@@ -35,9 +35,18 @@ export function writeOptimizedModule(
     .bytes(digest)
     .bytes(reference.head.subarray(MODULE_HEADER.length))
     .view()
+  return { ...replaceBodies(reference, importedFunctions, bodies), head }
+}
+
+/** Returns the module with new bodies, which are given by function index, and with their branch hints. */
+export function replaceBodies(
+  module: EncodedModule,
+  importedFunctions: number,
+  bodies: ReadonlyMap<number, Uint8Array>,
+): EncodedModule {
   const code: Uint8Array[] = []
   let index = importedFunctions
-  for (const chunk of reference.code) {
+  for (const chunk of module.code) {
     let copied = 0
     for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
       const [start, body] = [reader.pos, bodies.get(index++)]
@@ -48,6 +57,6 @@ export function writeOptimizedModule(
     }
     code.push(chunk.subarray(copied))
   }
-  const hints = reference.hints && replaceBranchHints(reference.hints, bodies)
-  return partsOf({ ...reference, head, hints, code })
+  const hints = replaceBranchHints(module.hints ?? { count: 0, entries: new Uint8Array() }, bodies)
+  return { ...module, hints, code }
 }

@@ -1,6 +1,6 @@
 import { emitCanonicalNaN, emitCanonicalNaNBranch, OP } from '../instrument/sequences.ts'
 import { NAN_KIND_F32, NAN_KIND_F32X4, NAN_KIND_F64, NAN_KIND_F64X2, V128 } from '../opcodes/types.ts'
-import type { FunctionContext } from './context.ts'
+import type { PlainFunctionContext } from './context.ts'
 import { EXACT, FloatFlowBuilder, type FloatValue, NARROW, WIDE } from './float-flow.ts'
 import { generated, type Instruction, matches, withCodeBeforeSave } from './instructions.ts'
 
@@ -11,7 +11,7 @@ import { generated, type Instruction, matches, withCodeBeforeSave } from './inst
  */
 export function deferNaNChecks(
   original: Instruction[],
-  context: FunctionContext,
+  context: PlainFunctionContext,
   hasShadowFrame: boolean,
 ): Instruction[] {
   const { metered, lowered } = context

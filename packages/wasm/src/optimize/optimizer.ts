@@ -4,7 +4,12 @@ import { ADMISSION_LIMITS } from '../limits.ts'
 import { type FunctionVariant, VariantEmitter } from '../resumable/emit.ts'
 import { analyzeLiveness, createWorkBudget } from '../resumable/liveness.ts'
 import type { LoweredFunction } from '../resumable/model.ts'
-import type { FunctionContext, ModuleContext, OptimizerSettings } from './context.ts'
+import {
+  createScratchLocals,
+  type FunctionContext,
+  type ModuleContext,
+  type OptimizerSettings,
+} from './context.ts'
 import { forwardFuel } from './fuel.ts'
 import { predictNaNTests } from './hints.ts'
 import { decodeInstructions, encodeInstructions, generated, type Instruction } from './instructions.ts'
@@ -80,7 +85,7 @@ export class Optimizer {
     })
   }
 
-  apply(reference: EncodedModule): Uint8Array[] {
+  apply(reference: EncodedModule): EncodedModule {
     return writeOptimizedModule(reference, this.#context.module.importedFunctions, this.#bodies)
   }
 
@@ -105,18 +110,11 @@ export class Optimizer {
 
   #functionContext(index: number, lowered: LoweredFunction): FunctionContext {
     expectAtMost(lowered.code.length + lowered.controls.length, MAX_CODE_BYTES)
-    const locals = [...lowered.locals]
-    const scratch = new Map<number, number>()
     return {
       ...this.#context,
-      lowered: { ...lowered, locals },
+      ...createScratchLocals(lowered),
       metered: this.#metered(index),
       prologue: [],
-      scratch(type, ordinal = 0) {
-        const key = ordinal * 128 + type
-        if (!scratch.has(key)) scratch.set(key, locals.push(type) - 1)
-        return scratch.get(key)!
-      },
       spend: (work) => {
         this.#work += work
         expectAtMost(this.#work - this.#workBeforeStep, MAX_STEP_WORK)

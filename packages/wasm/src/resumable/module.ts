@@ -3,6 +3,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { appendBody, maxInstrumentedBytes, meterFunctions, validationContext } from '../instrument/meter.ts'
 import { partsOf, writeInstrumentedModule } from '../instrument/module.ts'
 import { type InstrumentationPlan, internType, planInstrumentation } from '../instrument/plan.ts'
+import { withReset } from '../instrument/reset.ts'
 import type { AdmittedModuleInfo } from '../module/admission.ts'
 import { zeroGlobal } from '../module/extend.ts'
 import { type Module, PAGE_BYTES } from '../module/model.ts'
@@ -27,6 +28,8 @@ interface ConversionOptions {
   readonly compactFrom: number
   /** With null, the result is the reference module, whose bytes are the same in all releases. */
   readonly optimizer: OptimizerSettings | null
+  /** Whether the optimized module gets the export `RESET_EXPORT`. */
+  readonly isResettable?: boolean
 }
 
 /**
@@ -41,7 +44,8 @@ export function makeResumable(
 ): Uint8Array[] {
   const { reference, optimizer, limit } = writeReference(module, admission, options)
   const optimized = optimizer?.apply(reference)
-  return optimized === undefined || totalLength(optimized) > limit ? partsOf(reference) : optimized
+  if (optimized === undefined || totalLength(partsOf(optimized)) > limit) return partsOf(reference)
+  return partsOf(options.isResettable ? withReset(optimized, module) : optimized)
 }
 
 function writeReference(module: Module, admission: AdmittedModuleInfo, options: ConversionOptions) {

@@ -80,6 +80,8 @@ export class BodyValidator {
   localGroupsStart = 0
   /** Whether the function makes a call, and so could recurse. */
   calls = false
+  /** Whether the function modifies the table or drops a segment. */
+  changesTables = false
   /** Total size of the function's intermediate values, which an optimizing compiler could keep on the stack. */
   computedBytes = 0
   depth = 0
@@ -102,6 +104,7 @@ export class BodyValidator {
     this.operands.reset()
     this.tape.reset()
     this.calls = false
+    this.changesTables = false
     this.computedBytes = 0
     this.depth = 0
     this.wentBack = -1

@@ -115,7 +115,8 @@ export function validatePrefixedInstruction(body: BodyValidator, offset: number)
 function validateBulk(body: BodyValidator, { name, indices, unit }: BulkInstruction, offset: number): void {
   for (const validateIndex of indices) validateIndex(body, offset)
   // Only the instructions that write memory leave the table and the segments unchanged.
-  if (unit !== memoryBytes && body.context.tables === 'constant')
+  body.changesTables ||= unit !== memoryBytes
+  if (body.changesTables && body.context.tables === 'constant')
     refuseModule('wasm/not-checkpointable', offset, `${name} in a stepwise task`)
   if (unit === undefined) body.charge(C.simple)
   else {
