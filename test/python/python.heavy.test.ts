@@ -80,6 +80,20 @@ print([askee.map(work, [draws] * 2, batch_size=2).values() for draws in (False, 
     expect(await requester.client.campaigns()).toHaveLength(before + 3)
   })
 
+  it('WSM-8 sends a task again if it imports an omitted package, even where it catches the error', async () => {
+    const code = `import askee, pkgutil
+def find(name):
+    try:
+        return pkgutil.resolve_name(name).__name__
+    except BaseException:
+        return None
+print(askee.map(find, ["mpmath", "json", "absent"], batch_size=1, compare="off").values())`
+    writeFileSync(at('dynamic.py'), code)
+    const before = (await requester.client.campaigns()).length
+    expect(await python.run('dynamic.py')).toBe("['mpmath', 'json', None]\n")
+    expect(await requester.client.campaigns()).toHaveLength(before + 2)
+  })
+
   it.each(['optuna_search', 'scipy_workers', 'emcee_sampler'])('WSM-8 runs the example %s', async (name) => {
     expect(await python.run(`package/examples/${name}.py`)).toContain('best:')
   })

@@ -61,6 +61,7 @@ export { OPTION_RANGES, type ParsedRunOptions, parseRunOptions } from './parse-o
 export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
+export { omitPackages } from './program/python-archive.ts'
 export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
 export {

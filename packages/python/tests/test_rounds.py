@@ -63,6 +63,22 @@ class Rounds(unittest.TestCase):
     def test_merged_calls_that_take_long_are_spread_out_again(self):
         self.assertEqual(campaign_sizes("round(); round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 4, 1, 4])
 
+    def test_tasks_that_miss_a_package_are_sent_once_more_with_the_whole_library(self):
+        script = """
+            import dataclasses
+            _runtime._runtimes[None] = dataclasses.replace(_runtime._runtimes[None], is_tailorable=True)
+            def store(*args):
+                state.omits = "--omit" in args[-1]
+                return {"module": "", "shared": ""}
+            def next_update(self, real=Campaign.next_update):
+                task = real(self)
+                is_missing = task is not None and task.index == 1 and state.omits
+                return dataclasses.replace(task, files={_calls.ANSWER_FILE: _calls.PACKAGE_OMITTED}) if is_missing else task
+            plain.PlainRuntime.store, Campaign.next_update = store, next_update
+            round(batch_size=2, idempotency_key="key"); round(batch_size=3); round(batch_size=4)
+        """
+        self.assertEqual(campaign_sizes(textwrap.dedent(script)), [4, 3, 1, 2])
+
     def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
         script = """
             def compared(function, item=0, **options):

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from askee import _snapshot
+from askee import _snapshot, _tailoring
 from askee._runtime import Runtime
 
 PAGE = 65_536
@@ -42,8 +42,9 @@ class Snapshots(unittest.TestCase):
 
     def test_similar_jobs_share_a_snapshot(self):
         self.assertEqual(self.find("sklearn.svm.SVC", "json"), self.find("numpy.linalg", "sklearn.svm._classes"))
+        self.assertEqual(self.find("sklearn.svm"), self.find("sklearn.tree", "scipy.stats", "pandas"))
         self.assertEqual(self.sandbox.call_count, 1)
-        self.assertNotEqual(self.find("sklearn.svm"), self.find("sklearn.tree"))
+        self.assertNotEqual(self.find("scipy.fft"), self.find("scipy.stats"))
 
     def test_a_private_module_of_a_library_is_preloaded(self):
         self.assertIn("scipy._lib._util", _snapshot._select_modules(["scipy._lib._util"]))
@@ -71,6 +72,20 @@ class Snapshots(unittest.TestCase):
         with self.assertLogs("askee") as logs:
             self.assertEqual([self.find(), self.find()], [None, None])
         self.assertEqual(["no space left" in line for line in logs.output], [True])
+
+    def test_only_a_large_snapshot_or_scikit_learn_raises_the_initial_memory(self):
+        for pages, imports, expected in ((1000, [], False), (1500, [], True), (0, ["sklearn.svm"], True)):
+            (self.folder / "one").write_bytes(struct.pack("<I", pages))
+            options = _tailoring.store_options([], imports, {_snapshot.SNAPSHOT_FILE: self.folder / "one"})
+            self.assertEqual("--initial-memory-mb" in options, expected)
+
+    def test_packages_that_a_job_names_or_depends_on_are_not_omitted(self):
+        def sent(*imports, names=()):
+            return {"sklearn", "scipy", "matplotlib", "sympy"} - set(_tailoring.omitted_packages(imports, names))
+
+        self.assertEqual((sent("numpy"), sent("sklearn.svm")), (set(), {"sklearn", "scipy"}))
+        self.assertIn("matplotlib", sent("pandas", names=["plot"]))
+        self.assertEqual(len(sent(names=["import_module"])), 4)
 
     def test_the_cache_is_bounded(self):
         for number in range(14):

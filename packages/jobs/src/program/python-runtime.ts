@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import { toolchainCachePath } from '@askee/toolchain/cache'
@@ -8,6 +7,7 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type JobContext, note } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
+import { listZipEntries } from './python-archive.ts'
 
 /** The default runtime: CPython for WASI with NumPy, SciPy, pandas and scikit-learn. It runs only in the sandbox. */
 const DEFAULT_RUNTIME: PinnedWheel = {
@@ -121,7 +121,7 @@ export async function listRuntimeContents({ library }: InterpreterRuntime): Prom
     library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
   )
   const paths = [
-    ...(await Promise.all([...archives].map(namesInZip))).flat(),
+    ...(await Promise.all([...archives].map(listZipEntries))).flat().map(({ name }) => name),
     ...library.flatMap(({ path }) => /\/python3[^/]*\/(?:site-packages\/)?(.*)/.exec(path)?.[1] ?? []),
   ]
   if (paths.length === 0) return { modules: null, packages: {} }
@@ -132,23 +132,4 @@ export async function listRuntimeContents({ library }: InterpreterRuntime): Prom
     return distribution === undefined || version === undefined ? [] : [[distribution, version] as const]
   })
   return { modules: [...new Set([...modules, ...BUILT_IN])].sort(), packages: Object.fromEntries(packages) }
-}
-
-/** Lists the file names in a zip archive. Returns an empty list if the archive has no central directory. */
-async function namesInZip(path: string): Promise<string[]> {
-  await using file = await open(path)
-  const read = async (position: number, length: number): Promise<Buffer> =>
-    (await file.read(Buffer.alloc(length), 0, length, position)).buffer
-  const { size } = await file.stat()
-  const tail = await read(Math.max(0, size - 66_000), Math.min(size, 66_000))
-  const end = tail.lastIndexOf('PK\x05\x06', -22)
-  if (end < 0) return []
-  const directory = await read(tail.readUInt32LE(end + 16), Math.min(size, tail.readUInt32LE(end + 12)))
-  const names: string[] = []
-  for (let at = 0; at + 46 <= directory.byteLength; ) {
-    const nameEnd = at + 46 + directory.readUInt16LE(at + 28)
-    names.push(directory.toString('utf8', at + 46, nameEnd))
-    at = nameEnd + directory.readUInt16LE(at + 30) + directory.readUInt16LE(at + 32)
-  }
-  return names
 }

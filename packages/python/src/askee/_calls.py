@@ -16,7 +16,7 @@ from ._comparison import Comparison, Sample
 from ._errors import AskeeError
 from ._files import Files, user_files
 from ._guest import get_precision
-from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
+from ._guest_main import ANSWER_FILE, CALL_RAISED, PACKAGE_OMITTED, RUN_SEPARATELY
 from ._history import history_of, remember
 from ._interrupts import reporting_interrupts
 from ._modules import Modules
@@ -26,6 +26,7 @@ from ._request import Options, Submitter
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
 from ._snapshot import snapshot_files
+from ._tailoring import missed_package, omitted_packages, store_options
 
 #: A batch with more input than this is split.
 _BATCH_BYTES = 16 * 1024 * 1024
@@ -65,6 +66,9 @@ class _Round:
     #: Whether its calls were merged into few tasks, and whether it was cancelled because they took long.
     is_merged: bool = False
     is_overdue: bool = False
+    #: Whether packages were omitted from the library, and the batches that are sent again because they needed one.
+    omits_packages: bool = False
+    incomplete: list[_Batch] = field(default_factory=list)
 
 
 class Job:
@@ -215,7 +219,11 @@ class Calls:
                 self._send(parts, current.splits + (not current.is_overdue))
             if self._is_cancelled:
                 self._rounds.popleft()
-                return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in current.separate]
+                unsent = [*current.separate, *(item for batch in current.incomplete for item in batch.items)]
+                return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in unsent]
+            if current.incomplete:
+                self._send(current.incomplete, current.splits)
+                current.incomplete = []
             while current.separate and self._submitter is not None:
                 count = int(self._submitter.plan["maxTasks"])
                 self._send(self._pack(current.separate[:count], 1), current.splits)
@@ -224,6 +232,10 @@ class Calls:
             return []
         batch = current.batches[task.index]
         self._fuel += task._fuel
+        if current.omits_packages and task.error is None and task.files.get(ANSWER_FILE) == PACKAGE_OMITTED:
+            missed_package.set()
+            current.incomplete.append(batch)
+            return []
         if task.error is None or (task._exit_code == CALL_RAISED and ANSWER_FILE in task.files):
             return self._results(batch, task.files)
         may_split = len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure
@@ -294,6 +306,10 @@ class Calls:
             self._rounds.append(_Round(batches, splits))
             return
         shared = self._sandbox_files(_shared_values(batches))
+        imports = self._shipment.modules.imports
+        # A job with an idempotency key must not depend on earlier jobs, and may have to finish without this process.
+        omitted = omitted_packages(imports, self._names) if runtime.is_tailorable and self._options.idempotency_key is None else []
+        tailoring = store_options(omitted, imports, shared) if runtime.is_tailorable else []
 
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 
@@ -302,7 +318,7 @@ class Calls:
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
         def send(submitter: Submitter, refresh: bool) -> Any:
-            stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
+            stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(submitter, batch.parcel) for batch in batches]
             work = [program, [batch.parcel.digest for batch in batches]]
@@ -327,7 +343,7 @@ class Calls:
                 raise
             campaign = submit(refresh=True)
         self.campaigns.append(campaign)
-        self._rounds.append(_Round(batches, splits, campaign))
+        self._rounds.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
         if self._scheduled:
             campaign._schedule(self._scheduled)
 

@@ -54,13 +54,15 @@ class Runtime:
     snapshots: str | None = None
     #: Which calls are compared with a native run; None if the command is too old to compare them.
     sampling: Mapping[str, Any] | None = None
+    #: Whether `store` accepts the options of `_tailoring`.
+    is_tailorable: bool = False
 
     def has(self, module: str) -> bool:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
 
-    def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False) -> dict[str, Any]:
+    def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()) -> dict[str, Any]:
         """Uploads the runtime and files to the agent once. Returns the fields `module` and `shared` of a campaign request."""
-        words = ["runtime", "--json", *self.options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
+        words = ["runtime", "--json", *self.options, *options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
         key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
         with _lock:
             if refresh or key not in _stored:
@@ -88,7 +90,8 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset(found["modules"])
-            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], found.get("snapshots"), found.get("sampling"))
+            optional = found.get("snapshots"), found.get("sampling"), found.get("tailorable", False)
+            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
         return _runtimes[name]
 
 

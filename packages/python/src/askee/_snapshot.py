@@ -27,9 +27,11 @@ _FIRST_ADDRESS, _PAGE_BYTES, _HEADER_BYTES = 16 * 1024 * 1024, 65_536, 65_536
 _BLOCK_BYTES = 16_384
 #: The packages that are slow to import. For those in `_PARTS`, the subpackages that a job uses are imported too.
 #: Matplotlib is left out, because its import creates files.
-_PARTS = ("scipy", "sklearn", "statsmodels")
-_PACKAGES = (*_PARTS, "networkx", "numpy", "pandas", "patsy", "sympy")
+_PARTS = ("scipy", "statsmodels")
+_PACKAGES = (*_PARTS, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
 _WITH_NUMPY = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._codec_science")
+#: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and pandas. A task imports the rest.
+_WITH_SKLEARN = ("cluster", "compose", "datasets", "ensemble", "impute", "model_selection", "naive_bayes", "neural_network", "pipeline")
 _MAX_CACHED = 12
 _PRELOAD = """import os, sys
 os.environ.update({env!r})
@@ -82,6 +84,15 @@ def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str
     return {SNAPSHOT_FILE: path} if _is_usable[path] else {}
 
 
+def added_memory(files: Files) -> int:
+    """Returns the bytes by which the snapshot among these files, if any, grows a task's memory."""
+    path = files.get(SNAPSHOT_FILE)
+    if not isinstance(path, Path):
+        return 0
+    with path.open("rb") as file:
+        return int.from_bytes(file.read(4), "little") * _PAGE_BYTES
+
+
 def _is_first_use(path: Path) -> bool:
     marker = path.with_suffix(".used")
     if marker.exists():
@@ -110,6 +121,8 @@ def _select_modules(imports: Iterable[str]) -> list[str]:
         elif parts[0] in _PARTS and len(parts) > 2 and parts[1][0] == "_":
             # A private module, such as the one with which SciPy's optimizers wrap a function.
             selected.add(".".join(parts[:3]))
+    if "sklearn" in selected:
+        selected = {name for name in selected if not name.startswith(("scipy", "pandas"))} | {f"sklearn.{name}" for name in _WITH_SKLEARN}
     return sorted(selected)
 
 

@@ -1,3 +1,6 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
@@ -7,6 +10,7 @@ import {
   type JobContext,
   listRuntimeContents,
   MAX_MEMORY_MB,
+  omitPackages,
   readAndPrepareModule,
   SAMPLING,
   sendModule,
@@ -26,6 +30,8 @@ interface RuntimeOptions extends ClientOptions {
   readonly files?: readonly string[]
   readonly followLinks?: boolean
   readonly memoryMb: number
+  readonly omit?: readonly string[]
+  readonly initialMemoryMb?: number
 }
 
 export function createRuntimeCommand(): Command {
@@ -46,6 +52,16 @@ export function createRuntimeCommand(): Command {
       createIntegerParser(1, MAX_MEMORY_MB),
       2048,
     )
+    .addOption(
+      new Option('--omit <package...>', 'internal: packages that are not stored')
+        .conflicts('runtime')
+        .hideHelp(),
+    )
+    .addOption(
+      new Option('--initial-memory-mb <MiB>', 'internal: the memory that a task starts with')
+        .argParser(createIntegerParser(1, MAX_MEMORY_MB))
+        .hideHelp(),
+    )
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .action(show)
@@ -65,7 +81,9 @@ async function show(options: RuntimeOptions): Promise<void> {
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options, context))
     const { module: path, args, env, snapshots } = runtime
-    return printJson({ path, args, env, snapshots, sampling: SAMPLING, ...contents, ...stored })
+    // Whether `--omit` and `--initial-memory-mb` apply.
+    const tailorable = options.runtime === undefined
+    return printJson({ path, args, env, snapshots, tailorable, sampling: SAMPLING, ...contents, ...stored })
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
@@ -78,9 +96,12 @@ async function store(
 ): Promise<object> {
   const client = createClient(options)
   const { emit } = context
+  const { omit = [], initialMemoryMb } = options
+  const scratch = await mkdtemp(join(tmpdir(), 'askee-library-'))
+  await using _removal = { [Symbol.asyncDispose]: () => rm(scratch, { recursive: true, force: true }) }
   const files = {
     names: options.files ?? [],
-    library: runtime.library,
+    library: await omitPackages(runtime.library, omit, scratch),
     inlineBytes: 0,
     followLinks: options.followLinks,
     ...legacyPythonOptions(options.files),
@@ -90,7 +111,11 @@ async function store(
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
   const task = await readAndPrepareModule(
     runtime.module,
-    { ...form, memoryBytes: options.memoryMb * MIB },
+    {
+      ...form,
+      memoryBytes: options.memoryMb * MIB,
+      ...(initialMemoryMb && { initialMemoryBytes: initialMemoryMb * MIB }),
+    },
     emit,
   )
   return {
