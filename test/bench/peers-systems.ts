@@ -42,11 +42,12 @@ export async function startAskee(
   mesh: AgentMeshFixture,
   python: string,
   main: string = ASKEE_BIN_PATH,
+  bandwidthMbpsMax = 1000,
 ): Promise<Scheduler & Readonly<Record<'researcher' | 'machine', ControlClient>>> {
   const researcher = await mesh.start('requester', [], [], main)
   const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'], main)
   const terms = { purpose: 'benchmark', kinds: ['scientific-compute' as const], private: { own: true } }
-  const { link } = await researcher.client.createInvitation({ ...terms, bandwidthMbpsMax: 1000 })
+  const { link } = await researcher.client.createInvitation({ ...terms, bandwidthMbpsMax })
   const { id } = await machine.client.join(link)
   await machine.client.agree(id, (await machine.client.review(id, {})).textDigest)
   const run = [process.execPath, main, 'run', 'fifths.wasm', '--data', 'requester']

@@ -22,6 +22,7 @@ import {
   startDask,
   useParallel,
 } from './peers-systems.ts'
+import { measurePythonVolunteer } from './python-released.ts'
 
 const INPUT_BYTES = benchmarkSize(50_000_000, 1_000_000)
 const LARGE_TASKS = benchmarkSize(20, 2)
@@ -40,10 +41,10 @@ interface Cost {
 type Costs = Map<string, Cost>
 
 const PYTHON_RUNS = ['first', 'warm', 'optimizer', 'memory']
-const RUNS = ['trivial', 'large', ...PYTHON_RUNS]
+const RUNS = ['trivial', 'large', ...PYTHON_RUNS, 'volunteer']
 
 /**
- * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run.
+ * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run. The run `volunteer` compares with 0.4.0.
  * @param runs a subset of `RUNS`. A smoke run leaves Python functions out
  */
 export async function measurePeers(
@@ -52,6 +53,11 @@ export async function measurePeers(
 ): Promise<BenchmarkResult[]> {
   const unknown = runs.find((run) => !RUNS.includes(run))
   if (unknown !== undefined) throw new Error(`expected any of ${RUNS.join(', ')}, received ${unknown}`)
+  const results = runs.some((run) => run !== 'volunteer') ? await compareSchedulers(log, runs) : []
+  return runs.includes('volunteer') ? [...results, ...(await measurePythonVolunteer(log))] : results
+}
+
+async function compareSchedulers(log: ProgressLogger, runs: readonly string[]): Promise<BenchmarkResult[]> {
   if (!isInstalled('parallel')) throw new Error('M-31 needs GNU parallel')
   const hasPython = runs.some((run) => PYTHON_RUNS.includes(run))
   const mesh = new AgentMeshFixture()
@@ -69,7 +75,7 @@ export async function measurePeers(
     if (runs.includes('large')) results.push(await measureLargeTasks(lab, schedulers))
     if (!hasPython) return results
     using memory = new PreparationMemory(own.daemons[1] ?? 0)
-    results.push(...(await measureFunctions(lab, schedulers.slice(0, 2), runs)))
+    await logFunctionCosts(lab, schedulers.slice(0, 2), runs)
     if (!runs.includes('memory')) return results
     results.push(memory.report('short Python tasks'))
     using _client = lab.start([...(own.python ?? []), 'spin'])
@@ -108,11 +114,12 @@ async function measureLargeTasks(lab: Lab, schedulers: readonly Scheduler[]): Pr
   }
 }
 
-async function measureFunctions(
+/** These costs have no targets. */
+async function logFunctionCosts(
   lab: Lab,
   schedulers: readonly Scheduler[],
   runs: readonly string[],
-): Promise<BenchmarkResult[]> {
+): Promise<void> {
   const answers = new Map<string, number>()
   const runClient = (work: string) => (scheduler: Scheduler) =>
     lab.measure(scheduler, 1, async () => {
@@ -122,30 +129,13 @@ async function measureFunctions(
       answers.set(work, answer)
     })
   // It prepares the runtime, so that every other row has the same start, whichever are selected.
-  const first = await lab.compare('the first scikit-learn result', schedulers, runClient('fit'))
-  const cold = first.get('Askee') as Cost
-  const results: BenchmarkResult[] = []
-  const add = (what: string, costs: Costs, least: number): void => {
-    const withCold = { ...cold, cpu: cold.cpu + (costs.get('Askee') as Cost).cpu }
-    results.push(rate(what, costs, least, ['plus the first result', withCold]))
-  }
-  if (runs.includes('first')) add('the first scikit-learn result', first, 5)
-  if (runs.includes('warm'))
-    add(
-      'a warm Python call',
-      await lab.compare('a warm call', schedulers, (one) => lab.callRepeatedly(one)),
-      3,
-    )
+  await lab.compare('the first scikit-learn result', schedulers, runClient('fit'))
+  if (runs.includes('warm')) await lab.compare('a warm call', schedulers, (one) => lab.callRepeatedly(one))
   if (runs.includes('optimizer'))
-    add(
-      'differential_evolution, 11 rounds',
-      await lab.compare('differential_evolution', schedulers, runClient('optimize')),
-      3,
-    )
-  // It makes the snapshot that a lone first task does without, and appears only in the log.
+    await lab.compare('differential_evolution', schedulers, runClient('optimize'))
+  // It makes the snapshot that a lone first task does without.
   if (runs.includes('first'))
     await lab.compare('the second scikit-learn result', schedulers, runClient('fit'))
-  return results
 }
 
 function rate(what: string, costs: Costs, least: number, [control, bad]: [string, Cost]): BenchmarkResult {
