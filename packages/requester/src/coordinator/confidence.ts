@@ -37,6 +37,8 @@ interface AuditSample {
   byReferee: number
   byVolunteer: number
   spotChecked: number
+  /** Results of one trusted volunteer alone, which only spot checks cover. */
+  unreplicated: number
   failed: number
   missedAudits: number
   missedSpotChecks: number
@@ -89,7 +91,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
 
 function createSample(): AuditSample {
   const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
-  return { results: 0, ...audits, missedAudits: 0, missedSpotChecks: 0, uncompared: 0 }
+  return { results: 0, ...audits, missedAudits: 0, missedSpotChecks: 0, uncompared: 0, unreplicated: 0 }
 }
 
 function addToSample(sample: AuditSample, task: TaskRecord): void {
@@ -98,6 +100,7 @@ function addToSample(sample: AuditSample, task: TaskRecord): void {
   if (task.status !== 'accepted') return
   sample.results++
   if (review.audit === 'volunteer' && task.outcome.own) sample.uncompared++
+  if (task.soleLease !== null) sample.unreplicated++
   if (review.audit === 'referee' && reference !== null) sample.byReferee++
   else if (review.audit === 'volunteer' && isRepeated(task) && !task.outcome.own) sample.byVolunteer++
   else if (review.isSpotChecked) sample.spotChecked++
@@ -118,7 +121,9 @@ function exposureToAudits({ referee }: CoordinatorState, sample: AuditSample): n
   const { results, byReferee, byVolunteer, spotChecked, missedAudits, missedSpotChecks } = sample
   // A liar can avoid all spot checks but those at the lowest rate.
   const lowest = Math.min(1, results / SPOT_CHECK_RATE_DENOMINATOR / Math.max(1, spotChecked))
-  const unforeseen = Math.max(0, byVolunteer - missedAudits + lowest * (spotChecked - missedSpotChecks))
+  // Audits of replicated results cannot expose a node that lies only when it works alone.
+  const audits = sample.unreplicated > 0 ? 0 : byVolunteer - missedAudits
+  const unforeseen = Math.max(0, audits + lowest * (spotChecked - missedSpotChecks))
   // Colluders may have lied only while the referee was busy, when a volunteer audited in its place.
   const refereeWeight = referee.hasDelegatedAudit ? HONEST_SHARE : 1
   // The referee's first audit may not have been drawn at random.

@@ -88,7 +88,7 @@ export function shouldDeferLastReplica(
   { config, plan }: CoordinatorState,
   available: readonly NodeRecord[],
 ): boolean {
-  const replicas = plan.expectedReplicas
+  const { replicas } = plan
   if (replicas < 2 || available.length <= replicas) return false
   // The lower quartile, because nodes report their slots themselves.
   const slots = Uint8Array.from(available, (node) => node.slots).sort()[available.length >> 2] ?? 1

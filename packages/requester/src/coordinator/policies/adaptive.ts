@@ -10,6 +10,7 @@ import {
   type Pool,
   startTogether,
 } from '../placement/assignment.ts'
+import { shouldDeferLastReplica } from '../placement/auditors.ts'
 import type { StepContext, VerificationPolicy } from '../state/context.ts'
 import { CREDIBILITY, credibilityOf, isFaultySite } from '../state/credibility.ts'
 import type { EventOf } from '../state/events.ts'
@@ -30,15 +31,17 @@ import {
   tasksToSpotCheck,
   unreplicatedLeases,
 } from '../verification/provisional.ts'
+import { AUDIT_RATE } from './audited.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
-import { createVotingPolicy, planReplicas } from './voting.ts'
+import { createVotingPolicy, holdLastReplica, planReplicas } from './voting.ts'
 
-/** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks get f+1 replicas. */
+/** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks are checked as under `audited`. */
 export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
   const { secret, provisional } = config.adaptive as AdaptiveSettings
   const plan = {
     ...planReplicas(config, config.f + 1),
     expectedReplicas: 1,
+    auditRate: AUDIT_RATE,
     prefersBisection: true,
     trustsOwnNodes: true,
   }
@@ -77,14 +80,15 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   // Buffered tasks must not use up the limit, beyond which every task is replicated.
   if (event.buffers && mayWorkAlone && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
-  const together = startTogether(ctx, pool)
+  const isStaggered = ctx.verification.arbiter.runsTasks && shouldDeferLastReplica(state, pool.available)
+  const replicated = isStaggered ? holdLastReplica(ctx, pool) : startTogether(ctx, pool)
   assignNewTasks(ctx, pool, {
     requiredNodes: (task) =>
       mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(pool.isLeftIdle))
         ? 1
-        : together.requiredNodes(task),
+        : replicated.requiredNodes(task),
     start(task) {
-      together.start(task)
+      replicated.start(task)
       if (ctx.verification.arbiter.runsTasks || holdersOf(state, task).some(({ id }) => trusted.has(id)))
         return
       // One person may control f+1 untrusted nodes, and no referee would notice.

@@ -2,7 +2,7 @@ import type { VerificationPolicy } from '../state/context.ts'
 import type { CoordinatorConfig } from '../state/state.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
 
-const AUDIT_RATE = 0.05
+export const AUDIT_RATE = 0.05
 
 /** Each task gets f+1 replicas, and volunteers audit a random sample of the results. */
 export function createAuditedPolicy(config: CoordinatorConfig): VerificationPolicy {

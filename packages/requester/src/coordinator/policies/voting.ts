@@ -53,6 +53,11 @@ function startStaggered(ctx: StepContext, pool: Pool): TaskStarter {
   if (!shouldDeferLastReplica(ctx.state, pool.available)) return startTogether(ctx, pool)
   const overloaded = findOverloadedNewcomers(ctx, pool.withCapacity.filter(pool.isUnknown))
   pool.withCapacity = pool.withCapacity.filter(({ id }) => !overloaded.has(id))
+  return holdLastReplica(ctx, pool)
+}
+
+/** Starts each task without its last replica, so that colluders must lie before they know who checks them. */
+export function holdLastReplica(ctx: StepContext, pool: Pool): TaskStarter {
   // A long task's last replica would be released before any answer, and could not be buffered until then.
   const { computed, cpuTime } = ctx.state.referee
   if (computed > 0 && cpuTime / computed >= MAX_HOLD) return startTogether(ctx, pool)
