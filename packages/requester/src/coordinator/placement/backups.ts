@@ -13,8 +13,8 @@ import { updateLease, updateTask } from '../state/updates.ts'
 import { countMissingReplicas, type Leases, leasesByStage, startOf } from '../state/votes.ts'
 import { requireQuorum } from '../verification/provisional.ts'
 
-/** A long task gets a backup on an idle node that is at least this much faster than the running replica. */
-const MIN_SPEEDUP = 1.25
+/** A long task gets a backup on an idle node that is at least this much faster than the running replica. A smaller lead repeats too much work. */
+const MIN_SPEEDUP = 2
 /** A node may be this much faster than its results have shown. */
 const MAX_SPEED_ERROR = 1.5
 /** After this multiple of the usual time, any node gets a backup, which tests the claim that the task is long. */
