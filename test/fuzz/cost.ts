@@ -1,8 +1,12 @@
-/** The scheduler's contract on cost (CMP-19): computations against the planned replicas, and duration against a simple schedule. */
+/**
+ * The scheduler's contract on cost (CMP-19): computations against the planned replicas, duration against a simple schedule, and
+ * each job's wait for the referee against one run of its own longest task.
+ */
 
 import type { Milliseconds } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import type { SimulatedTask } from '../../packages/simulator/src/mesh/program.ts'
+import type { JobInit } from '../../packages/simulator/src/mesh/requester.ts'
 import type { Scenario, ScenarioResult } from '../../packages/simulator/src/mesh/scenario.ts'
 
 type Plan = Pick<Scenario, 'jobs' | 'secondProject' | 'volunteers' | 'faults'>
@@ -10,22 +14,27 @@ type ScenarioJob = Scenario['jobs'][number]
 
 /** The highest ratios that a run may have, by the worst thing that happens in it. */
 export const COST_LIMITS = {
-  nothing: { work: 1.5, duration: 1.6 },
-  'volunteers leave': { work: 2, duration: 2 },
-  'slow lines': { work: 2, duration: 2 },
-  'tasks fail': { work: 3, duration: 3 },
-  faults: { work: 6, duration: 8 },
-  cheaters: { work: 12, duration: 40 },
+  nothing: { work: 1.5, duration: 1.6, referee: 3 },
+  'volunteers leave': { work: 2, duration: 2, referee: 3 },
+  'slow lines': { work: 2, duration: 2, referee: 3 },
+  'tasks fail': { work: 3, duration: 3, referee: 4 },
+  faults: { work: 6, duration: 8, referee: 8 },
+  cheaters: { work: 12, duration: 40, referee: 12 },
 } as const
 
 export interface Cost {
   readonly trouble: keyof typeof COST_LIMITS
   readonly work: number
   readonly duration: number
+  readonly referee: number
 }
 
 /** The time that the agents need to connect, announce a job and settle its last task. */
 const START_TICKS = 10
+/** How many successive runs of a slow referee the simple schedule allows for. */
+const REFEREE_ROUNDS = 2
+/** The wait for the referee is sampled at this interval. */
+const POLL_TICKS = 2
 /** About how many callbacks an agent runs to receive a task and deliver its result. They take time on an overloaded machine. */
 const CALLBACKS_PER_TASK = 20
 /** The same for round trips, including those in which two transfers reach their speed. */
@@ -49,19 +58,29 @@ export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioRes
     simpleDuration(scenario) +
     transferTime(scenario) +
     longest +
+    REFEREE_ROUNDS * longest * (1 / (scenario.researcher?.speed ?? 1) - 1) +
     START_TICKS * (scenario.tick ?? SECOND)
   return {
     trouble: troubleOf(scenario),
     work: requester.accounts.donated / (sum(({ job, time }) => plannedReplicas(job) * time) + longest),
     duration: Math.max(...jobs.map(({ end }) => end?.at ?? 0)) / simple,
+    referee: Math.max(...jobs.map((job) => (job.refereeWait ?? 0) / refereeRunTime(scenario, job))),
   }
 }
 
+function refereeRunTime({ tick = SECOND, researcher }: Scenario, job: JobInit): Milliseconds {
+  return (
+    Math.max(...job.tasks.map((task) => timeOf(task, job))) / (researcher?.speed ?? 1) + POLL_TICKS * tick
+  )
+}
+
 /** Describes the limit that a run has exceeded, if any. */
-export function findExcess({ trouble, work, duration }: Cost): string | undefined {
+export function findExcess({ trouble, work, duration, referee }: Cost): string | undefined {
   const limit = COST_LIMITS[trouble]
   if (work > limit.work)
     return `it took ${work.toFixed(2)} times the planned computations, more than ${limit.work}`
+  if (referee > limit.referee)
+    return `a job waited for the referee ${referee.toFixed(2)} times as long as its longest task takes, more than ${limit.referee}`
   if (duration <= limit.duration) return undefined
   return `it took ${duration.toFixed(2)} times as long as a simple schedule, more than ${limit.duration}`
 }
@@ -126,7 +145,7 @@ function plannedReplicas({ f, assurance }: ScenarioJob): number {
   return assurance === 'strict' ? 2 * f + 1 : f + 1
 }
 
-function timeOf({ cpuTime }: SimulatedTask, { timeLimit }: ScenarioJob): Milliseconds {
+function timeOf({ cpuTime }: SimulatedTask, { timeLimit }: JobInit): Milliseconds {
   return Math.min(cpuTime, timeLimit)
 }
 
@@ -145,17 +164,17 @@ function troubleOf(scenario: Scenario): Cost['trouble'] {
   return faults.length > 0 ? 'volunteers leave' : 'nothing'
 }
 
-/** A Markdown table with the median, the maximum and the limit of both ratios. */
+/** A Markdown table with the median, the maximum and the limit of each ratio. */
 export function formatCostTable(costs: readonly Cost[]): string {
   const rows = Object.entries(COST_LIMITS).flatMap(([trouble, limits]) => {
     const own = costs.filter((cost) => cost.trouble === trouble)
-    const cells = (['work', 'duration'] as const).map((ratio) => {
+    const cells = (['work', 'duration', 'referee'] as const).map((ratio) => {
       const sorted = own.map((cost) => cost[ratio]).sort((a, b) => a - b)
       return `${sorted[sorted.length >> 1]?.toFixed(2)} | ${sorted.at(-1)?.toFixed(2)} | ${limits[ratio]}`
     })
     return own.length === 0 ? [] : `| ${trouble} | ${own.length} | ${cells.join(' | ')} |`
   })
   const head =
-    '| what happens | runs | computations: median | maximum | limit | duration: median | maximum | limit |'
-  return [head, `|${' --- |'.repeat(8)}`, ...rows].join('\n')
+    '| what happens | runs | computations: median | maximum | limit | duration: median | maximum | limit | wait for the referee: median | maximum | limit |'
+  return [head, `|${' --- |'.repeat(11)}`, ...rows].join('\n')
 }

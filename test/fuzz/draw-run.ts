@@ -3,18 +3,31 @@ import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
 import { simpleDuration } from './cost.ts'
+import { drawMoves, drawServers, drawSite } from './draw-lab.ts'
 import { drawLines } from './draw-lines.ts'
 import { ASSURANCES, drawCheaters, drawFaults, drawScenario, TIME_LIMIT } from './draw-scenario.ts'
 
 type Volunteer = Scenario['volunteers'][number]
 type ScenarioJob = Scenario['jobs'][number]
 
-export const PROFILES = ['small', 'backlog', 'overload', 'collusion', 'ordinary', 'large', 'lines'] as const
+const LAB_PROFILES = ['servers', 'site', 'moves'] as const
+export const PROFILES = [
+  'small',
+  'backlog',
+  'overload',
+  'collusion',
+  'ordinary',
+  'large',
+  'lines',
+  ...LAB_PROFILES,
+] as const
 export type Run = Scenario & { readonly profile: (typeof PROFILES)[number] }
 
 /** Separates these draws from those of `drawScenario`, whose seeds some tests replay. */
 const STREAM = 0x6a6f6273
-const SHARES = { large: 0.01, ordinary: 0.15, lines: 0.04 }
+/** Chosen so that the seeds that tests replay keep their scenarios. */
+const LAB_STREAM = 0x6c61620a
+const SHARES = { lab: 0.09, large: 0.01, ordinary: 0.15, lines: 0.04 }
 /** The longest task, and the tick. The shortest task is a hundredth of the longest. */
 const SCALES = [
   { cpuTime: 100 * SECOND, tick: SECOND },
@@ -23,8 +36,13 @@ const SCALES = [
 /** The slowest machine has half the median speed, and still finishes the longest task in time. */
 const SHORT_LIMIT_FACTOR = 2.5
 
-/** Draws the scenario of a seed: an uneven job such as researchers bring, a job on home lines, or one of `drawScenario`. */
+/** Draws the scenario of a seed: a lab, an uneven job such as researchers bring, a job on home lines, or one of `drawScenario`. */
 export function drawRun(seed: number): Run {
+  const lab = new SeededRandom((seed ^ LAB_STREAM) >>> 0)
+  if (lab.happens(SHARES.lab)) {
+    const profile = lab.pick(LAB_PROFILES)
+    return { seed, profile, ...{ servers: drawServers, site: drawSite, moves: drawMoves }[profile](lab) }
+  }
   const random = new SeededRandom((seed ^ STREAM) >>> 0)
   const draw = random.unit()
   if (draw >= 1 - SHARES.lines) return { seed, profile: 'lines', ...drawLines(random) }

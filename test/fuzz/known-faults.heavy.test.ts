@@ -11,9 +11,13 @@ const FOUND_BY: Record<string, string> = {
   'slow-backups': 'backlog',
   'closed-tab-is-awaited': 'backlog',
   'load-makes-load': 'overload',
+  'audits-queue-on-one-cpu': 'servers',
+  'short-job-waits-for-referee': 'servers',
+  'faulty-host-returns': 'site',
+  'successor-is-not-accused': 'moves',
 }
 
-/** The faults that CI's 150 seeds must find. */
+/** The faults that CI's 100 seeds must find. */
 const FOUND_IN_CI = ['one-vote-suffices', 'no-audits', 'one-lease-for-each-volunteer']
 
 /** The seed that last found each fault. It is tried first, which saves minutes until a change of the scheduler outdates it. */
@@ -29,6 +33,10 @@ const LAST_FOUND_AT: Record<string, number> = {
   'one-vote-suffices': 16,
   'no-audits': 143,
   'one-lease-for-each-volunteer': 108,
+  'audits-queue-on-one-cpu': 118,
+  'short-job-waits-for-referee': 99,
+  'faulty-host-returns': 5,
+  'successor-is-not-accused': 288,
   'job-submitted-twice': 155,
   'anyone-is-admitted': 4,
   'removal-is-ignored': 4,
@@ -43,7 +51,7 @@ async function fuzz(...args: readonly string[]) {
 describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
   it.for(Object.keys(KNOWN_FAULTS))('SIM-3 finds the fault %s when it is put back', async (fault) => {
     const limit = FOUND_IN_CI.includes(fault)
-      ? ['--seeds', '150']
+      ? ['--seeds', '100']
       : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
     const search = (...seeds: string[]) => fuzz('--put-back', fault, ...seeds, '--jobs', '1')
     const shortcut = await search('--from', `${LAST_FOUND_AT[fault] ?? 1}`, '--seeds', '1')

@@ -3,8 +3,9 @@ import { registerHooks } from 'node:module'
 type Edit = readonly [file: string, correct: string, faulty: string]
 
 const COORDINATOR = 'packages/requester/src/coordinator'
+const CPU_SHARE = 'packages/requester/src/referee/cpu-share.ts'
 
-/** Faults of release 0.2.0, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
+/** Faults of releases 0.2.0 and 0.4.0, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
     [`${COORDINATOR}/leases/failures.ts`, 'if (failures === null) return false', 'return false'],
@@ -99,6 +100,21 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   'one-lease-for-each-volunteer': [
     [`${COORDINATOR}/leases/slots.ts`, 'Math.max(window, buffers?.get(id) ?? 0)', '1'],
+  ],
+  'audits-queue-on-one-cpu': [
+    [CPU_SHARE, 'Math.min(this.#cpus,', 'Math.min(1,'],
+    [`${COORDINATOR}/verification/repetitions.ts`, '!isOwnNode(node)', 'true'],
+  ],
+  'short-job-waits-for-referee': [
+    [CPU_SHARE, '[[campaign, runs], ...this.#jobs]', '[...this.#jobs, [campaign, runs]]'],
+    [CPU_SHARE, 'a.rank - b.rank', '0'],
+    [CPU_SHARE, 'this.#endTurn()', '{}'],
+  ],
+  'faulty-host-returns': [
+    [`${COORDINATOR}/verification/review.ts`, 'site === undefined || isFaultySite', 'true || isFaultySite'],
+  ],
+  'successor-is-not-accused': [
+    [`${COORDINATOR}/verification/decision.ts`, 'predecessors?.includes(lease.node)', 'false'],
   ],
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],

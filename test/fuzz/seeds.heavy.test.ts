@@ -11,12 +11,12 @@ it.skipIf(releasedVersionSkipReason())(
       '--from',
       '1',
       '--seeds',
-      '150',
+      '100',
       '--jobs',
       '1',
     ])
     const { stdout, stderr } = await waitForCommandExit(fuzzer)
-    expect(stdout + stderr).toContain('\n150 passed, 0 failed')
+    expect(stdout + stderr).toContain('\n100 passed, 0 failed')
     // After a deliberate change, record it again with `npm run test:heavy -- test/fuzz/seeds -u`.
     await expect(`${stdout.match(/^\|.*$/gm)?.join('\n')}\n`).toMatchFileSnapshot('cost.md')
   },
