@@ -1,6 +1,6 @@
 /**
  * `npx node test/mutation/main.ts [--count N] [--seed TEXT] [FILTER…]`: removes a sample of guards, one at a time, and reports
- * those that no nearby test misses. A filter is a part of a guard's `file:line`, and selects from the sample.
+ * whether a nearby test fails. A filter is a part of a guard's `file:line`, and selects from the sample.
  */
 import { spawn } from 'node:child_process'
 import { hash } from 'node:crypto'

@@ -237,3 +237,24 @@ describe('a restored personality', () => {
     expect([apply(B, { ...RESTORED, ...claim }), status(A)]).toEqual(['invitation-full', 'admitted'])
   })
 })
+
+it('PER-7 a standing moves to at most 32 new nodes', () => {
+  const { apply } = createProject()
+  const statuses = Array.from({ length: 33 }, (_, i) =>
+    apply(`n${i}` as NodeId, { personality: 'p', since: i + 2 }),
+  )
+  expect(statuses).toEqual([...Array(32).fill('admitted'), 'invitation-full'])
+})
+
+it('CMP-16 withdrawing an invitation keeps the others', () => {
+  const { admission, clock } = createProject()
+  admission.addInvitation({
+    id: 'class',
+    secret: 't',
+    until: clock.now() + DAY,
+    maxMachines: null,
+    isOwn: false,
+  })
+  admission.withdrawInvitation('lab')
+  expect(admission.invitations()).toMatchObject([{ id: 'class' }])
+})
