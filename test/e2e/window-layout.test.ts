@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CORE_STEP_COUNT, DESIGN_STEPS } from '@askee/client'
+import { chooseCaseCount } from '@askee/core/testing'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { LANGUAGES } from '../../apps/dashboard/src/i18n/languages.ts'
@@ -98,7 +99,9 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     await mesh.stop()
   })
 
-  it.each(Object.keys(LANGUAGES))('DSK-5 cuts off or covers no text on any screen in %s', async (locale) => {
+  // German has the longest words.
+  const locales = chooseCaseCount(['en', 'de'], Object.keys(LANGUAGES))
+  it.each(locales)('DSK-5 cuts off or covers no text on any screen in %s', async (locale) => {
     const page = await browser.newPage({ locale, reducedMotion: 'reduce' })
     page.setDefaultTimeout(60_000)
     await page.addInitScript(TRACK_REQUESTS)

@@ -23,7 +23,7 @@ const OMITTED_FROM_CI: readonly string[] = [
   'apps/cli/test/{agent-stop,io-errors}.test.ts',
   'packages/network/test/{peers,relay-capacity}.test.ts',
   'packages/sandbox/test/{portable,warm-runners}.test.ts',
-  'packages/simulator/test/{light-model,week}.test.ts',
+  'packages/simulator/test/{light-model,scenarios,week}.test.ts',
   'packages/trust/test/resistance.test.ts',
   'packages/wasm/test/resumable.test.ts',
   'test/e2e/{disk,large,monitor,queue,trust,window,window-jobs,window-login,window-rules}.test.ts',
