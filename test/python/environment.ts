@@ -10,14 +10,18 @@ export const PYTHON_PACKAGE_DIRECTORY = fileURLToPath(new URL('../../packages/py
 export class PythonEnvironment {
   readonly #directory: string
 
-  /** @param packages installed from PyPI */
-  constructor(directory: string, packages: readonly string[]) {
+  /**
+   * @param packages installed from PyPI
+   * @param extra an extra of the `askee` package
+   */
+  constructor(directory: string, packages: readonly string[], extra?: string) {
     this.#directory = directory
     const at = (name: string): string => join(directory, name)
     // Building leaves files next to the sources.
     cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
     execFileSync('python3', ['-m', 'venv', at('venv')])
-    execFileSync(at('venv/bin/pip'), ['install', '--quiet', '--no-compile', at('package'), ...packages], {
+    const own = at(extra === undefined ? 'package' : `package[${extra}]`)
+    execFileSync(at('venv/bin/pip'), ['install', '--quiet', '--no-compile', own, ...packages], {
       stdio: 'pipe',
     })
     mkdirSync(at('home'))

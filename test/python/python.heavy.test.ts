@@ -23,8 +23,8 @@ let liar: InProcessAgent
 
 describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
-    const packages = ['numpy', 'scipy', 'pandas', 'scikit-learn', 'dask', 'nbclient', 'ipykernel']
-    python = new PythonEnvironment(mesh.directory, [...packages, 'optuna', 'emcee', 'patsy'])
+    const packages = ['dask', 'nbclient', 'ipykernel', 'optuna', 'emcee', 'patsy']
+    python = new PythonEnvironment(mesh.directory, packages, 'science')
     requester = await mesh.host('requester')
     honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)

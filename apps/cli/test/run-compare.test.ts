@@ -102,6 +102,7 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
   })
 
   it.runIf(hasPython).each([
+    ['import pickle; pickle.loads(pickle.dumps(print))', 'loads a pickle'],
     ['shutil.rmtree(FOLDER)', 'outside of its folder'],
     ['open(FOLDER + "/b", "w")', 'outside of its folder'],
     [

@@ -64,7 +64,8 @@ export async function planJob(
     ...context,
     copies,
   })
-  const started = await findProgram(program, options, context)
+  const inputs = listOwnPaths(jobs)
+  const started = await findProgram(program, options, context, inputs)
   const module = await readModule(started.module)
   const files = {
     names: options.files ?? [],
@@ -72,7 +73,7 @@ export async function planJob(
     code: started.code,
     library: started.library,
     outputDir,
-    inputs: listOwnPaths(jobs),
+    inputs,
     isOwnOutput: copies.createFilter(jobs),
     followLinks: options.followLinks,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.

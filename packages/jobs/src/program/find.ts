@@ -14,11 +14,15 @@ export interface ProgramToRun extends InterpreterRuntime {
   readonly code: readonly MountedFile[]
 }
 
-/** @throws AskeeError `cli/usage`, `cli/download` */
+/**
+ * @param inputs the paths of the tasks' own files
+ * @throws AskeeError `cli/usage`, `cli/download`
+ */
 export async function findProgram(
   path: string,
   options: Pick<RunOptions, 'runtime' | 'files'>,
   context: JobContext,
+  inputs: Iterable<string> = [],
 ): Promise<ProgramToRun> {
   const isPython = extname(path).toLowerCase() === '.py'
   if (!isPython && options.runtime === undefined)
@@ -26,10 +30,10 @@ export async function findProgram(
   // A mistyped name must not start a download.
   await readFileArgument(path)
   const runtime = await findRuntime(options.runtime, context)
-  const { modules } = await listRuntimeContents(runtime)
+  const { modules, limits } = await listRuntimeContents(runtime)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
   const files = isPython
-    ? findScriptAndImports(path, modules && new Set([...modules, ...named]), context)
+    ? findScriptAndImports(path, modules && new Set([...modules, ...named]), { limits, inputs }, context)
     : [path]
   const script = toTaskPath(path, context.root)
   const code = files.flatMap((file) => [

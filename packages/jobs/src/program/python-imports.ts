@@ -5,6 +5,7 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
+import { findPitfalls, type PythonLimits } from './python-limits.ts'
 
 /** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
@@ -17,31 +18,45 @@ interface Import {
   readonly isConditional: boolean
 }
 
-function importsOf(source: string): Import[] {
+function importsOf(source: string, { methods }: PythonLimits): Import[] {
   const code = source.replace(NOT_CODE, '""').replace(/\\\r?\n/g, ' ')
-  return [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
+  const stated = [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
     (from ?? list ?? '').split(',').flatMap((item) => {
       const name = /^\s*(\w+)/.exec(item)?.[1]
       return name === undefined ? [] : [{ name, isConditional: indent !== '' && !statement.startsWith(';') }]
     }),
   )
+  const implied = code.split('\n').flatMap((line) =>
+    Object.entries(methods)
+      .filter(([method]) => line.includes(`.${method}(`))
+      .map(([, name]) => ({ name, isConditional: /^\s|\b(if|else|try|def|lambda|and|or)\b/.test(line) })),
+  )
+  return [...stated, ...implied]
 }
 
 /**
  * Returns the script and the Python files in its folder that it imports, directly or transitively.
  * @param available the top-level modules that the runtime provides; null if unknown
- * @throws AskeeError `cli/usage` for an import that would fail in every task
+ * @throws AskeeError `cli/usage` for an import or an input that would fail in a task
  */
 export function findScriptAndImports(
   script: string,
   available: ReadonlySet<string> | null,
+  { limits, inputs }: { readonly limits: PythonLimits; readonly inputs: Iterable<string> },
   { root, emit }: JobContext,
 ): string[] {
   const folder = dirname(script)
   const files = new Map([[script, true]])
   const seen = new Set<string>()
   for (const [file, isAlwaysRun] of files) {
-    for (const { name, isConditional } of importsOf(readSource(file))) {
+    const source = readSource(file)
+    const label = escapeTerminalText(relative(root, file))
+    // A string of one word may name a type.
+    const code = source.replace(NOT_CODE, (text) =>
+      /^["']\w+["']$/.test(text) ? text : text[0] === '#' ? '' : '"…"',
+    )
+    for (const text of findPitfalls(code)) emit(warning('advice', `${label} ${escapeTerminalText(text)}`))
+    for (const { name, isConditional } of importsOf(source, limits)) {
       const isRequired = isAlwaysRun && !isConditional
       if (seen.has(name)) continue
       const isAvailable = available === null || available.has(name) || name.startsWith('_')
@@ -52,16 +67,30 @@ export function findScriptAndImports(
         seen.add(name)
         continue
       }
-      const problem = `${escapeTerminalText(relative(root, file))} imports ${name}, which the Python runtime does not have`
-      if (isRequired) {
-        throw usageError(
-          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeTerminalText(folder)} --no-deps ${name}. Nothing was sent.`,
-        )
-      }
-      if (file === script) emit(warning('missing-import', problem))
+      const problem = `${label} imports ${name}, which the Python runtime does not have`
+      const alternative =
+        Object.hasOwn(limits.compiled, name) &&
+        `${problem}. It needs compiled code, which cannot be sent. ${limits.compiled[name]}`
+      const general = `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeTerminalText(folder)} --no-deps ${name}`
+      if (isRequired) throw usageError(`${alternative || general}. Nothing was sent.`)
+      if (file === script) emit(warning('missing-import', alternative || problem))
     }
   }
+  assertReadable(
+    inputs,
+    limits.formats.filter(({ reader }) => seen.has(reader)),
+  )
   return [...files.keys()]
+}
+
+function assertReadable(inputs: Iterable<string>, formats: PythonLimits['formats']): void {
+  for (const path of inputs) {
+    const format = formats.find(({ name }) => path.toLowerCase().match(name))
+    if (format === undefined) continue
+    throw usageError(
+      `${format.reader} cannot read ${escapeTerminalText(path)} in a task. ${format.advice}. Nothing was sent.`,
+    )
+  }
 }
 
 /**

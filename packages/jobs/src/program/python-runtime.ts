@@ -8,6 +8,7 @@ import { type JobContext, note } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
 import { listZipEntries } from './python-archive.ts'
+import { type PythonLimits, pythonLimits } from './python-limits.ts'
 
 /** The default runtime: CPython for WASI with NumPy, SciPy, pandas and scikit-learn. It runs only in the sandbox. */
 const DEFAULT_RUNTIME: PinnedWheel = {
@@ -56,6 +57,7 @@ export interface RuntimeContents {
   readonly modules: readonly string[] | null
   /** The version of each installed package, by distribution name. */
   readonly packages: Readonly<Record<string, string>>
+  readonly limits: PythonLimits
 }
 
 /**
@@ -116,7 +118,8 @@ function moduleAt(path: string): string {
   )
 }
 
-export async function listRuntimeContents({ library }: InterpreterRuntime): Promise<RuntimeContents> {
+export async function listRuntimeContents({ library, module }: InterpreterRuntime): Promise<RuntimeContents> {
+  const limits = pythonLimits(isDefaultRuntime(module))
   const archives = new Set(
     library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
   )
@@ -124,12 +127,16 @@ export async function listRuntimeContents({ library }: InterpreterRuntime): Prom
     ...(await Promise.all([...archives].map(listZipEntries))).flat().map(({ name }) => name),
     ...library.flatMap(({ path }) => /\/python3[^/]*\/(?:site-packages\/)?(.*)/.exec(path)?.[1] ?? []),
   ]
-  if (paths.length === 0) return { modules: null, packages: {} }
+  if (paths.length === 0) return { modules: null, packages: {}, limits }
   const tops = [...new Set(paths.map((path) => path.split('/')[0] ?? ''))]
   const modules = tops.flatMap((name) => /^(\w+)(?:\.pyc?)?$/.exec(name)?.[1] ?? [])
   const packages = tops.flatMap((name) => {
     const [, distribution, version] = /^(.+?)-(.+)\.dist-info$/.exec(name) ?? []
     return distribution === undefined || version === undefined ? [] : [[distribution, version] as const]
   })
-  return { modules: [...new Set([...modules, ...BUILT_IN])].sort(), packages: Object.fromEntries(packages) }
+  return {
+    modules: [...new Set([...modules, ...BUILT_IN])].sort(),
+    packages: Object.fromEntries(packages),
+    limits,
+  }
 }

@@ -59,6 +59,8 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
     )
     return `it is source code. Compile it with: ${build}`
   }
+  if (/^\.[cm]?tsx?$/i.test(ext))
+    return 'it is TypeScript, which tasks cannot run. Port it to AssemblyScript, a similar language that compiles to WebAssembly: askee new assemblyscript my-task'
   if (/^\.(py|m?js|lua|rb|pl|r|sh)$/i.test(ext) || (bytes[0] === 0x23 && bytes[1] === 0x21))
     return 'it is a script. Run its interpreter, built for WASI, and give it the script: docs/researchers/programs.md, "Scripts, and databases"'
   return 'it does not begin with the bytes 00 61 73 6d. docs/reference/determinism.md says what a task must be; askee wasm check FILE checks one'

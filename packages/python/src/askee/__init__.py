@@ -4,12 +4,16 @@ from ._calls import Results
 from ._campaign import Campaign, Result
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
 from ._executor import Executor
+from ._files import File
+from ._guest_model import Model
 from ._map import map, starmap
 
 __all__ = [
     "AskeeError",
     "Campaign",
     "Executor",
+    "File",
+    "Model",
     "RemoteError",
     "Result",
     "ResultDiffers",

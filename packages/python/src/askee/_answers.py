@@ -6,7 +6,7 @@ import builtins
 import contextlib
 import functools
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _codec
@@ -27,9 +27,13 @@ _EXCEPTIONS = {
 }
 #: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
 _LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
+#: Returns advice for the summary of an exception.
+_Adviser = Callable[[str], "str | None"]
 
 
-def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type]) -> list[Result]:
+def read_answers(
+    made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type], advise: _Adviser = lambda _: None
+) -> list[Result]:
     """
     Returns one result for each item of a batch. A malformed answer fails only its own items.
 
@@ -51,18 +55,20 @@ def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], cl
             answers = [(answers, "", "", [], [])] * len(items)
         if len(_codec.expect(answers, list)) != len(items):
             raise ValueError(f"expected {len(items)} answers")
-        return [_result(*item, answer, own, classes) for item, answer, own in zip(items, answers, files)]
+        return [_result(*item, answer, own, classes, advise) for item, answer, own in zip(items, answers, files)]
     except (ValueError, TypeError, KeyError, ImportError) as error:
         return [Result(*item, error=_malformed(error)) for item in items]
 
 
-def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], classes: Mapping[str, type]) -> Result:
+def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], classes: Mapping[str, type], advise: _Adviser) -> Result:
     outcome, *printed, warned, streams = _codec.expect(answer, tuple)
     stdout, stderr = (_codec.expect(text, str).encode(errors="replace") for text in printed)
     warnings = tuple(_warning(classes, *_codec.expect(one, tuple)) for one in _codec.expect(warned, list))
     drawn = frozenset(_codec.expect(streams, list))
     result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn)
     if type(outcome) is dict:
+        if advice := advise(_codec.expect(outcome["summary"], str)):
+            outcome = {**outcome, "summary": f"{outcome['summary']}\n{advice}"}
         return result(printable(outcome["summary"]), _exception=_exception(index, outcome, classes))
     try:
         return result(_value=(_codec.loads(_codec.expect(outcome, bytes), classes),))

@@ -14,10 +14,11 @@ from ._answers import read_answers
 from ._campaign import Campaign, Result
 from ._comparison import Comparison, Sample
 from ._errors import AskeeError
-from ._files import Files, user_files
+from ._files import Files, size_of, user_files
 from ._guest import get_precision
 from ._guest_main import ANSWER_FILE, CALL_RAISED, PACKAGE_OMITTED, RUN_SEPARATELY
 from ._history import history_of, remember
+from ._inputs import read_input
 from ._interrupts import reporting_interrupts
 from ._modules import Modules
 from ._progress import Progress
@@ -143,9 +144,11 @@ class Calls:
         # A snapshot is part of the work that an idempotency key stands for, so it must not depend on earlier runs.
         self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
         self._names = {name for batch in batches for name in batch.parcel.names}
-        arguments = [_arguments(item) for item in (items[0], items[-1])]
-        is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[1]])
-        sampled = job.comparison.select(items[0].call[0], self._history, is_new, len(items), self._runtime.sampling)
+        arguments = [_arguments(item) for item in items]
+        modules.check_types([*variables, *arguments[0]])
+        modules.check_files(map(str, self._shipment.item_files), self._files)
+        is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
+        sampled = job.comparison.select(items[0].call[0], self._history, is_new, arguments, self._runtime.sampling)
         self._send(batches, splits=0)
         self._rounds[0].is_merged = size > self._size
         if sampled:
@@ -282,13 +285,28 @@ class Calls:
     def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
         """Packs batches of `size` items, and splits those with too much input of their own."""
         batches = self._pack(items, size)
-        shared = _shared_values(batches)
+        shared = self._shared_values(batches)
+        return [part for batch in batches for part in self._split(batch, shared)]
+
+    def _split(self, batch: _Batch, shared: set[str]) -> list[_Batch]:
+        size = self._input_bytes(batch, shared)
+        count = min(len(batch.items), math.ceil(size / _BATCH_BYTES))
+        if count <= 1:
+            return [batch]
         fitted = []
-        for batch in batches:
-            own = sum(len(self._shipment.values[name]) for name in batch.parcel.values - shared)
-            count = min(len(batch.items), math.ceil((own + len(batch.parcel.pickled)) / _BATCH_BYTES))
-            fitted += [batch] if count <= 1 else self._pack(batch.items, math.ceil(len(batch.items) / count))
+        for part in self._pack(batch.items, math.ceil(len(batch.items) / count)):
+            # Files differ in size, so one part may have all the large ones.
+            is_uneven = len(part.parcel.values - shared) > 1 and self._input_bytes(part, shared) > 2 * _BATCH_BYTES
+            fitted += self._split(part, shared) if is_uneven else [part]
         return fitted
+
+    def _input_bytes(self, batch: _Batch, shared: set[str]) -> int:
+        return len(batch.parcel.pickled) + sum(size_of(self._shipment.values[name]) for name in batch.parcel.values - shared)
+
+    def _shared_values(self, batches: Sequence[_Batch]) -> set[str]:
+        """Returns the file names of the large values that several batches use. All volunteers get them, so no `File` is among them."""
+        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
+        return {name for name, count in uses.items() if count > 1 and isinstance(self._shipment.values[name], bytes)}
 
     def _shared_files(self, values: Iterable[str]) -> Files:
         code = {f"{CODE_FOLDER}/{path}": file for path, file in self._shipment.modules.files.items()}
@@ -305,7 +323,7 @@ class Calls:
         if submitter is None:
             self._rounds.append(_Round(batches, splits))
             return
-        shared = self._sandbox_files(_shared_values(batches))
+        shared = self._sandbox_files(self._shared_values(batches))
         imports = self._shipment.modules.imports
         # A job with an idempotency key must not depend on earlier jobs, and may have to finish without this process.
         omitted = omitted_packages(imports, self._names) if runtime.is_tailorable and self._options.idempotency_key is None else []
@@ -314,7 +332,7 @@ class Calls:
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 
         def task(submitter: Submitter, parcel: Parcel) -> dict[str, Any]:
-            own = {name: submitter.content(self._shipment.values[name]) for name in sorted(parcel.values) if name not in shared}
+            own = {name: submitter.content(read_input(self._shipment.values[name])) for name in sorted(parcel.values) if name not in shared}
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
         def send(submitter: Submitter, refresh: bool) -> Any:
@@ -358,19 +376,13 @@ class Calls:
         if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:
             self._rounds[0].separate += batch.items
             return []
-        return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
+        return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes, self._shipment.modules.limits.advise)
 
 
 def _arguments(item: Item) -> list[Any]:
     """Returns a call's arguments, with the elements of short tuples apart."""
     values = [*item.call[1], *item.call[2].values()]
     return [part for one in values for part in (one if isinstance(one, tuple) and len(one) < 20 else [one])]
-
-
-def _shared_values(batches: Sequence[_Batch]) -> set[str]:
-    """Returns the file names of the large values that several batches use."""
-    uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
-    return {name for name, count in uses.items() if count > 1}
 
 
 def _failures(batch: _Batch, error: str, is_own: bool = True) -> list[Result]:

@@ -18,6 +18,8 @@ import types
 from collections.abc import Callable, Container, Mapping
 from typing import Any
 
+from ._guest_model import Model
+
 #: At a volunteer: the researcher's classes, with the names under which their instances come back.
 CLASS_KEYS: dict[type, str] = {}
 #: The only functions that a `defaultdict` can come back with.
@@ -111,6 +113,8 @@ class Encoder:
             return self.node(kind.__name__, *value)
         if kind in (bytes, bytearray):
             return [kind.__name__, self.buffer(bytes(value))]
+        if kind is Model:
+            return self.node("model", bytes(value))
         if kind in CLASS_KEYS and (node := self._sent_instance(value)) is not None:
             return node
         if kind is collections.defaultdict and value.default_factory in _FACTORIES.values():
@@ -345,4 +349,5 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
     "decimal": _decimal,
     "uuid": _uuid,
     "path": _path,
+    "model": lambda content: Model.from_bytes(expect(content, bytes)),
 }

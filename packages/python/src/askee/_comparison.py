@@ -14,7 +14,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +24,8 @@ from ._difference import Difference, judge, likely_cause
 from ._errors import AskeeError, ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
-from ._history import History
+from ._guest_model import Model
+from ._history import History, largest
 from ._request import Options
 from ._runtime import CODE_FOLDER, staged
 from ._shipping import Parcel
@@ -58,11 +59,12 @@ class Comparison:
         self._groups: collections.Counter[Any] = collections.Counter()
         self._next_group: dict[Any, int] = {}
 
-    def select(self, function: Any, history: History, is_new: bool, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
+    def select(self, function: Any, history: History, is_new: bool, arguments: Sequence[Any], sampling: Mapping[str, Any] | None) -> list[int]:
         """
         Returns the positions of the calls of a group that the command's `sampling` selects.
 
         :param is_new: whether the group has larger values than the function's earlier rounds
+        :param arguments: those of each call. The call with the largest value is selected too, because it is the most likely to overflow
         """
         key = getattr(function, "__code__", type(function))
         self._groups[key] += 1
@@ -82,7 +84,8 @@ class Comparison:
             if not (is_due or is_new or history.outcomes != {False} or self.options.compare == "error"):
                 self._is_repetition = True
                 return []
-        return [int(at * (count - 1) + 0.5) for at in sampling["positions"]]
+        positions = [int(at * (len(arguments) - 1) + 0.5) for at in sampling["positions"]]
+        return list(dict.fromkeys([*positions, largest(arguments, positions)]))
 
     def report(self, total: int) -> dict[str, Any]:
         compared, differing = len(self.outcomes), sum(self.outcomes.values())
@@ -144,6 +147,8 @@ class Sample:
     def _compare(self, result: Result) -> tuple[Any, Difference]:
         if not result._is_own_failure:
             raise _NotComparable("a sampled item has no result")
+        if not result.error and isinstance(result.value, Model):
+            raise _NotComparable("the function returns only a model")
         outcomes = [_outcome(result), self._native(result.index, 0)]
         verdict, difference = judge(*outcomes)
         if verdict["type"] == "repeat":

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._codec import field_names, is_a
+from ._guest_model import Model
 from ._runtime import compare_values
 
 #: The durations that scikit-learn returns with its scores.
@@ -95,6 +96,9 @@ def _element(path: str, arrays: Sequence[Any], at: int) -> tuple[str, Sequence[A
 
 def _parts(value: Any) -> dict[str, Any] | None:
     """Returns the parts of a container by their paths, or None for a single value."""
+    if isinstance(value, Model):
+        # Pickles differ between platforms.
+        return {}
     if isinstance(value, dict):
         return {f"[{key!r}]": part for key, part in ((_key(key), part) for key, part in value.items()) if str(key) not in _TIMINGS}
     if isinstance(value, (list, tuple, collections.deque)) or is_a(value, "array", "array"):

@@ -25,7 +25,7 @@ _AWAITED_QUIET_SECONDS = 0.01
 #: How long to wait for a stopped agent. It is longer than an upgrade or a reboot takes.
 _RESTART_SECONDS = 300
 #: Errors that a single call can cause. They must not fail the calls that were submitted with it.
-_CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
+_CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send", "askee/cannot-read")
 _THREAD_NAME = "askee-executor"
 
 _Pending = list[tuple[Item, "Future[Any]"]]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import shutil
 import warnings
@@ -11,13 +12,45 @@ from typing import Union
 
 from ._agent import local_path
 from ._errors import AskeeError
-from ._inputs import same_name_error
+from ._inputs import read_file, same_name_error
 
 #: Files by their path in a task: their content, or a file of this machine.
 Files = Mapping[str, Union[bytes, Path]]
 
 #: A larger file gets a symbolic link instead of a copy, if it cannot get a hard link.
 _MAX_COPIED_BYTES = 16 * 1024 * 1024
+#: A task's input has at most 256 MiB, which include the call.
+_MAX_ITEM_MIB = 255
+
+
+class File(os.PathLike[str]):
+    """
+    A file as an item, or as part of one. Only the volunteers of that item's task receive it.
+
+    The function gets a `pathlib.Path` with the same base name.
+    """
+
+    def __init__(self, path: str | os.PathLike[str]) -> None:
+        self.path = local_path(path).absolute()
+
+    def __fspath__(self) -> str:
+        return str(self.path)
+
+    def __repr__(self) -> str:
+        return f"askee.File({str(self.path)!r})"
+
+
+def item_path(file: Path) -> str:
+    """Returns the path of a `File` in a task. It depends on the content, and does not reveal the researcher's folders."""
+    if not file.is_file():
+        raise AskeeError("askee/cannot-read", f"cannot read {file}: {'it is not a regular file' if file.exists() else 'there is no such file'}")
+    if size_of(file) > _MAX_ITEM_MIB * 2**20:
+        raise AskeeError("askee/cannot-send", f"{file} has more than {_MAX_ITEM_MIB} MiB. Split it, or send it to all volunteers with files=")
+    return f".askee-items/{hashlib.sha256(read_file(file)).hexdigest()[:32]}/{file.name}"
+
+
+def size_of(source: bytes | Path) -> int:
+    return len(source) if isinstance(source, bytes) else source.stat().st_size
 
 
 def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:

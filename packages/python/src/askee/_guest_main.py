@@ -105,6 +105,12 @@ def has_open_files() -> bool:
     return any(map(os.path.exists, _FILE_DESCRIPTORS))
 
 
+def load_parts(body: bytes) -> Iterator[Any]:
+    unpickler = pickle.Unpickler(io.BytesIO(body))
+    while True:
+        yield unpickler.load()
+
+
 class Batch:
     """The calls of one task. Each of them starts from the state that the initializer left."""
 
@@ -124,10 +130,10 @@ class Batch:
         self._snapshot = Snapshot()
         hook = _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
         sys.meta_path.insert(0, hook)
-        unpickler = pickle.Unpickler(io.BytesIO(body))
-        initializer, self._calls = unpickler.load()
+        parts = load_parts(body)
+        initializer, self._calls = next(parts)
         self._assignments: dict[str, list[Any]] = {}
-        while isinstance(update := unpickler.load(), tuple):
+        while isinstance(update := next(parts), tuple):
             for module, *assignment in update:
                 self._assignments.setdefault(module, []).append(assignment)
         self._own, self._classes, precision = update
@@ -300,7 +306,7 @@ def _encode(value: Any) -> bytes:
     try:
         return _codec.dumps(value)
     except _codec.NotData as error:
-        advice = "Return numbers, text, lists, dicts, dataclasses, arrays or data frames"
+        advice = "Return numbers, text, lists, dicts, dataclasses, arrays or data frames, and a fitted model as askee.Model(model)"
         raise TypeError(f"the result cannot come back from a volunteer: {error}. {advice}") from None
 
 

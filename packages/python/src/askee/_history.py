@@ -65,15 +65,25 @@ class History:
         return max(1, math.ceil(useful))
 
 
-def _scale(value: Any, depth: int = 3) -> Any:
+def largest(calls: Sequence[Any], preferred: Sequence[int]) -> int:
+    """Returns the position of the call whose arguments have the largest integer or length, if possible a `preferred` one."""
+    return max([*preferred, *range(len(calls))], key=lambda at: _scale(calls[at], numbers.Integral))
+
+
+def _scale(value: Any, kind: Any = numbers.Real, depth: int = 3) -> Any:
     """Returns the largest number or length in a value. Of a large container, only the first elements count."""
-    if isinstance(value, numbers.Real):
+    if is_a(value, "numpy", "timedelta64"):
+        # NumPy registers it as an integer, but cannot compare it with a float.
+        return 0
+    if isinstance(value, kind):
         return abs(value) if value == value else 0  # noqa: PLR0124
     if is_a(value, "numpy", "ndarray"):
-        return max(value.size, _scale(value.flat[:100].tolist()))
-    if isinstance(value, (list, tuple, set, dict, range)) and depth > 0:
+        return max(value.size, _scale(value.flat[:100].tolist(), kind, depth))
+    if isinstance(value, range):
+        return max(abs(value.start), abs(value.stop))
+    if isinstance(value, (list, tuple, set, dict)) and depth > 0:
         parts = itertools.islice(value.values() if isinstance(value, dict) else value, 100)
-        return max([len(value), *(_scale(one, depth - 1) for one in parts)])
+        return max([len(value), *(_scale(one, kind, depth - 1) for one in parts)])
     return len(value) if isinstance(value, (str, bytes)) or is_a(value, "pandas", "DataFrame") else 0
 
 

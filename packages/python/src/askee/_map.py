@@ -70,8 +70,8 @@ def map(  # type: ignore[misc]
 
     :param program: a function of one argument, or the path or bytes of a program that was compiled for WASI
         preview 1
-    :param inputs: for a function, any values. For a program, the standard input of each run: text, bytes, or
-        the `pathlib.Path` of a file
+    :param inputs: for a function, any values; `askee.File(path)` sends a file. For a program, the standard input
+        of each run: text, bytes, or the `pathlib.Path` of a file
     :param args: a program's arguments. If they contain `placeholder`, each input is passed as a file, and the
         file's name replaces the placeholder
     :param files: files that every run can read. A function finds files and folders at their relative paths. A
@@ -83,7 +83,7 @@ def map(  # type: ignore[misc]
     :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
     :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
-    :param compare: up to three items of a function also run in your own Python. If a result differs by more than
+    :param compare: up to four items of a function also run in your own Python. If a result differs by more than
         rounding, `warn` issues a `ResultDiffersWarning`, and `error` fails the item. `off` runs nothing here
     :param compare_seconds: the time limit of that run
     :param max_workers: the maximum number of tasks into which a function's items are batched

@@ -7,17 +7,19 @@ import contextlib
 import functools
 import importlib.metadata
 import importlib.util
+import itertools
 import re
 import sys
 import sysconfig
 import time
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 from ._errors import AskeeError
 from ._files import stays_inside
+from ._limits import Limits
 from ._runtime import Runtime
 from ._session import functions_in
 from ._source import is_outdated
@@ -25,6 +27,8 @@ from ._source import is_outdated
 _COMPILED = (".so", ".pyd", ".dylib", ".dll")
 #: Installed packages that are sent without being named, because their schedulers hand over their own objects.
 _AUTOMATIC = ("dask", "emcee")
+#: The syntax nodes whose parts may never run.
+_CONDITIONAL = ("Try", "If", "IfExp", "BoolOp", "Match", "Lambda", "FunctionDef", "AsyncFunctionDef")
 #: Functions that use the local time zone, unless they get more than this number of arguments.
 _LOCAL_TIME = {"now": 0, "today": 0, "astimezone": 0, "fromtimestamp": 1, "localtime": 1, "mktime": 1, "ctime": 1}
 #: Functions and keywords that take a seed.
@@ -44,6 +48,8 @@ class Modules:
         self.loaded: list[tuple[Any, bytes]] = []
         #: The full names that the code imports. Those from `from a import b` may be no modules.
         self.imports: set[str] = set()
+        self.limits = Limits(runtime.limits)
+        self._checked: set[ast.AST] = set()
         self._provided = set(provided)
         self._runtime = runtime
         self._known = {"askee", "__main__", *provided}
@@ -51,6 +57,9 @@ class Modules:
     def is_available(self, name: str) -> bool:
         top = name.partition(".")[0]
         return top in self._known or self._runtime.has(top)
+
+    def version_of(self, distribution: str) -> str | None:
+        return self._runtime.packages.get(distribution)
 
     def require(self, name: str, user: str, is_optional: bool = False) -> None:
         """
@@ -73,39 +82,69 @@ class Modules:
             self._add_local(top, roots)
         elif is_in_runtime:
             self._known.add(top)
-            self._check_version(top)
         elif top in _AUTOMATIC:
             self.add_package(top)
         elif not is_optional:
-            raise _missing(top, user, roots)
+            raise self._missing(top, user, roots)
 
     def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
         if (time.timezone or time.daylight) and not is_optional and (call := _local_time_call(tree)):
             warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
         if not is_optional and _seeds_from_seconds(tree):
             warnings.warn(f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item", stacklevel=2)
-        for name, may_be_missing in _imports(tree, is_optional):
+        for name, may_be_missing in _imports(tree, is_optional, self.limits.methods):
             self.require(name, user, may_be_missing)
+        if not is_optional:
+            self._check_pitfalls(tree, user)
+
+    def _check_pitfalls(self, tree: ast.AST, user: str) -> None:
+        if tree not in self._checked:
+            self._checked.add(tree)
+            # Generated formulas can be nested too deeply to unparse.
+            with contextlib.suppress(RecursionError):
+                for line, advice in self.limits.pitfalls(ast.unparse(tree)):
+                    warnings.warn(f"{user} has `{line}`. {advice}", stacklevel=2)
+
+    def check_types(self, values: Iterable[Any]) -> None:
+        """Warns if a variable or argument may be the dtype `int`, which the source text does not show."""
+        parts = (part for one in values for part in (itertools.islice(one.values(), 1000) if isinstance(one, dict) else [one]))
+        if any(name.startswith(("numpy", "pandas")) for name in self.imports) and any(part is int for part in parts):
+            for _, advice in self.limits.pitfalls("dtype=int"):
+                warnings.warn(f"the function gets `int`, perhaps as a dtype. {advice}", stacklevel=2)
+
+    def check_files(self, items: Iterable[str], shared: Iterable[str]) -> None:
+        """Refuses items that the imported modules cannot read. Shared files cause a warning, because they may never be read."""
+        if problem := self.limits.unreadable(items, self.imports):
+            raise AskeeError("askee/cannot-send", f"{problem}. Nothing was sent")
+        if problem := self.limits.unreadable(shared, self.imports):
+            warnings.warn(problem, stacklevel=2)
 
     def add_package(self, name: str) -> None:
         """Sends a module or package with its data files, and the pure-Python distributions that it requires."""
         top = name.partition(".")[0]
         roots = _roots_of(top)
         if not roots or _is_compiled(roots, needs_all=True):
-            raise _missing(top, "modules=", roots)
+            raise self._missing(top, "modules=", roots)
         self._known.add(top)
-        files = _sendable(roots)
+        files = {path: file for path, file in _sendable(roots).items() if file.suffix not in _COMPILED}
         self.files.update(files)
         # Each task would otherwise import the package's libraries, which a snapshot can hold.
-        loaded = (file for path, file in files.items() if _module_name(path) in sys.modules)
+        loaded = [file for path, file in files.items() if _module_name(path) in sys.modules]
         self.imports.update(one for file in loaded for one in _imported_names(file) if one in sys.modules)
         if not any(map(_is_installed, roots)):
             self._add_local(top, roots)
         for distribution in _distributions(top):
-            self._add_distribution(distribution)
+            for compiled in self._add_distribution(distribution):
+                if any(_always_imports(file, compiled) for file in loaded):
+                    raise self._missing(compiled, top, _roots_of(compiled))
 
-    def _add_distribution(self, distribution: importlib.metadata.Distribution) -> None:
-        """Sends a distribution's pure-Python dependencies, and its METADATA file, from which packages read their version."""
+    def _add_distribution(self, distribution: importlib.metadata.Distribution) -> list[str]:
+        """
+        Sends a distribution's pure-Python dependencies, and its METADATA file, from which packages read their version.
+
+        Returns the dependencies that cannot be sent.
+        """
+        compiled = []
         for file in distribution.files or ():
             if file.name == "METADATA" and len(file.parts) == 2:
                 self.files[file.as_posix()] = Path(file.locate())
@@ -117,12 +156,17 @@ class Modules:
                 continue
             tops = {file.parts[0].removesuffix(".py") for file in files or () if file.suffix == ".py"}
             for top in sorted(tops):
-                if top.isidentifier() and not self.is_available(top) and not _is_compiled(_roots_of(top), needs_all=True):
+                if not top.isidentifier() or self.is_available(top):
+                    continue
+                if _is_compiled(_roots_of(top), needs_all=True):
+                    compiled.append(top)
+                else:
                     self.add_package(top)
+        return compiled
 
     def _add_local(self, top: str, roots: list[Path]) -> None:
         if _is_compiled(roots, needs_all=True):
-            raise _missing(top, "your code", roots)
+            raise self._missing(top, "your code", roots)
         self._known.add(top)
         self.own.append(top)
         for path, file in _sendable(roots, ".py").items():
@@ -136,7 +180,9 @@ class Modules:
         self.own.append(top)
         for file in filter(Path.is_file, _roots_of(top)):
             with contextlib.suppress(SyntaxError):
-                for name, _ in _imports(ast.parse(self._read(top, file)), True):
+                tree = ast.parse(self._read(top, file))
+                self._check_pitfalls(tree, file.name)
+                for name, _ in _imports(tree, True, {}):
                     self.imports.add(name)
                     if name.partition(".")[0] in self._provided:
                         self.require(name, top)
@@ -152,23 +198,34 @@ class Modules:
             self.loaded.append((module, source))
         return source
 
-    def _check_version(self, top: str) -> None:
-        """Warns if the local scikit-learn version is not the runtime's: pickled objects may then not work."""
-        here, there = getattr(sys.modules.get(top), "__version__", None), self._runtime.packages.get("scikit_learn")
-        if top == "sklearn" and here and there and here.split(".")[:2] != there.split(".")[:2]:
-            advice = f"If its objects fail there: pip install scikit-learn=={there}"
-            warnings.warn(f"volunteers have scikit-learn {there}, and you have {here}. {advice}", stacklevel=2)
+    def _missing(self, top: str, user: str, roots: list[Path]) -> AskeeError:
+        if top in self.limits.compiled or _is_compiled(roots, needs_all=True):
+            reason = "and it cannot be sent along, because it has compiled code"
+        elif roots:
+            reason = f"but it is pure Python: send it along with modules=[{top!r}]"
+        else:
+            reason = "and it is not installed here either"
+        advice = self.limits.compiled.get(top, "`askee runtime` lists their packages")
+        return AskeeError("askee/missing-module", f"{user} needs {top}. The volunteers' Python does not have it, {reason}. {advice}. Nothing was sent")
 
 
-def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tuple[str, bool]]:
+def _imports(node: Any, is_optional: bool, methods: Mapping[str, str], is_root: bool = True) -> Iterator[tuple[str, bool]]:
     """Yields each imported module name, and whether the code may run without that module."""
     if isinstance(node, ast.Import):
         yield from ((alias.name, is_optional) for alias in node.names)
     elif isinstance(node, ast.ImportFrom) and node.level == 0:
         yield from ((f"{node.module}.{alias.name}", is_optional) for alias in node.names)
-    is_conditional = not is_root and isinstance(node, (ast.Try, ast.If, ast.FunctionDef, ast.AsyncFunctionDef))
+    elif isinstance(node, ast.Call) and getattr(node.func, "attr", "") in methods:
+        yield methods[_called(node)], is_optional
+    is_conditional = not is_root and type(node).__name__ in _CONDITIONAL
     for child in ast.iter_child_nodes(node):
-        yield from _imports(child, is_optional or is_conditional, is_root=False)
+        yield from _imports(child, is_optional or is_conditional, methods, is_root=False)
+        if isinstance(child, ast.If) and isinstance(child.body[-1], (ast.Return, ast.Continue)):
+            methods = {}
+
+
+def _always_imports(file: Path, top: str) -> bool:
+    return re.search(rf"^(?:from|import) {top}\b", file.read_text("utf-8", "replace"), re.MULTILINE) is not None
 
 
 @functools.lru_cache(maxsize=4096)
@@ -248,9 +305,30 @@ def _sendable(roots: list[Path], suffix: str = "") -> dict[str, Path]:
 
 
 def _is_compiled(roots: list[Path], needs_all: bool = False) -> bool:
-    """Whether a package has compiled extensions. With `needs_all`, those that a `.py` file can replace do not count."""
-    compiled = [file for file in _files(roots).values() if file.suffix in _COMPILED and "__mypyc" not in file.name]
-    return any(not needs_all or not file.with_name(f"{file.name.partition('.')[0]}.py").exists() for file in compiled)
+    """Whether a package has compiled extensions. With `needs_all`, optional ones do not count."""
+    files = _files(roots).values()
+    compiled = [file for file in files if file.suffix in _COMPILED and "__mypyc" not in file.name]
+    return any(not needs_all or not _is_optional(file, files) for file in compiled)
+
+
+def _is_optional(extension: Path, files: Iterable[Path]) -> bool:
+    """Whether a `.py` file replaces an extension, or its package imports it only in `try` blocks that tolerate a failure."""
+    name = extension.name.partition(".")[0]
+    if extension.with_name(f"{name}.py").exists():
+        return True
+    is_imported = False
+    for source in (file.read_bytes() for file in files if file.suffix == ".py"):
+        with contextlib.suppress(SyntaxError):
+            nodes = list(ast.walk(ast.parse(source))) if name.encode() in source else []
+            imports = {one for one in nodes if isinstance(one, (ast.Import, ast.ImportFrom)) and name in re.split(r"\W", ast.unparse(one))}
+            if imports - {one for node in nodes if isinstance(node, ast.Try) and _tolerates_errors(node) for one in node.body}:
+                return False
+            is_imported |= bool(imports)
+    return is_imported
+
+
+def _tolerates_errors(block: ast.Try) -> bool:
+    return bool(block.handlers) and not any(isinstance(node, ast.Raise) for handler in block.handlers for node in ast.walk(handler))
 
 
 def _distributions(top: str) -> list[importlib.metadata.Distribution]:
@@ -259,14 +337,3 @@ def _distributions(top: str) -> list[importlib.metadata.Distribution]:
     except importlib.metadata.PackageNotFoundError:
         owners: Any = getattr(importlib.metadata, "packages_distributions", dict)()
         return [importlib.metadata.distribution(name) for name in owners.get(top, ())]
-
-
-def _missing(top: str, user: str, roots: list[Path]) -> AskeeError:
-    if not roots:
-        advice = "and it is not installed here either"
-    elif _is_compiled(roots, needs_all=True):
-        advice = "and it cannot be sent along, because it has compiled code"
-    else:
-        advice = f"but it is pure Python: send it along with modules=[{top!r}]"
-    text = f"{user} needs {top}. The volunteers' Python does not have it, {advice}. `askee runtime` lists their packages. Nothing was sent"
-    return AskeeError("askee/missing-module", text)

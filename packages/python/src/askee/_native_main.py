@@ -9,7 +9,8 @@ from typing import Any
 
 from . import _codec
 from ._guest_files import changed_paths
-from ._guest_main import Batch, SharedState, describe
+from ._guest_main import Batch, SharedState, describe, load_parts
+from ._guest_state import copy_call
 
 
 def main(seed_offset: int, seconds: float) -> None:
@@ -35,6 +36,11 @@ def main(seed_offset: int, seconds: float) -> None:
             if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
                 stop(f"the function changes {path}, outside of its folder")
 
+    def refuse_pickles(event: str, _: Any) -> None:
+        """Stops a function before a pickle can run code, because an earlier round's volunteer may have made it."""
+        if event == "pickle.find_class" and sys._getframe(1).f_code not in (load_parts.__code__, copy_call.__code__):
+            stop("the function loads a pickle, which is safe only in the sandbox")
+
     class MarkedBatch(Batch):
         def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
             """Leaves a marker if the call ends the process."""
@@ -44,7 +50,10 @@ def main(seed_offset: int, seconds: float) -> None:
             os.rmdir(marker)
             return answer
 
+    # Worker processes would not have the hooks.
+    os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     sys.addaudithook(protect_files)
+    sys.addaudithook(refuse_pickles)
     try:
         for index, answer in MarkedBatch(sys.stdin.buffer.read(), seed_offset).answers():
             write(f"{index}.answer", _codec.dumps([answer]))

@@ -27,7 +27,7 @@ CODE_FOLDER = ".askee"
 SCRIPT = f"{CODE_FOLDER}/main.py"
 GUEST_FILES: Files = {
     SCRIPT: b"from askee._guest_main import main\n\nmain()\n",
-    f"{CODE_FOLDER}/askee/__init__.py": b"",
+    f"{CODE_FOLDER}/askee/__init__.py": b"from ._guest_model import Model\n",
     **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
 }
 
@@ -56,6 +56,8 @@ class Runtime:
     sampling: Mapping[str, Any] | None = None
     #: Whether `store` accepts the options of `_tailoring`.
     is_tailorable: bool = False
+    #: The table for `Limits`.
+    limits: Mapping[str, Any] | None = None
 
     def has(self, module: str) -> bool:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
@@ -90,7 +92,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset(found["modules"])
-            optional = found.get("snapshots"), found.get("sampling"), found.get("tailorable", False)
+            optional = found.get("snapshots"), found.get("sampling"), found.get("tailorable", False), found.get("limits")
             _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
         return _runtimes[name]
 

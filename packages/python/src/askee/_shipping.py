@@ -26,6 +26,9 @@ from typing import Any
 
 from . import _codec, _guest
 from ._errors import AskeeError, ResultDiffersWarning
+from ._estimators import reduce_sklearn
+from ._files import File, item_path
+from ._guest_model import Model
 from ._guest_random import GLOBAL_GENERATORS, is_generator
 from ._guest_state import CACHED_FUNCTION
 from ._members import changed_members, deleted_members, patched_members
@@ -68,8 +71,10 @@ class Shipment:
         #: The settings of `decimal` belong to a thread, so the submitting thread supplies them.
         self.precision: dict[str, Any] = {}
         self.modules = modules
-        #: Large values, by file name.
-        self.values: dict[str, bytes] = {}
+        #: Large values and the files among the items, by their path in a task.
+        self.values: dict[str, bytes | pathlib.Path] = {}
+        #: The path of each `File` in a task.
+        self.item_files: dict[pathlib.Path, str] = {}
         #: The classes whose instances may come back.
         self.classes: dict[str, type] = {}
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
@@ -138,6 +143,13 @@ class Shipment:
             self._stored[id(value)] = value, name
         return self._stored[id(value)][1]
 
+    def attach(self, file: pathlib.Path) -> str:
+        """Adds a `File` to the values, and returns its path in a task."""
+        if file not in self.item_files:
+            self.item_files[file] = item_path(file)
+            self.values[self.item_files[file]] = file
+        return self.item_files[file]
+
     def allow(self, kind: type) -> str:
         """Lets answers hold instances of a class, and returns its key."""
         known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
@@ -195,6 +207,14 @@ class _Pickler(pickle.Pickler):
             return functools.cached_property, (value.func,), {"attrname": value.attrname}
         if isinstance(value, pathlib.Path):
             return _guest.make_path, (value.as_posix(),)
+        if isinstance(value, File):
+            self.values.add(path := self._shipment.attach(value.path))
+            return _guest.make_path, (path,)
+        if isinstance(value, Model):
+            self._modules.imports.add("sklearn")
+            return self._data(value)
+        if type(value).__module__.startswith("sklearn."):
+            return reduce_sklearn(value, self._modules.version_of("scikit_learn"))
         return self._data(value) if _is_table(value) else NotImplemented
 
     def _data(self, value: Any) -> Any:

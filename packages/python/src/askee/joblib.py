@@ -14,7 +14,7 @@ from concurrent.futures import Future
 from typing import Any
 
 import joblib
-from joblib._parallel_backends import FallbackToBackend, ParallelBackendBase, SequentialBackend
+from joblib._parallel_backends import FallbackToBackend, LokyBackend, ParallelBackendBase, ThreadingBackend
 
 from ._executor import Executor
 from ._guest import call_all
@@ -30,7 +30,8 @@ _SLICING = ("sklearn.metrics.pairwise", "sklearn.neighbors")
 
 
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
-    default_n_jobs = -1
+    #: Not -1, so that a loop which stays on this machine takes all cores only if it asks for them.
+    default_n_jobs = _ALL_JOBS
     supports_retrieve_callback = True
 
     def __init__(self, nesting_level: int | None = None, inner_max_num_threads: int | None = None, **options: Any) -> None:
@@ -41,14 +42,15 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def effective_n_jobs(self, n_jobs: int | None) -> int:
         if n_jobs == 0:
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
-        if _caller().startswith(_SLICING):
-            return 1
+        if _caller().startswith(_SLICING) or _is_fitting():
+            return _local_jobs(n_jobs)
         return _ALL_JOBS if n_jobs is None or n_jobs < 0 else n_jobs
 
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any) -> int:
         # Such calls are short, or return live objects: the trees of a random forest, when a search refits its best model.
-        if prefer == "threads" or _is_fitting():
-            raise FallbackToBackend(SequentialBackend(nesting_level=self.nesting_level))
+        if prefer == "threads" or _caller().startswith(_SLICING) or _is_fitting():
+            parallel.n_jobs = _local_jobs(n_jobs)
+            raise FallbackToBackend((ThreadingBackend if prefer == "threads" else LokyBackend)(nesting_level=self.nesting_level))
         self.parallel = parallel
         return self.effective_n_jobs(n_jobs)
 
@@ -75,6 +77,11 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def abort_everything(self, ensure_ready: bool = True) -> None:
         self._executor.shutdown(wait=False, cancel_futures=True)
         self._executor = Executor(**self._options)
+
+
+def _local_jobs(n_jobs: int | None) -> int:
+    """Returns the number of workers that a loop would have without this backend."""
+    return 1 if n_jobs in (None, _ALL_JOBS) else int(ThreadingBackend().effective_n_jobs(n_jobs))
 
 
 def _caller() -> str:

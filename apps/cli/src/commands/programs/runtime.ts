@@ -87,6 +87,7 @@ async function show(options: RuntimeOptions): Promise<void> {
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
+  for (const { advice } of contents.limits.formats) printNote(advice)
 }
 
 async function store(

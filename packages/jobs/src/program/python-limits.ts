@@ -1,0 +1,113 @@
+/**
+ * What works in the researcher's Python but not in a task, with advice. Scripts are checked here, and functions by the Python
+ * package, which reads this table from `askee runtime --json`. So each pattern must be valid in both languages.
+ */
+
+const GUIDE = 'docs/researchers/machine-learning.md'
+const NETWORKS = `Compute the network with NumPy, as ${GUIDE} shows`
+const BOOSTING = "Use scikit-learn's HistGradientBoostingClassifier or HistGradientBoostingRegressor"
+const TABLES =
+  'The runtime cannot read or write Parquet, Feather or ORC. Use CSV, and convert on your computer: pd.read_parquet("a.parquet").to_csv("a.csv", index=False)'
+const IMAGES =
+  'The runtime cannot read or write JPEG, WebP, AVIF or compressed TIFF. Use PNG, and convert on your computer: Image.open("a.jpg").save("a.png")'
+const INT64 = 'Write np.int64 as the dtype'
+
+const { raw } = String
+/** The start of a call's arguments, which may have one level of parentheses. */
+const ARGUMENTS = raw`(?:[^()]|\([^()]{0,200}\)){0,200}?`
+const NUMPY = raw`\b(?:np|numpy)\.`
+const INT = raw`(?:\bint\b(?![(.'"])|['"](?:u?intp?|int_|u?long)['"]|${NUMPY}(?:int_|u?intp|uint|u?long)\b)`
+const TAKES_TYPE =
+  'astype|to_numpy|view|dtype|(?:as)?array|(?:zeros|ones|empty|full)(?:_like)?|fromiter|loadtxt'
+const INTEGER_LIST = raw`[\[(\s]{0,20}(?:list\()?(?:(?:int|len|range)\(|map\(int\b|-?\d+\s*[,\]*])`
+const MAKES_INTEGERS = [
+  raw`\barange\(`,
+  raw`${NUMPY}(?:indices|bincount|random\.(?:randint|permutation|poisson|binomial))\(`,
+  raw`${NUMPY}(?:(?:as)?array|(?:cum)?sum|(?:cum)?prod|dot|power)\((?=${INTEGER_LIST})`,
+].join('|')
+
+export interface PythonLimits {
+  /** Code that causes a warning if it matches all `patterns`. The warning quotes the line that the first one matches. */
+  readonly pitfalls: readonly { readonly patterns: readonly string[]; readonly advice: string }[]
+  /** Well-known packages that have compiled code, each with an alternative. */
+  readonly compiled: Readonly<Record<string, string>>
+  /** The package that each of these methods imports. */
+  readonly methods: Readonly<Record<string, string>>
+  /** Formats that the module `reader` cannot read: patterns for their file names, and for the errors that they cause. */
+  readonly formats: readonly {
+    readonly reader: string
+    readonly name: string
+    readonly error: string
+    readonly advice: string
+  }[]
+}
+
+const forEach = (names: string, value: string): Record<string, string> =>
+  Object.fromEntries(names.split(' ').map((name) => [name, value]))
+
+const LIMITS: PythonLimits = {
+  pitfalls: [
+    {
+      patterns: [
+        [
+          raw`\b(?:dtype|otypes)\s*=\s*(?:\[[^\]]{0,200}?|[\w.]{1,40}\(${ARGUMENTS})?${INT}`,
+          raw`\b(?:${TAKES_TYPE})\(${ARGUMENTS}${INT}`,
+          raw`(?:['"]:|\{\w+:| =)\s*${INT}`,
+        ].join('|'),
+        raw`\b(?:otypes|${TAKES_TYPE})\b`,
+      ],
+      advice: `In a task this integer type has 32 bits, so 5000000000 becomes 705032704. ${INT64}`,
+    },
+    {
+      patterns: [
+        raw`(?:${MAKES_INTEGERS})(?!${ARGUMENTS}(?:dtype|\d\.|\)\.astype))`,
+        raw`[\w)\]] ?(?:\*|<<|@)|\b(?:(?:cum|ein)?sum|(?:cum)?prod|dot|outer|square|(?:matrix_)?power)\(`,
+      ],
+      advice: `In a task NumPy's default integer has 32 bits, so sums and products above 2147483647 are wrong. ${INT64}`,
+    },
+    {
+      patterns: [raw`\b(?:(?:(?:cloud)?pickle|joblib|dill)\.dumps?|to_pickle)\(`],
+      advice: `Never load a volunteer's pickle on your computer: it can run any code. ${GUIDE} shows how to use fitted models safely`,
+    },
+  ],
+  compiled: {
+    ...forEach('torch torchvision tensorflow keras jax onnxruntime sentence_transformers', NETWORKS),
+    ...forEach('transformers tokenizers safetensors', `Use it on your computer. ${NETWORKS}`),
+    ...forEach('xgboost lightgbm catboost', BOOSTING),
+    ...forEach('pyarrow fastparquet', TABLES),
+    ...forEach('polars duckdb', 'Use pandas or sqlite3'),
+    ...forEach('cv2 skimage', 'Use Pillow or scipy.ndimage'),
+    ...forEach('h5py netCDF4', 'Read the arrays on your computer, and save them with np.save'),
+    numba: 'Remove its decorators, or write the loop in C: askee new c my-task',
+  },
+  methods: forEach('read_parquet to_parquet read_feather to_feather read_orc to_orc', 'pyarrow'),
+  formats: [
+    {
+      reader: 'PIL',
+      name: raw`\.(?:jpe?g|jp2|webp|avif)$`,
+      error: raw`UnidentifiedImageError|(?:de|en)coder \w+ not available|KeyError: '(?:WEBP|AVIF)'`,
+      advice: IMAGES,
+    },
+    {
+      reader: 'pandas',
+      name: raw`\.(?:parquet|feather|orc)$`,
+      error: raw`ImportError: [^\n]{0,200}pyarrow`,
+      advice: TABLES,
+    },
+  ],
+}
+
+/** @param isDefault whether the runtime is the default one. Which formats another can read is unknown */
+export function pythonLimits(isDefault: boolean): PythonLimits {
+  return isDefault ? LIMITS : { ...LIMITS, formats: [] }
+}
+
+/** Describes each pitfall in Python code without comments, as the rest of a sentence that starts with the code's name. */
+export function findPitfalls(code: string): string[] {
+  return LIMITS.pitfalls.flatMap(({ patterns, advice }) => {
+    const [at = -1, ...others] = patterns.map((pattern) => code.search(pattern))
+    if (at < 0 || others.includes(-1)) return []
+    const [line = ''] = code.slice(code.lastIndexOf('\n', at) + 1).split('\n', 1)
+    return [`has \`${line.trim().slice(0, 120)}\`. ${advice}`]
+  })
+}

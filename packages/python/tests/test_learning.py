@@ -1,0 +1,110 @@
+"""CMP-23 in the real sandbox, for `npm run test:python`. The tests need the `askee` command, the extra `science` and Pillow."""
+
+import importlib.metadata
+import pathlib
+import re
+import tempfile
+import threading
+import unittest
+from unittest import mock
+
+import joblib
+import numpy as np
+import pandas as pd
+import sklearn
+from PIL import Image
+from sklearn.ensemble import HistGradientBoostingClassifier, RandomForestClassifier
+from sklearn.model_selection import GridSearchCV
+from sklearn.neighbors import KNeighborsClassifier
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
+from sklearn.svm import SVC
+from sklearn.tree import DecisionTreeClassifier
+
+import askee
+import askee.joblib
+from askee._runtime import find_runtime
+
+LOCAL = {"local": True, "compare": "off"}
+X = np.random.default_rng(0).normal(size=(60, 3))
+Y = X[:, 0] > 0
+VERSIONS = find_runtime(None).packages
+
+
+def search():
+    grid = {"svc": [SVC(C=0.1), RandomForestClassifier(3, random_state=0), HistGradientBoostingClassifier(max_iter=3)]}
+    return list(GridSearchCV(make_pipeline(StandardScaler(), SVC()), grid, cv=2).fit(X, Y).cv_results_["mean_test_score"])
+
+
+class Learning(unittest.TestCase):
+    def test_the_extra_has_the_versions_of_the_runtime(self):
+        pins = dict(re.findall(r"^(\w+)==([\d.]+)", "\n".join(importlib.metadata.requires("askee")).replace("-", "_"), re.MULTILINE))
+        self.assertEqual(pins, {name: VERSIONS[name] for name in ("numpy", "scipy", "pandas", "scikit_learn")})
+
+    def test_a_newer_scikit_learn_is_refused_with_the_remedy(self):
+        with mock.patch.object(sklearn, "__version__", "1.100.0"), joblib.parallel_config(backend="askee", **LOCAL):
+            self.assertRaisesRegex(askee.AskeeError, f"Nothing was sent.*pip install scikit-learn=={VERSIONS['scikit_learn']}", search)
+
+    def test_an_older_scikit_learn_can_search(self):
+        native = search()
+        with mock.patch.object(sklearn, "__version__", "1.6.1"), joblib.parallel_config(backend="askee", **LOCAL):
+            self.assertEqual(search(), native)
+            self.assertWarnsRegex(UserWarning, "may fail there", askee.map, str, [SVC().fit(X, Y)], **LOCAL)
+
+    def test_a_model_comes_back_only_wrapped(self):
+        bare, wrapped = askee.map(lambda wrap: wrap(KNeighborsClassifier(1).fit(X, Y)), [lambda one: one, askee.Model], **LOCAL)
+        self.assertIn("askee.Model(model)", bare.error)
+        self.assertEqual(wrapped.value.call("score", X, y=Y), 1)
+
+    @unittest.skipUnless(sklearn.__version__ == VERSIONS["scikit_learn"], "needs the runtime's scikit-learn")
+    def test_a_fitted_neighbors_model_is_sent_only_without_a_tree(self):
+        self.assertRaisesRegex(askee.AskeeError, "brute", askee.map, KNeighborsClassifier().fit(X, Y).predict, [X], **LOCAL)
+        model = KNeighborsClassifier(1, algorithm="brute").fit(X, Y)
+        self.assertEqual(list(askee.map(model.predict, [X], **LOCAL).values()[0]), list(Y))
+
+    def test_a_local_fit_has_the_threads_that_it_asks_for(self):
+        original = DecisionTreeClassifier._fit
+
+        def count_threads(n_jobs):
+            threads, barrier = set(), threading.Barrier(n_jobs or 1, timeout=60)
+
+            def fit(*args, **options):
+                threads.add(threading.get_ident())
+                barrier.wait()
+                return original(*args, **options)
+
+            with mock.patch.object(DecisionTreeClassifier, "_fit", fit), joblib.parallel_config(backend="askee", **LOCAL):
+                RandomForestClassifier(8, n_jobs=n_jobs).fit(X, Y)
+            return len(threads)
+
+        self.assertEqual([count_threads(4), count_threads(None)], [4, 1])
+
+    def test_formats_are_read_or_explained(self):
+        def read(path):
+            return len(getattr(pd, f"read_{path[2:]}")(path) if path[0] == "t" else Image.open(path).tobytes())
+
+        with tempfile.TemporaryDirectory() as folder:
+            paths = [pathlib.Path(folder, name) for name in ("t.csv", "i.png", "i.jpg", "i.webp", "i.tif", "t.parquet", "t.feather")]
+            for path in paths:
+                path.write_text("a\n1\n")
+            for path in paths[1:5]:
+                Image.new("RGB", (2, 2)).save(path, compression="tiff_lzw")
+            with self.assertWarnsRegex(UserWarning, "cannot read 'i.jpg'"):
+                table, image, *others = askee.map(read, [path.name for path in paths], files=paths, **LOCAL)
+            self.assertRaisesRegex(askee.AskeeError, "Use PNG.*Nothing was sent", askee.map, read, [askee.File(paths[2])], **LOCAL)
+        self.assertEqual((table.value, image.value), (1, 12))
+        for result in others:
+            self.assertIn("The runtime cannot", result.error)
+
+    def test_int64_keeps_what_int_truncates(self):
+        types = {"a": int, "b": np.int64}
+        with self.assertWarnsRegex(UserWarning, "np.int64"):
+            results = askee.map(lambda n: pd.DataFrame({"a": [n], "b": [n]}).astype(types).iloc[0].tolist(), [5 * 10**9], **LOCAL)
+        self.assertEqual(results.values(), [[705032704, 5 * 10**9]])
+
+    def test_a_duration_can_be_an_item(self):
+        self.assertEqual(askee.map(str, [np.timedelta64(7, "D")], local=True).values(), ["7 days"])
+
+
+if __name__ == "__main__":
+    unittest.main()

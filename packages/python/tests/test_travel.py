@@ -1,0 +1,65 @@
+"""Tests of files, models and packages on their way to and from a task. A second Python process stands in for the sandbox."""
+
+import unittest
+
+from test_shipping import run
+
+
+class Travel(unittest.TestCase):
+    def test_a_file_is_only_in_the_tasks_of_its_items(self):
+        script = """
+            import pathlib
+            def read(path): return path.name, path.read_text(), len(list(pathlib.Path().rglob("data.py")))
+            a, b = askee.File("a/data.py"), askee.File("b/data.py")
+            results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
+            print(results._calls._shared_values(results._calls._rounds[0].batches), results.values())
+            print("askee.File(path)" in next(askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")).error)
+            try: askee.map(read, [askee.File("a")], local=True)
+            except askee.AskeeError as error: print(error.code)
+        """
+        expected = ["set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]", "True", "askee/cannot-read"]
+        self.assertEqual(run(script, **{"a/data": "1", "b/data": "2"}), expected)
+
+    def test_large_files_among_small_ones_get_a_task_each(self):
+        script = """
+            askee._calls._BATCH_BYTES = 5000
+            results = askee.map(str, [askee.File(f"f{n}.py") for n in range(40)], local=True, compare="off")
+            print(max(len(one.parcel.indexes & {0, 1, 2}) for one in results._calls._rounds[0].batches))
+        """
+        self.assertEqual(run(script, **{f"f{n}": "x" * (6000 if n < 3 else 1) for n in range(40)}), ["1"])
+
+    def test_a_returned_pickle_is_not_loaded_here_even_by_the_comparison(self):
+        script = """
+            import fractions, os
+            [model] = askee.map(lambda n: askee.Model(fractions.Fraction(n)), [2], local=True, compare="off").values()
+            try: model.load()
+            except PermissionError: print("refused")
+            results = askee.map(lambda content: __import__("pickle").loads(content), [bytes(model)], local=True)
+            print(results.values(), results.comparison["compared"], "loads a pickle" in results.comparison["summary"])
+        """
+        self.assertEqual(run(script), ["refused", "[Fraction(2, 1)] 0 True"])
+
+    def test_the_item_with_the_largest_integer_is_compared(self):
+        script = """
+            import os
+            results = askee.map(lambda n: n % 2**32 if "SANDBOX" in os.environ else n, [1, 5 * 10**9, 3, 4, 5], local=True, compare="error")
+            print([one.index for one in results if one.error])
+        """
+        self.assertEqual(run(script), ["[1]"])
+
+    def test_a_package_is_refused_only_if_it_needs_compiled_code(self):
+        script = """
+            import pathlib, outer
+            root = pathlib.Path("site-packages")
+            for name in ("optional", "inner", "outer"):
+                (root / f"{name}-1.dist-info").mkdir()
+                (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,")
+                (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
+            for name in ("optional", "inner"): (root / name / "_fast.so").touch()
+            for name in ("optional", "outer"):
+                try: print(askee.map(lambda name: __import__(name).__name__, [name], modules=[name], local=True, compare="off").values())
+                except askee.AskeeError as error: print(str(error).split(".")[0], "compiled" in str(error))
+        """
+        packages = {"optional": "try: from . import _fast\nexcept ImportError: pass", "outer": "import inner", "inner": "def f(): from . import _fast"}
+        files = {f"site-packages/{name}/__init__": text for name, text in packages.items()}
+        self.assertEqual(run(script, **files), ["['optional']", "outer needs inner True"])
