@@ -83,7 +83,9 @@ describe('a private project', () => {
     await untilAnswer(second, 'waiting')
     const submit = ['submit', modules.path('echo'), '--input', path('input'), '--f', '0', '--wait']
     const { stderr } = await runAskeeAndInterrupt([...submit, '--data', path('lab')], 'Still waiting')
-    expect(stderr).toContain('without work: 1 volunteer')
+    expect(stderr).toContain('1 machine not admitted to this job')
+    expect(stderr).toContain('askee jobs why')
+    expect((await at('lab', 'jobs', 'why')).stdout).toContain(`${second.node.slice(-8)})\n      To admit one`)
     await at('lab', 'volunteers', 'approve', second.node)
     await waitForCondition('its task', async () => (await second.client.status()).worker.completed === 1)
   })

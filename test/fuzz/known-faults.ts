@@ -116,6 +116,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'successor-is-not-accused': [
     [`${COORDINATOR}/verification/decision.ts`, 'predecessors?.includes(lease.node)', 'false'],
   ],
+  'wait-without-reason': [[`${COORDINATOR}/waits/explain.ts`, "ofLeases ?? 'next-step'", "'next-step'"]],
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
   ],

@@ -31,6 +31,7 @@ export { mergeTransfers, sumTransfers, type TransferView } from './api/transfers
 export * from './api/trust.ts'
 export * from './api/updates.ts'
 export * from './api/volunteers.ts'
+export type { JobWaitsView } from './api/waits.ts'
 export * from './api/work.ts'
 export type { ControlClient } from './client.ts'
 export { addConfidenceSummary, describeFaultyHosts, listHosts, mergeConfidenceReports } from './confidence.ts'

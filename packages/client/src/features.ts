@@ -32,6 +32,8 @@ export const AGENT_FEATURES = [
   'lowering',
   /** `GET /v1/campaigns/:id/story` and `/timeline`. */
   'history',
+  /** `GET /v1/campaigns/:id/waits`. */
+  'waits',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

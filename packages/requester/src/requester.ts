@@ -20,6 +20,7 @@ import type {
   CampaignReport,
   CampaignRequest,
   CampaignSummary,
+  JobWaits,
   Requester,
   RequesterHistory,
   TaskNames,
@@ -42,6 +43,7 @@ import {
   type CampaignReportInput,
 } from './campaigns/report.ts'
 import { restoreCampaign } from './campaigns/restore.ts'
+import { explainJob } from './campaigns/waits.ts'
 import { initialCoordinatorState, serializeStateRecords } from './coordinator/records.ts'
 import type { CoordinatorEffect } from './coordinator/state/events.ts'
 import type { StateRecordKey } from './coordinator/state/types.ts'
@@ -313,6 +315,10 @@ class JournalingRequester implements Requester {
 
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]> {
     return listActivities(this.#campaigns.currents(), this.#components.clock.now())
+  }
+
+  waits(id: CampaignId, known: ReadonlyMap<NodeId, number | null> = new Map()): JobWaits {
+    return explainJob(this.#started(), this.find(id), known)
   }
 
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] } {

@@ -43,6 +43,7 @@ export function toTaskOverviewView(task: TaskOverview): CampaignOverviewView['ta
     index: task.index,
     state: task.state,
     provisional: task.provisional,
+    ...(task.answered && { answered: true }),
     checked: task.checked,
     replicas: task.replicas,
     engines: { ...task.engines },

@@ -13,7 +13,7 @@ import { FailedTasks } from './failed-tasks.tsx'
 import { TaskBar } from './task-bar.tsx'
 import { type ReplaceInput, TaskList } from './task-list.tsx'
 import { JobTimeline } from './timeline.tsx'
-import { VolunteerSummary } from './volunteers.tsx'
+import { JobWaits } from './waits.tsx'
 import {
   type CampaignsWithTasks,
   countResultsPerInterval,
@@ -97,10 +97,8 @@ export function ProgressDetails(props: {
   const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
   const running = countTasksInStates(work, 'running')
-  const answered = Math.min(
-    running,
-    work.campaigns.reduce((sum, one) => sum + (one.answered ?? 0), 0),
-  )
+  const answered = work.tasks.filter((task) => task.answered).length
+  const provisional = work.tasks.filter((task) => task.provisional).length
   const rows = states.map((state) => (
     <ListRow
       key={state}
@@ -122,14 +120,20 @@ export function ProgressDetails(props: {
         />
         <ul class="rows counts">
           {rows[0]}
-          {answered > 0 && <ListRow name={text.answered} value={count(answered)} />}
+          {answered > 0 && (
+            <ListRow
+              name={text.answered}
+              note={provisional > 0 ? text.notes.provisional(provisional) : undefined}
+              value={count(answered)}
+            />
+          )}
           {rows.slice(1)}
           <ListRow name={<b>{text.all}</b>} value={<b>{count(work.tasks.length)}</b>} />
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <TransferList transfers={mergeTransfers(work.campaigns)} />
         <FailedTasks tasks={work.tasks} />
-        {campaign.state === 'running' && <VolunteerSummary campaign={campaign} waiting={waiting} />}
+        {campaign.state === 'running' && <JobWaits id={campaign.id} />}
         <TaskList tasks={work.tasks} onReplace={onReplace} />
         <JobTimeline key={campaign.id} campaign={campaign.id} isRunning={campaign.state === 'running'} />
         <LostWork work={work} />
@@ -162,8 +166,7 @@ function noteOf(work: CampaignsWithTasks, state: TaskState): string | undefined 
     if (f === 0) return notes.single
     return assurance === 'adaptive' ? notes.trusted : notes.accepted
   }
-  const provisional = work.tasks.filter((task) => task.provisional).length
-  return state === 'running' && provisional > 0 ? notes.provisional(provisional) : undefined
+  return undefined
 }
 
 function LostWork({ work }: { work: CampaignsWithTasks }): JSX.Element | null {

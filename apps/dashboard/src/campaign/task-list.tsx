@@ -10,7 +10,7 @@ import { TASK_STATES, type Task, type TaskState } from './work.ts'
 const FIRST_ROWS = 10
 const MORE_ROWS = 200
 
-type Filter = TaskState | 'corrected' | null
+type Filter = TaskState | 'answered' | 'corrected' | null
 
 export type ReplaceInput = ((task: Task, file: File) => void) | undefined
 
@@ -32,11 +32,14 @@ export function TaskList({
   const filters: [Filter, string][] = [
     [null, text.all],
     ...TASK_STATES.map((state): [Filter, string] => [state, text.states[state]]),
+    ['answered', text.reasons.answered],
     ['corrected', text.list.corrected],
   ]
   const shown = tasks
     .filter((task) =>
-      filter === 'corrected' ? task.corrected || task.withdrawn : filter === null || task.state === filter,
+      filter === 'corrected'
+        ? task.corrected || task.withdrawn
+        : filter === null || (task.answered ? 'answered' : task.state) === filter,
     )
     .sort((a, b) => Number(b.state === 'failed') - Number(a.state === 'failed'))
   return (
@@ -90,7 +93,9 @@ function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): 
           onFile={(file) => onReplace(task, file)}
         />
       )}
-      <span class="number">{messages.campaigns.states[task.state]}</span>
+      <span class="number">
+        {task.answered ? messages.campaigns.reasons.answered : messages.campaigns.states[task.state]}
+      </span>
       {isOpen && task.hasOutput && <ResultPreview task={task} />}
       {isOpen && <TaskStory task={task} />}
     </li>

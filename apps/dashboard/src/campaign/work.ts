@@ -23,7 +23,7 @@ export interface TaskFailure {
   readonly stderr?: string | undefined
 }
 
-export interface Task extends Pick<TaskStatusView, 'provisional' | 'corrected' | 'withdrawn'> {
+export interface Task extends Pick<TaskStatusView, 'provisional' | 'answered' | 'corrected' | 'withdrawn'> {
   readonly campaign: string
   readonly index: number
   /** The name of the task's result file. Only the tasks of a job have one. */

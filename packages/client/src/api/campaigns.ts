@@ -153,6 +153,8 @@ export const taskSchema = z.object({
   result: z.object({ output: z.string(), trap: z.string().nullable(), fuel: decimalStringSchema }).nullable(),
   /** Whether the result comes from a single trusted node and has not been verified yet. */
   provisional: z.boolean().default(false),
+  /** Set if the task is open and has an answer, and no volunteer computes it now. */
+  answered: z.literal(true).optional(),
   /** Whether the requester's checker accepted the result. */
   checked: z.boolean().default(false),
   replicas: z.number().int(),

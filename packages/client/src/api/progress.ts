@@ -65,7 +65,7 @@ const campaignProgressSchema = z.object({
 export type CampaignProgressView = z.output<typeof campaignProgressSchema>
 
 const taskStatusSchema = taskSchema
-  .pick({ state: true, provisional: true, failure: true, corrected: true, withdrawn: true })
+  .pick({ state: true, provisional: true, answered: true, failure: true, corrected: true, withdrawn: true })
   .extend({ trap: z.string().nullable() })
 export type TaskStatusView = z.output<typeof taskStatusSchema>
 
@@ -87,13 +87,23 @@ type PackableTask = Omit<TaskStatusView, 'trap'> &
 export function packTasks(tasks: readonly PackableTask[]): z.output<typeof packedTasksSchema> {
   const statuses: TaskStatusView[] = []
   const indexes = new Map<string, number>()
-  const statusIndexes = tasks.map(({ state, provisional, failure, corrected, withdrawn, result }) => {
-    const status = { state, provisional, failure, corrected, withdrawn, trap: result?.trap ?? null }
-    const key = JSON.stringify(status)
-    const index = indexes.get(key) ?? statuses.push(status) - 1
-    indexes.set(key, index)
-    return index
-  })
+  const statusIndexes = tasks.map(
+    ({ state, provisional, answered, failure, corrected, withdrawn, result }) => {
+      const status = {
+        state,
+        provisional,
+        answered,
+        failure,
+        corrected,
+        withdrawn,
+        trap: result?.trap ?? null,
+      }
+      const key = JSON.stringify(status)
+      const index = indexes.get(key) ?? statuses.push(status) - 1
+      indexes.set(key, index)
+      return index
+    },
+  )
   const cpuTimesMs = tasks.map(({ cpuTimeMs, progress }) => cpuTimeMs ?? progress?.cpuTimeMs ?? 0)
   return { statuses, statusIndexes, cpuTimesMs }
 }

@@ -3,6 +3,7 @@ import { get } from '../route.ts'
 import { ADMISSION_STATUSES, admissionRoutes, standingSchema } from './admission.ts'
 import { queryInteger } from './common.ts'
 import { transfersSchema } from './transfers.ts'
+import { jobWaitsSchema } from './waits.ts'
 
 export * from './admission.ts'
 
@@ -107,6 +108,10 @@ export type VolunteerQuery = {
 
 /** Routes for the nodes that offered to work for this one. */
 export const volunteerRoutes = {
+  jobWaits: get('/v1/campaigns/:id/waits', {
+    summary: "What the open tasks of a campaign's whole job wait for, and why each idle volunteer gets none",
+    response: jobWaitsSchema,
+  }),
   volunteers: get('/v1/volunteers', {
     summary: 'Totals of this node’s volunteers, and one page of them',
     query: querySchema,

@@ -296,7 +296,7 @@ class Campaign(Iterator[Result], Queued):
             yield f"Job {self.id[:12]} is held. To continue: release(), or askee jobs release {self.id[:12]}"
             return
         if campaign.get("stranded"):
-            yield "No present volunteer can finish some tasks. They wait for another volunteer"
+            yield f"No present volunteer can finish some tasks. See why: askee jobs why {self.id[:12]}"
         is_short = volunteers["ready"] < self._needed and not volunteers.get("own") and "transfers" not in campaign
         if is_short and volunteers.get("unconsented"):
             yield f"The consent of {volunteers['unconsented']} of your volunteers has ended. They can renew it, or accept a new invitation"
@@ -307,7 +307,7 @@ class Campaign(Iterator[Result], Queued):
             if "progress" not in campaign:
                 return
         elif "volunteers" in campaign.get("stalled", ""):
-            yield "Too few volunteers are available now. The work continues when they return"
+            yield f"Too few volunteers are available now. See why: askee jobs why {self.id[:12]}"
         if self.progress is not None and self.progress.is_shown:
             return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"

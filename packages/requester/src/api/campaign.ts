@@ -206,6 +206,8 @@ export interface TaskReport {
   readonly result: TaskResult | null
   /** Whether the task has a result from a single trusted node that is not final yet. */
   readonly provisional: boolean
+  /** Set if the task is open and has an answer, and no volunteer computes it now. */
+  readonly answered?: true
   /** Whether the campaign's checker, rather than a vote, accepted the result. */
   readonly checked: boolean
   /** Number of leases issued for this task so far, without those that were recalled before they started. */

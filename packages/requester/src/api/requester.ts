@@ -13,6 +13,7 @@ import type {
   TaskOverview,
 } from './campaign.ts'
 import type { RequesterHistory } from './history.ts'
+import type { JobWaits } from './waits.ts'
 
 /** A volunteer's offer and current load in one campaign. */
 export interface VolunteerLoad {
@@ -113,6 +114,12 @@ export interface Requester extends Startable {
   onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void
   /** What the volunteers do now, with one entry for each volunteer of each running campaign. */
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]>
+  /**
+   * Explains what the open tasks of a campaign's whole job wait for, and why each idle machine gets none.
+   * @param known further volunteers to explain, each with the end of its last known consent
+   * @throws AskeeError `compute/unknown-campaign`
+   */
+  waits(id: CampaignId, known?: ReadonlyMap<NodeId, Timestamp | null>): JobWaits
   /** The data that a backup must include besides the journal: blocks of running campaigns, and result files. */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**

@@ -11,6 +11,7 @@ import { type Observation, observeStep } from '../history/observations.ts'
 import type { Journal, JournalEntry } from '../journal/journal.ts'
 import { reportLeasesToRouter } from '../volunteers/routing-feedback.ts'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
+import { collectNodeFacts } from './node-facts.ts'
 import { SharedSlots } from './shared-slots.ts'
 
 type LoopComponent =
@@ -251,18 +252,8 @@ export class CoordinatorLoop {
   }
 
   #assignEvent(campaign: Campaign): EventOf<'assign'> {
-    const { state, pacer, liveness, reconnecting } = campaign
-    const {
-      clock,
-      random,
-      trusted = new Set<never>(),
-      familiar,
-      stopped,
-      notices,
-      mayWorkAlone,
-      own,
-      disowned,
-    } = this.#components
+    const { state, pacer } = campaign
+    const { clock, random, stopped, notices, own, disowned } = this.#components
     const isFilled = (node: NodeId): boolean => this.#slots.isFilled(campaign, node)
     const route = campaign.routes.next()
     return {
@@ -270,17 +261,12 @@ export class CoordinatorLoop {
       now: clock.now(),
       entropy: toHex(random.bytes(16)),
       rebalances: pacer.shouldRebalance(state, clock.now()),
-      trusted,
-      ...(familiar && { familiar }),
+      ...collectNodeFacts(this.#components, campaign),
       ...(stopped && { stopped }),
       ...(notices && { notices }),
       ...(own && { own }),
       ...(disowned && { disowned }),
-      ...(mayWorkAlone && {
-        reputable: { has: (node) => mayWorkAlone(node, campaign.signed.manifest.kind) },
-      }),
       route: { worthOf: (node, load) => (isFilled(node) ? 0 : route.worthOf(node, load)) },
-      reconnecting: { has: (node) => reconnecting.has(node) || liveness.unresponsive.has(node) },
       busy: { has: (node) => this.#slots.areClaimed(campaign) || isFilled(node) },
     }
   }

@@ -20,7 +20,7 @@ import { assuranceLevelOf } from '../coordinator/policies/index.ts'
 import type { AccusationRecord, CoordinatorState } from '../coordinator/state/state.ts'
 import type { AcceptedTask, TaskRecord } from '../coordinator/state/task.ts'
 import type { Vote } from '../coordinator/state/types.ts'
-import { awaitsMoreVotes } from '../coordinator/state/votes.ts'
+import { awaitsMoreVotes, leasesOf } from '../coordinator/state/votes.ts'
 import { countRejectedResults } from '../coordinator/verification/checks.ts'
 import { isProvisional } from '../coordinator/verification/provisional.ts'
 import type { Journal } from '../journal/journal.ts'
@@ -135,6 +135,14 @@ function hasBegun(state: CoordinatorState, task: TaskRecord): boolean {
   return leases.some(({ isWaiting, progress }) => !isWaiting || progress !== undefined)
 }
 
+function isAnswered(state: CoordinatorState, task: TaskRecord): boolean {
+  const leases = leasesOf(state, task)
+  return (
+    leases.some(({ stage }) => stage !== 'live') &&
+    leases.every(({ stage, isWaiting, away }) => stage !== 'live' || isWaiting || away)
+  )
+}
+
 /** Builds one task's report without its output. */
 export function buildTaskOverview(
   campaign: CampaignReportInput,
@@ -151,6 +159,7 @@ export function buildTaskOverview(
     state: outcome?.kind ?? undecided,
     result: outcome?.kind === 'accepted' ? resultOf(outcome.vote) : null,
     provisional: isProvisional(campaign.state, task),
+    ...(outcome === null && isAnswered(campaign.state, task) && { answered: true }),
     checked: outcome?.kind === 'accepted' && outcome.checked === true,
     replicas: task.replicas,
     engines: task.status === 'accepted' ? { ...task.agreed } : {},

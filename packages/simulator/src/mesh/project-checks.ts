@@ -4,10 +4,13 @@ import { HOUR, MINUTE } from '@askee/core/units'
 import type { SimulatedTask } from './program.ts'
 import type { Job, JobEnd, SimulatedRequester } from './requester.ts'
 import type { SimulatedVolunteer } from './volunteer.ts'
+import { WaitChecks } from './wait-checks.ts'
 
 /** The time in which a requester must react, besides some ticks. It covers a node's longest backoff, and a replica's becoming late. */
 const REACTION_TIME: Milliseconds = 2 * MINUTE
 const REACTION_TICKS = 30
+/** How long a task may wait without a reason. */
+const UNEXPLAINED_TICKS = 10
 /** A requester waits this long at most for a node without a buffer. */
 const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
 /** After its own sleep, restart or clock jump, a requester waits this long for the nodes that lose their connection. */
@@ -26,6 +29,7 @@ export class ProjectChecks {
   readonly #requester: SimulatedRequester
   readonly #volunteers: readonly SimulatedVolunteer[]
   readonly #own: readonly string[]
+  readonly #waits: WaitChecks
   readonly #assigned = new Set<number>()
   /** The tasks that were accepted in the agent's earlier runs, and in its current one. */
   readonly #accepted = new Set<number>()
@@ -45,6 +49,7 @@ export class ProjectChecks {
     this.#own = own
     this.#requester = requester
     this.#volunteers = volunteers
+    this.#waits = new WaitChecks(requester, UNEXPLAINED_TICKS * requester.world.tick)
     requester.events.add((event, task) => this.#onEvent(event, task))
   }
 
@@ -82,6 +87,7 @@ export class ProjectChecks {
     if (!requester.isHealthyFor(0)) this.#abandoned.clear()
     else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
     this.#checkIdleVolunteers()
+    this.#waits.poll()
   }
 
   #holders(task: number): number {

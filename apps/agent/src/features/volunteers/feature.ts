@@ -32,5 +32,10 @@ export const volunteersFeature = defineFeature({
   handlers: (components) => ({
     ...createVolunteerHandlers(components),
     ...createAdmissionHandlers(components),
+    jobWaits({ params }) {
+      const { requester, roster } = components
+      const known = new Map(roster.list().map(({ node, consentEnds }) => [node, consentEnds]))
+      return requester.waits(requester.find(params.id), known)
+    },
   }),
 })

@@ -24,6 +24,7 @@ import { formatTaskFailure } from '../../terminal/traps.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
 import { createWaitingCommand } from './campaigns-waiting.ts'
+import { createJobsWhyCommand } from './campaigns-why.ts'
 import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
 import { printCampaign } from './results.ts'
 import { createStoryCommand } from './story.ts'
@@ -34,6 +35,7 @@ import {
   formatStrandedTasks,
   formatUnsentTasks,
   formatVolunteerCounts,
+  formatWhyHint,
   STALL_LABELS,
   shortId,
 } from './waiting.ts'
@@ -74,6 +76,7 @@ export function createCampaignsCommand(): Command {
     .alias('campaigns')
     .description('show the queue of your jobs (default), or hold, release, prioritize, cancel or delete some')
     .addCommand(addJobFilters(listing), { isDefault: true })
+    .addCommand(createJobsWhyCommand())
     .addCommand(createWaitingCommand())
     .addCommand(createStoryCommand())
     .addCommand(hold)
@@ -119,6 +122,7 @@ function listProblems(job: QueuedJob): string[] {
         : volunteers.ready === 0 &&
           transfers.length === 0 &&
           `${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`,
+      !held && !stranded && stalled && formatWhyHint(id),
       failure && `${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`,
       ...formatLostWork(lost).map((line) => `${shortId(id)}: ${line}`),
     ])

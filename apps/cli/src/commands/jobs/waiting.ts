@@ -3,6 +3,7 @@ import {
   type AdmissionModeView,
   type CampaignSummaryView,
   type ControlClient,
+  hasAgentFeature,
   mergeTransfers,
   type QueuedJob,
   type StallCauseView,
@@ -19,9 +20,11 @@ import { formatTimeLeft } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
 import { describeBlockedPeers } from '../agent/peer-paths.ts'
 import { describeUnadmitted, readAdmissionMode } from '../project/volunteers-admit.ts'
+import { formatWaits, isStalled } from './wait-reasons.ts'
 
-/** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
-const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
+/** When a job is first checked for a stall, and the interval from then on. An unchanged note is not repeated. */
+const FIRST_STALL_CHECK_MS = 3_000
+const STALL_CHECK_MS = 7_000
 /** The interval for checking whether a limited relay keeps volunteers out. */
 const PATH_POLL_MS = 10_000
 const POLL_MS = 1_000
@@ -59,7 +62,8 @@ async function report(
 ): Promise<void> {
   const started = performance.now()
   const describe = createProgressFormatter()
-  const reportTimes = [...REPORT_AFTER_MS]
+  let nextStallCheck = FIRST_STALL_CHECK_MS
+  let answersBefore = 0
   let nextPathPoll = PATH_POLL_MS
   const reported = new Set<string>()
   const noteOnce = (key: string, text: string): void => {
@@ -87,26 +91,16 @@ async function report(
       noteOnce(failure.cause, `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`)
     }
     const first = running.find(({ held }) => !held)
-    if (
-      first !== undefined &&
-      !running.some(({ transfers }) => transfers) &&
-      elapsed >= (reportTimes[0] ?? Infinity)
-    ) {
-      reportTimes.shift()
-      const mode = first.admission ?? (await readAdmissionMode(client))
-      const text =
-        first.accepted > 0
-          ? null
-          : ((await describeAwaitedSite(client, awaited, first)) ??
-            describeMissingVolunteers(awaited, first.volunteers, mode) ??
-            refusals(first))
-      const unadmitted = text === null ? undefined : await describeUnadmitted(client)
+    if (first !== undefined && elapsed >= nextStallCheck) {
+      nextStallCheck = elapsed + STALL_CHECK_MS
+      const answers = campaigns.reduce((sum, one) => sum + one.accepted + one.provisional, 0)
+      const stall = answers > answersBefore ? undefined : await describeStall(client, awaited, first)
+      answersBefore = answers
       signal.throwIfAborted()
-      if (unadmitted !== undefined) noteOnce(unadmitted, unadmitted)
-      if (text !== null)
+      if (stall !== undefined)
         noteOnce(
-          text,
-          `${text}\nStill waiting. Ctrl-C leaves the job running${formatNextSteps(first.id, awaited.again)}`,
+          stall.key,
+          `${stall.text}\nStill waiting. Ctrl-C leaves the job running${formatNextSteps(first.id, awaited.again)}`,
         )
     }
     if (first !== undefined && elapsed >= nextPathPoll) {
@@ -122,6 +116,33 @@ async function report(
       signal,
     })
   }
+}
+
+/** Explains a job that does not advance, or lacks volunteers at its start. `key` changes only with the causes. */
+async function describeStall(
+  client: ControlClient,
+  awaited: AwaitedCampaigns,
+  campaign: CampaignSummaryView,
+): Promise<{ key: string; text: string } | undefined> {
+  const { id, accepted, transfers, admission, volunteers } = campaign
+  const site = accepted === 0 && (await describeAwaitedSite(client, awaited, campaign))
+  if (site) return { key: 'site', text: site }
+  const waits = hasAgentFeature(await client.status(undefined, 0), 'waits') && (await client.jobWaits(id))
+  if (waits && waits.machines.length > 0 && isStalled(waits))
+    return {
+      key: [...waits.tasks, ...waits.machines].map(({ reason }) => reason).join(),
+      text: `${shortId(id)} has:\n${formatWaits(shortId(id), waits)}\n${formatWhyHint(id)}`,
+    }
+  if (accepted > 0 || transfers) return undefined
+  const mode = admission ?? (await readAdmissionMode(client))
+  const text = describeMissingVolunteers(awaited, volunteers, mode) ?? refusals(campaign)
+  if (text === null) return undefined
+  const lines = [text, await describeUnadmitted(client), waits && formatWhyHint(id)]
+  return { key: text, text: lines.filter(Boolean).join('\n') }
+}
+
+export function formatWhyHint(id: string): string {
+  return `See what it waits for at any time: askee jobs why ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
 /** A site's nodes usually start after the job, and one of an own site suffices. */
@@ -171,7 +192,7 @@ export function formatUnsentTasks({ id, labels: { unsent = 0 } }: QueuedJob): st
 }
 
 export function formatStrandedTasks(id: string, count: number): string {
-  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, does not fit the job’s options, has paused its upload, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
+  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish. ${formatWhyHint(id)}`
 }
 
 export function formatHold(id: string): string {

@@ -30,8 +30,34 @@ export type ResearcherMessages = MessagesOf<typeof english, {
       more: (values: { all: number; next: number }) => string
       rest: (rest: number) => string
     }
-    idle: {
-      few: (needed: number) => string
+    reasons: {
+      needs: (values: { memory: string | number; purpose: string | number }) => string
+      duration: (time: string | number) => string
+      tasks: {
+        frozen: [string]
+        paused: [string]
+        'other-work': [string]
+        retry: [string]
+        referee: [string]
+        dispute: [string]
+        checker: [string]
+        confirmation: [string]
+        transfer: [string]
+        computing: [string]
+        'next-step': [string]
+      }
+      machines: {
+        'no-offer': [string]
+        'other-jobs': [string]
+        'failed-task': [string]
+        'same-engine': [string]
+        unproven: [string]
+        'no-partner': [string]
+        'no-task': [string]
+        transfer: [string]
+        computing: [string]
+        'next-step': [string]
+      }
     }
     failures: {
       exit: (code: string | number) => string

@@ -8,7 +8,7 @@ import { isAnswerStale } from '../leases/lateness.ts'
 import { issueLease, settleLease } from '../leases/leases.ts'
 import { isPassedOnOften } from '../leases/patience.ts'
 import { isEligibleForTask, type NodeFilter } from '../leases/pool.ts'
-import type { StepContext } from '../state/context.ts'
+import type { StepContext, VerificationPolicy } from '../state/context.ts'
 import {
   CREDIBILITY,
   credibilityOf,
@@ -18,6 +18,8 @@ import {
   voterOf,
 } from '../state/credibility.ts'
 import { meetsEnginePolicy } from '../state/engines.ts'
+import type { EventOf } from '../state/events.ts'
+import { isWithReferee } from '../state/referee-budget.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from '../state/state.ts'
 import type { OpenTask, TaskRecord } from '../state/task.ts'
 import type { EngineName } from '../state/types.ts'
@@ -42,6 +44,11 @@ export interface TaskStarter {
   /** How many nodes must have spare capacity before the task starts. */
   requiredNodes(task: OpenTask): number
   start(task: OpenTask): void
+}
+
+export interface PlacingPolicy extends VerificationPolicy {
+  /** Sets the pool's rules as a round would, and returns its starter. It leaves the state unchanged. */
+  previewRound(ctx: StepContext, pool: Pool, event: EventOf<'assign'>): TaskStarter
 }
 
 /**
@@ -118,8 +125,7 @@ export function assignRetries(ctx: StepContext, pool: Pool): void {
     const task = state.tasks[index] as OpenTask
     const missing = countMissingReplicas(state, task)
     if (missing > 0 && ctx.now >= task.attempts.pausedUntil && !awaitsVerdict(state, task)) {
-      if (isChecked(ctx, task) || followsNewcomers(state, pool, task))
-        assignAuditors(ctx, pool, task, missing)
+      if (isDrawnAtRandom(ctx, pool, task)) assignAuditors(ctx, pool, task, missing)
       else if (pool.withCapacity.length > 0 && mayFindVoter(task)) assignReplicas(ctx, pool, task, missing)
     }
     if (missing <= 0 || countMissingReplicas(state, task) <= 0) state.retry.delete(index)
@@ -129,7 +135,7 @@ export function assignRetries(ctx: StepContext, pool: Pool): void {
 /** Whether more replicas of a failing task would be wasted. */
 function awaitsVerdict(state: CoordinatorState, task: OpenTask): boolean {
   if (task.attempts.failures === null) return false
-  if (state.referee.running?.task === task.index) return true
+  if (isWithReferee(state, task.index)) return true
   return isFailureEstablished(state, task) && !hasCredibleAnswer(state, task)
 }
 
@@ -137,6 +143,11 @@ function awaitsVerdict(state: CoordinatorState, task: OpenTask): boolean {
 export function isChecked({ state, verification }: StepContext, task: OpenTask): boolean {
   if (task.needsAuditor || isReportedFailing(state, task)) return true
   return task.review.isSpotChecked && verification.arbiter.runsTasks
+}
+
+/** Whether the task's next replica goes to a random node, whatever its scores. */
+export function isDrawnAtRandom(ctx: StepContext, pool: Pool, task: OpenTask): boolean {
+  return isChecked(ctx, task) || followsNewcomers(ctx.state, pool, task)
 }
 
 /** Whether the task's last replica was held back, and only newcomers have the others. */

@@ -65,7 +65,7 @@ export const ENGINE_FILTER = {
 export const START_FILTERS = [
   {
     name: 'unconfirmed-results',
-    description: 'The node is not yet trusted, and too many of its results await confirmation.',
+    description: 'The node is not yet trusted, and too many of its results are unconfirmed.',
     rejects: ({ id }, { rules }) => !rules.mayStart(id),
   },
   {
@@ -89,12 +89,17 @@ export interface PreparedFilter {
 }
 
 /** Returns the filters that a node of the round must pass to be a candidate for the task. */
-export function prepareFilters(ctx: StepContext, pool: Pool, task: OpenTask): PreparedFilter[] {
+export function prepareFilters(
+  ctx: StepContext,
+  pool: Pool,
+  task: OpenTask,
+  isDrawn = false,
+): PreparedFilter[] {
   const { state, now } = ctx
   const filters: PreparedFilter[] = []
   for (const { name, appliesTo, rejects } of TASK_FILTERS)
     if (appliesTo(task, state)) filters.push({ name, passes: ({ id }) => !rejects(id, task, state, now) })
-  for (const { name, prepare } of REPLICA_FILTERS) {
+  for (const { name, prepare } of isDrawn ? [] : REPLICA_FILTERS) {
     const passes = prepare(ctx, pool, task)
     if (passes) filters.push({ name, passes })
   }

@@ -60,7 +60,13 @@ export const NO_RULES: PlacementRules = { suspects: new Set(), mayStart: () => t
 
 /** Collects the nodes for a round. Returns null if nothing can be assigned. */
 export function createPool(ctx: StepContext, event: Assign): Pool | null {
-  const { state, now, verification } = ctx
+  const pool = collectNodes(ctx, event)
+  // Only a referee's auditors get leases beyond their capacity.
+  return pool.withCapacity.length > 0 || ctx.verification.arbiter.runsTasks ? pool : null
+}
+
+export function collectNodes(ctx: StepContext, event: Assign): Pool {
+  const { state, now } = ctx
   const { entropy: seed, familiar, route, reconnecting, buffers } = event
   const entropy = new SeededIdGenerator(seed)
   const available = Object.values(state.nodes).filter(
@@ -72,8 +78,6 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     .filter((node) => node.inFlight < capacityOf(node))
     .map((node) => ({ node, tie: entropy.word() }))
   const lagging = new Map<NodeId, boolean>()
-  // Only a referee's auditors get leases beyond their capacity.
-  if (withCapacity.length === 0 && !verification.arbiter.runsTasks) return null
   withCapacity.sort((a, b) => a.tie - b.tie)
   return {
     withCapacity: withCapacity.map((entry) => entry.node),

@@ -7,11 +7,13 @@ import {
   assignRetries,
   assignToOwnNodes,
   createPool,
+  type PlacingPolicy,
   type Pool,
   startTogether,
+  type TaskStarter,
 } from '../placement/assignment.ts'
 import { shouldDeferLastReplica } from '../placement/auditors.ts'
-import type { StepContext, VerificationPolicy } from '../state/context.ts'
+import type { StepContext } from '../state/context.ts'
 import { CREDIBILITY, credibilityOf, isFaultySite } from '../state/credibility.ts'
 import type { EventOf } from '../state/events.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state/state.ts'
@@ -36,7 +38,7 @@ import { limitUntrustedNodes } from './untrusted-nodes.ts'
 import { createVotingPolicy, holdLastReplica, planReplicas } from './voting.ts'
 
 /** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks are checked as under `audited`. */
-export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
+export function createAdaptivePolicy(config: CoordinatorConfig): PlacingPolicy {
   const { secret, provisional } = config.adaptive as AdaptiveSettings
   const plan = {
     ...planReplicas(config, config.f + 1),
@@ -50,6 +52,13 @@ export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPol
     plan,
     arbiter,
     assign: (ctx, event) => assign(ctx, event, provisional),
+    previewRound: (ctx, pool, event) =>
+      prepareRound(
+        ctx,
+        pool,
+        { trusted: trustedNodes(ctx.state, event), reputable: event.reputable },
+        provisional,
+      ).starter,
     evaluate(ctx, task) {
       const next =
         task.replication.kind === 'single' ? nextUnreplicatedResultAction(ctx, task, secret) : 'vote'
@@ -63,28 +72,51 @@ export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPol
 /** @param limit the maximum number of unreplicated, undecided tasks */
 function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void {
   const { state } = ctx
-  const { f, engines } = state.config
   const trusted = trustedNodes(state, event)
   const singles = unreplicatedLeases(state)
   for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
   acceptUnreplicatedResults(ctx, selectLeasesToAcceptEarly(ctx, singles.length, limit))
   const pool = createPool(ctx, event)
   if (pool === null) return
-  // Two engines need two nodes, f = 0 needs only one result anyway, and no task starts without capacity.
-  const allowsSingles = engines !== 'diverse' && f > 0 && pool.withCapacity.length > 0
-  const mayWorkAlone = allowsSingles
-    ? allowUnreplicatedTasks(ctx, pool, { trusted, reputable: event.reputable }, limit)
-    : undefined
+  const { starter, unreplicated } = prepareRound(ctx, pool, { trusted, reputable: event.reputable }, limit)
+  if (unreplicated) replicateLastResults(ctx, unreplicated.unconfirmed)
   assignRetries(ctx, pool)
   assignToOwnNodes(ctx, pool)
   // Buffered tasks must not use up the limit, beyond which every task is replicated.
-  if (event.buffers && mayWorkAlone && limit > 0)
+  if (event.buffers && unreplicated && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
+  assignNewTasks(ctx, pool, starter)
+}
+
+interface Trust {
+  readonly trusted: ReadonlySet<NodeId>
+  readonly reputable: EventOf<'assign'>['reputable']
+}
+
+interface UnreplicatedTasks {
+  /** Whether some node could start an unreplicated task now. */
+  canStart(): boolean
+  /** The nodes whose unreplicated results need a confirmed later one. */
+  readonly unconfirmed: Set<NodeId>
+}
+
+function prepareRound(
+  ctx: StepContext,
+  pool: Pool,
+  trust: Trust,
+  limit: number,
+): { starter: TaskStarter; unreplicated: UnreplicatedTasks | undefined } {
+  const { state } = ctx
+  const { f, engines } = state.config
+  const { trusted } = trust
+  // Two engines need two nodes, f = 0 needs only one result anyway, and no task starts without capacity.
+  const allowsSingles = engines !== 'diverse' && f > 0 && pool.withCapacity.length > 0
+  const unreplicated = allowsSingles ? allowUnreplicatedTasks(ctx, pool, trust, limit) : undefined
   const isStaggered = ctx.verification.arbiter.runsTasks && shouldDeferLastReplica(state, pool.available)
   const replicated = isStaggered ? holdLastReplica(ctx, pool) : startTogether(ctx, pool)
-  assignNewTasks(ctx, pool, {
+  const starter: TaskStarter = {
     requiredNodes: (task) =>
-      mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(pool.isLeftIdle))
+      unreplicated?.canStart() || (allowsSingles && pool.withCapacity.some(pool.isLeftIdle))
         ? 1
         : replicated.requiredNodes(task),
     start(task) {
@@ -95,7 +127,8 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
       updateTask(ctx, task, { wanted: 2 * f + 1 })
       assignReplicas(ctx, pool, task, countMissingReplicas(state, task))
     },
-  })
+  }
+  return { starter, unreplicated }
 }
 
 /**
@@ -112,16 +145,13 @@ function trustedNodes(state: CoordinatorState, event: EventOf<'assign'>): Readon
   return suspects.length === 0 ? trusted : trusted.difference(new Set(suspects.map(({ id }) => id)))
 }
 
-/**
- * Sets the pool's rules so that a task whose first replica goes to a trusted node gets no other.
- * @returns a function that tests whether some node could start such a task now
- */
+/** Sets the pool's rules so that a task whose first replica goes to a trusted node gets no other. */
 function allowUnreplicatedTasks(
   ctx: StepContext,
   pool: Pool,
-  { trusted, reputable }: { trusted: ReadonlySet<NodeId>; reputable: EventOf<'assign'>['reputable'] },
+  { trusted, reputable }: Trust,
   limit: number,
-): () => boolean {
+): UnreplicatedTasks {
   const { state } = ctx
   const singles = unreplicatedLeases(state)
   let count = singles.length
@@ -143,8 +173,7 @@ function allowUnreplicatedTasks(
       return true
     },
   }
-  replicateLastResults(ctx, unconfirmed)
-  return () => count < limit && pool.withCapacity.some(({ id }) => isQualified(id))
+  return { unconfirmed, canStart: () => count < limit && pool.withCapacity.some(({ id }) => isQualified(id)) }
 }
 
 /**

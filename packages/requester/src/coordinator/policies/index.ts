@@ -1,19 +1,19 @@
 import { AskeeError } from '@askee/core'
-import type { VerificationPolicy } from '../state/context.ts'
+import type { PlacingPolicy } from '../placement/assignment.ts'
 import type { CoordinatorConfig } from '../state/state.ts'
 import { createAdaptivePolicy } from './adaptive.ts'
 import { createAuditedPolicy } from './audited.ts'
 import { createCheckedPolicy } from './checked.ts'
 import { createStrictPolicy } from './strict.ts'
 
-const POLICIES: Readonly<Record<string, (config: CoordinatorConfig) => VerificationPolicy>> = {
+const POLICIES: Readonly<Record<string, (config: CoordinatorConfig) => PlacingPolicy>> = {
   strict: createStrictPolicy,
   audited: createAuditedPolicy,
   adaptive: createAdaptivePolicy,
   checked: createCheckedPolicy,
 }
 
-const cache = new WeakMap<CoordinatorConfig, VerificationPolicy>()
+const cache = new WeakMap<CoordinatorConfig, PlacingPolicy>()
 
 /** The name of the campaign's verification policy. */
 export function assuranceLevelOf({ assurance, check, audited, adaptive }: CoordinatorConfig): string {
@@ -21,7 +21,7 @@ export function assuranceLevelOf({ assurance, check, audited, adaptive }: Coordi
 }
 
 /** @throws AskeeError `compute/spec` if no policy has the configured name */
-export function verificationPolicyOf(config: CoordinatorConfig): VerificationPolicy {
+export function verificationPolicyOf(config: CoordinatorConfig): PlacingPolicy {
   const cached = cache.get(config)
   if (cached !== undefined) return cached
   const name = assuranceLevelOf(config)

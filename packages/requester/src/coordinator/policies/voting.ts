@@ -4,12 +4,13 @@ import {
   assignRetries,
   assignToOwnNodes,
   createPool,
+  type PlacingPolicy,
   type Pool,
   startTogether,
   type TaskStarter,
 } from '../placement/assignment.ts'
 import { findOverloadedNewcomers, shouldDeferLastReplica } from '../placement/auditors.ts'
-import type { StepContext, VerificationPolicy } from '../state/context.ts'
+import type { StepContext } from '../state/context.ts'
 import type { CoordinatorConfig } from '../state/state.ts'
 import { MAX_HOLD } from '../state/timing.ts'
 import type { VerificationPlan } from '../state/types.ts'
@@ -31,12 +32,13 @@ export function planReplicas({ f }: CoordinatorConfig, replicas: number): Verifi
 }
 
 /** The base of the policies that compare replicas. The referee settles disagreements if there is one, otherwise the majority. */
-export function createVotingPolicy(config: CoordinatorConfig, plan: VerificationPlan): VerificationPolicy {
+export function createVotingPolicy(config: CoordinatorConfig, plan: VerificationPlan): PlacingPolicy {
   const [arbiter, createStarter] =
     config.referee === undefined ? [MAJORITY_ARBITER, startTogether] : [REFEREE_ARBITER, startStaggered]
   return {
     plan,
     arbiter,
+    previewRound: createStarter,
     assign(ctx, event) {
       if (ctx.state.nextFresh === config.count && ctx.state.retry.size === 0) return
       const pool = createPool(ctx, event)
@@ -48,11 +50,11 @@ export function createVotingPolicy(config: CoordinatorConfig, plan: Verification
   }
 }
 
-/** In a large campaign, holds back each task's last replica, and removes newcomers with many unconfirmed results from the pool. */
+/** In a large campaign, holds back each task's last replica, and gives no new task to newcomers with many unconfirmed results. */
 function startStaggered(ctx: StepContext, pool: Pool): TaskStarter {
   if (!shouldDeferLastReplica(ctx.state, pool.available)) return startTogether(ctx, pool)
   const overloaded = findOverloadedNewcomers(ctx, pool.withCapacity.filter(pool.isUnknown))
-  pool.withCapacity = pool.withCapacity.filter(({ id }) => !overloaded.has(id))
+  if (overloaded.size > 0) pool.rules = { ...pool.rules, mayStart: (id) => !overloaded.has(id) }
   return holdLastReplica(ctx, pool)
 }
 

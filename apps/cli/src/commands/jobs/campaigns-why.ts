@@ -1,0 +1,49 @@
+import { type ControlClient, groupJobs, hasAgentFeature, type QueuedJob } from '@askee/client'
+import type { Command } from 'commander'
+import { usageError } from '../../exit.ts'
+import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { JOBS_HELP, selectJobs } from './job-selection.ts'
+import { formatWaits } from './wait-reasons.ts'
+import { formatLostBlocks, formatUnsentTasks, shortId } from './waiting.ts'
+
+/** @internal */
+export function createJobsWhyCommand(): Command {
+  return createClientCommand('why')
+    .description('explain what the open tasks of jobs wait for, why machines are idle, and what would help')
+    .argument('[job...]', `${JOBS_HELP} (default: all that have not ended)`)
+    .action(async (words: string[], options: ClientOptions) => {
+      const client = createClient(options)
+      if (!hasAgentFeature(await client.status(undefined, 0), 'waits'))
+        throw usageError(
+          'the agent runs an older version, which cannot explain jobs. Restart it: askee agent',
+        )
+      const all = await client.campaigns()
+      const jobs =
+        words.length > 0
+          ? selectJobs(all, words, 'running')
+          : groupJobs(all).filter(({ running, state }) => running.length > 0 || state === 'unsent')
+      if (options.json === true) {
+        const views = []
+        for (const { id } of jobs) views.push({ job: id, ...(await client.jobWaits(id)) })
+        return printJson(views)
+      }
+      if (jobs.length === 0) printToStdout('no job is running')
+      for (const job of jobs) printToStdout(await explain(client, job))
+    })
+}
+
+async function explain(client: ControlClient, job: QueuedJob): Promise<string> {
+  if (job.state === 'unsent') return formatUnsentTasks(job)
+  const waits = await client.jobWaits(job.id)
+  const title = `${shortId(job.id)} (${escapeTerminalText(job.title)})`
+  if (waits.tasks.length === 0) return `${title} has no open task`
+  const names = new Map<string, readonly (string | null)[] | undefined>()
+  for (const { campaign } of waits.tasks.flatMap(({ examples }) => examples))
+    if (!names.has(campaign)) names.set(campaign, (await client.taskNames(campaign)).names)
+  return [
+    `${title} has:`,
+    formatWaits(shortId(job.id), waits, ({ campaign, index }) => names.get(campaign)?.[index] ?? `${index}`),
+    ...(job.running.some(({ lostBlocks }) => lostBlocks) ? [formatLostBlocks(job.id)] : []),
+  ].join('\n')
+}

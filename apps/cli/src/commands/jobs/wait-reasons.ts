@@ -1,0 +1,162 @@
+import type { JobWaitsView } from '@askee/client'
+import { formatDuration } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
+import { formatCount } from '../../terminal/count.ts'
+import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
+import { escapeTerminalText } from '../../terminal/output.ts'
+
+type TaskGroup = JobWaitsView['tasks'][number]
+type MachineGroup = JobWaitsView['machines'][number]
+/** `command` is appended to `advice`, with `JOB` replaced. */
+type Wording = readonly [text: string, advice?: string, command?: string]
+
+const INVITE = 'askee invite create'
+const ASK_OWNER = 'Its owner sees the cause with: askee why'
+
+const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
+  held: ['the end of the hold', 'To continue', 'askee jobs release JOB'],
+  storage: [
+    "the agent's storage, which is full or cannot be written",
+    'Check the disk, raise --storage-gb, or delete ended jobs',
+    'askee jobs delete --older-than 7d',
+  ],
+  'checker-rejects': [
+    'a first answer that the checker accepts',
+    'The checker has rejected every answer so far. Is the checker correct?',
+  ],
+  'no-machine': ['a machine that is able to take them', 'See the machines below, or invite more', INVITE],
+  'another-machine': [
+    'another machine, to confirm an answer',
+    'Invite one more, repeat the command with a lower --f, or let a machine of yours work alone',
+    'askee volunteers own NODE',
+  ],
+  engine: [
+    'a machine with another WebAssembly engine',
+    'Invite one, or repeat the command with --engines any.',
+  ],
+  frozen: ['a machine that its owner is using'],
+  paused: ['a paused machine'],
+  offline: ['a machine that is offline', 'If it stays away, another machine takes over.'],
+  'other-jobs': [
+    'CPUs that your other jobs use',
+    'Give this job a higher priority than theirs',
+    'askee jobs priority JOB 10',
+  ],
+  'other-work': ['a machine that has not started them'],
+  'referee-busy': [
+    'verification on this computer, which is busy with other jobs',
+    'Restart the agent with a higher --referee-cpus, or invite more machines',
+    INVITE,
+  ],
+  'referee-queue': [
+    'their turn to be verified on this computer',
+    'Restart the agent with a higher --referee-cpus, or invite more machines',
+    INVITE,
+  ],
+  retry: ['another attempt, within a minute'],
+  confirmation: ["the confirmation of a machine's other results"],
+  referee: ['a verification that is running on this computer'],
+  dispute: ['a decision between different answers'],
+  checker: ["the verdict of the job's checker"],
+  cpu: ['a free CPU'],
+  transfer: ['data on its way', 'See its speed and what limits it', 'askee jobs list JOB'],
+  computing: ['a computation that is running'],
+  'next-step': ["the scheduler's next step"],
+}
+
+const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
+  'not-admitted': ['not admitted to this job', 'To admit one', 'askee volunteers approve NODE'],
+  excluded: ['excluded, removed or stopped', 'See why, and what to do', 'askee volunteers'],
+  'no-offer': [
+    'connected, but not offering to work on this job',
+    `If that lasts, its consent or its memory probably does not cover the job. ${ASK_OWNER}`,
+  ],
+  'consent-too-small': [
+    'allowing less memory, time or disk space than a task needs',
+    'Make the tasks smaller, or send an invitation with higher limits',
+    INVITE,
+  ],
+  'consent-ended': ['with a consent that has ended', 'Its owner can renew it, or accept a new invitation.'],
+  'consent-ending': ['with a consent that ends within a minute', 'Its owner can renew it.'],
+  'low-reputation': ["below the job's --min-reputation", 'Submit the job with a lower one.'],
+  outdated: [
+    'with an Askee that is too old for this job, or that --attested leaves out',
+    'Its owner can update Askee.',
+  ],
+  offline: ['offline: switched off, asleep or disconnected'],
+  paused: ['paused by the owner, or by a rule such as hours or battery', ASK_OWNER],
+  frozen: ['in use by the owner', 'Its tasks continue when it is idle again.'],
+  'no-task': ['idle: no task can be handed out now'],
+  'failed-task': ['idle: failed at the remaining tasks', 'See the failure', 'askee jobs list JOB'],
+  'has-replica': ['idle: a machine cannot confirm its own answers'],
+  'same-site': ['idle: the same cluster has these tasks already, and counts as one volunteer'],
+  'same-engine': ['idle: another WebAssembly engine is needed'],
+  unproven: ['idle until more results are confirmed'],
+  'no-partner': ['idle until another machine is free to start the same task'],
+  'backing-off': ['idle for up to a minute, after losing or refusing a task'],
+  'other-jobs': ['busy with your other jobs'],
+  'other-work': [
+    'holding tasks that have not started',
+    `It may be helping another project, or be at a limit. ${ASK_OWNER}`,
+  ],
+  'next-step': ['about to get a task'],
+  transfer: ['sending or receiving data'],
+  computing: ['computing'],
+}
+
+/** A job advances by itself while a task waits for one of these. */
+const ADVANCING: ReadonlySet<TaskGroup['reason']> = new Set([
+  'computing',
+  'transfer',
+  'dispute',
+  'checker',
+  'next-step',
+])
+
+/** Whether no volunteer works on the job, and more holds it up than its last verifications. */
+export function isStalled({ tasks }: JobWaitsView): boolean {
+  return (
+    tasks.some(({ reason }) => reason !== 'referee') && !tasks.some(({ reason }) => ADVANCING.has(reason))
+  )
+}
+
+/** Formats what a job's tasks wait for, what its machines do, and what would help. Tasks are named only with `nameOf`. */
+export function formatWaits(
+  job: string,
+  { tasks, machines, needs }: JobWaitsView,
+  nameOf?: (task: TaskGroup['examples'][number]) => string,
+): string {
+  const formatAdvice = ([, advice, command]: Wording): string[] => {
+    const suffix = command ? `: ${command.replace('JOB', job)}${extractAgentOptions(process.argv)}` : ''
+    return advice ? [`      ${withNpxPrefix(advice + suffix)}`] : []
+  }
+  return [
+    ...tasks.flatMap(({ reason, count, examples }) => [
+      `  ${formatCount(count, 'task')} waiting for ${TASK_WORDING[reason][0]}${nameOf ? formatExamples(examples.map(nameOf), count) : ''}`,
+      ...formatAdvice(TASK_WORDING[reason]),
+    ]),
+    ...machines.flatMap(({ reason, count, examples }) => [
+      `  ${formatCount(count, 'machine')} ${MACHINE_WORDING[reason][0]}${formatExamples(examples.map(formatMachine), count)}`,
+      ...formatAdvice(MACHINE_WORDING[reason]),
+    ]),
+    ...(machines.length === 0
+      ? ['  No machine has answered. Volunteers may be offline, or their consent may not cover the job.']
+      : []),
+    ...(needs && (machines.length === 0 || machines.some(({ reason }) => reason === 'no-offer'))
+      ? [formatNeeds(needs)]
+      : []),
+  ].join('\n')
+}
+
+function formatMachine({ node, name }: MachineGroup['examples'][number]): string {
+  return name === undefined ? node.slice(-8) : `${name} ${node.slice(-8)}`
+}
+
+function formatExamples(names: readonly string[], count: number): string {
+  return ` (${escapeTerminalText(names.join(', '))}${count > names.length ? ', …' : ''})`
+}
+
+function formatNeeds({ purpose, kind, memoryBytes, durationMs }: NonNullable<JobWaitsView['needs']>): string {
+  const time = durationMs === undefined ? '' : ` for ${formatDuration(durationMs)} a task`
+  return `  A consent must cover the purpose "${escapeTerminalText(purpose)}", the kind ${kind}, and ${Math.ceil(memoryBytes / MIB)} MiB of memory${time}.`
+}

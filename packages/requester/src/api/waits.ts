@@ -1,0 +1,26 @@
+import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
+import type { MachineReason, TaskReason } from '../coordinator/waits/reasons.ts'
+
+/** The tasks or machines that have one reason. */
+export interface WaitGroup<Reason, Example> {
+  readonly reason: Reason
+  count: number
+  /** The placement filters and decision rules that gave the reason. */
+  readonly rules: string[]
+  /** The first few members. */
+  readonly examples: Example[]
+}
+
+/** What a job's open tasks wait for, and what each machine does for it. Obstacles come first. */
+export interface JobWaits {
+  readonly tasks: WaitGroup<TaskReason, { readonly campaign: CampaignId; readonly index: number }>[]
+  readonly machines: WaitGroup<MachineReason, { readonly node: NodeId; readonly name?: string }>[]
+  /** What a consent must cover. Absent if the job has ended. */
+  readonly needs?: {
+    readonly purpose: string
+    readonly kind: string
+    readonly memoryBytes: number
+    /** Absent if any time limit suffices. */
+    readonly durationMs?: Milliseconds
+  }
+}

@@ -1,0 +1,133 @@
+/** Explains a job: what its coordinators wait for, joined with admission, transfers, the referee and the other jobs. */
+
+import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
+import { type CampaignId, getOrInsert, type NodeId } from '@askee/core'
+import { isAdmitted } from '../admission/campaign-access.ts'
+import type { JobWaits, Member, WaitGroup } from '../api.ts'
+import { explainCampaign } from '../coordinator/waits/explain.ts'
+import {
+  type Explanation,
+  MACHINE_REASONS,
+  type MachineReason,
+  type Surroundings,
+  TASK_REASONS,
+} from '../coordinator/waits/reasons.ts'
+import type { Referee } from '../referee/referee.ts'
+import type { Campaign } from './campaign.ts'
+import type { JobQueueContext } from './jobs.ts'
+import { collectNodeFacts } from './node-facts.ts'
+
+const MAX_EXAMPLES = 3
+/** How many pairs of a task and a machine are put through the placement filters for one job. */
+const MAX_TESTS = 50_000
+const EXCLUDED: ReadonlySet<Member['standing']['status']> = new Set([
+  'quarantined',
+  'isolated',
+  'suspected',
+  'reported',
+  'stopped',
+  'removed',
+  'blocked',
+])
+
+/** @param known the volunteers of earlier jobs, each with the end of its last known consent */
+export function explainJob(
+  { ctx, referee }: { readonly ctx: JobQueueContext; readonly referee: Referee },
+  id: CampaignId,
+  known: ReadonlyMap<NodeId, number | null>,
+): JobWaits {
+  const { campaigns, loop, outputs, journal } = ctx
+  const jobOf = (one: CampaignId): string => (campaigns.ended(one) ?? journal.catalog.get(one)).job?.id ?? one
+  const job = jobOf(id)
+  const { parts = [], others = [] } = Object.groupBy(campaigns.running(), ({ signed }) =>
+    jobOf(signed.id) === job ? 'parts' : 'others',
+  )
+  const [first] = parts
+  if (first === undefined) return { tasks: [], machines: [] }
+  const tasks: JobWaits['tasks'] = createGroups(TASK_REASONS)
+  const reasons = new Map<NodeId, Explanation<MachineReason>>()
+  const transfers = ctx.transfers.list(ctx.find).filter(({ limit }) => limit !== 'paused')
+  const transfersOf = Map.groupBy(transfers, ({ campaign }) => campaign)
+  const busy = { inThisJob: findComputingNodes(parts), inOtherJobs: findComputingNodes(others) }
+  const isShared = others.some(({ state }) => state.referee.running || state.referee.parallel?.length)
+  const queuedBehind = isShared ? 'referee-busy' : 'referee-queue'
+  for (const part of parts) {
+    const campaign = part.signed.id
+    const outside: Surroundings = {
+      ...busy,
+      hasStorageProblem: (outputs.problem(campaign) ?? loop.writeError) !== undefined,
+      turnedAway: part.turnedAway,
+      transferring: new Set(transfersOf.get(campaign)?.map(({ peer }) => peer)),
+      refereeWaitOf: (task) => (referee.isQueued(campaign, task) ? queuedBehind : 'referee'),
+    }
+    const event = {
+      type: 'assign',
+      now: ctx.clock.now(),
+      entropy: '',
+      ...collectNodeFacts(ctx, part),
+    } as const
+    explainCampaign(part.state, event, outside, MAX_TESTS / parts.length, {
+      onTasks: (index, count, explanation) =>
+        addToGroup(tasks, explanation, count, (i) => ({ campaign, index: index + i })),
+      onMachine(node, explanation) {
+        const { reason } = getOrInsert(reasons, node, () => explanation)
+        if (MACHINE_REASONS.indexOf(explanation.reason) > MACHINE_REASONS.indexOf(reason))
+          reasons.set(node, explanation)
+      },
+    })
+  }
+  const machines: JobWaits['machines'] = createGroups(MACHINE_REASONS)
+  for (const member of ctx.admission.members([...reasons.keys(), ...known.keys()])) {
+    const { node, site, label: name = member.name } = member
+    // A site's nodes never return, and its own entry is no machine.
+    if (site !== undefined && !ctx.mesh.isConnected(node)) continue
+    const explanation = explainMember(ctx, first, member, reasons.get(node), known.get(node))
+    addToGroup(machines, explanation, 1, () => ({ node, ...(name && { name }) }))
+  }
+  const { purpose, kind, ceilings } = first.signed.manifest
+  const { memoryBytes, durationMs } = getRequiredConsentLimits(first.signed.manifest)
+  return {
+    tasks: tasks.filter(({ count }) => count > 0),
+    machines: machines.filter(({ count }) => count > 0),
+    needs: { purpose, kind, memoryBytes, ...(!ceilings && { durationMs }) },
+  }
+}
+
+function explainMember(
+  { admission, mesh, clock }: JobQueueContext,
+  campaign: Campaign,
+  { node, standing }: Member,
+  inJob: Explanation<MachineReason> | undefined,
+  consentEnds: number | null | undefined,
+): Explanation<MachineReason> {
+  if (EXCLUDED.has(standing.status)) return { reason: 'excluded' }
+  if (!isAdmitted(admission, campaign, node)) return { reason: 'not-admitted' }
+  if (inJob !== undefined) return inJob
+  if (consentEnds && consentEnds <= clock.now()) return { reason: 'consent-ended' }
+  // A volunteer sends nothing for a job that its consent does not cover.
+  return { reason: mesh.isConnected(node) ? 'no-offer' : 'offline' }
+}
+
+function findComputingNodes(campaigns: readonly Campaign[]): Set<NodeId> {
+  const nodes = new Set<NodeId>()
+  for (const { state } of campaigns)
+    for (const { node, stage, isWaiting, away } of state.leases.values())
+      if (stage === 'live' && !isWaiting && !away) nodes.add(node)
+  return nodes
+}
+
+function createGroups<Reason, Example>(reasons: readonly Reason[]): WaitGroup<Reason, Example>[] {
+  return reasons.map((reason) => ({ reason, count: 0, rules: [], examples: [] }))
+}
+
+function addToGroup<Reason, Example>(
+  groups: readonly WaitGroup<Reason, Example>[],
+  { reason, rule }: Explanation<Reason>,
+  count: number,
+  exampleAt: (offset: number) => Example,
+): void {
+  const group = groups.find((one) => one.reason === reason) as WaitGroup<Reason, Example>
+  group.count += count
+  if (rule !== undefined && !group.rules.includes(rule)) group.rules.push(rule)
+  for (let i = 0; i < count && group.examples.length < MAX_EXAMPLES; i++) group.examples.push(exampleAt(i))
+}
