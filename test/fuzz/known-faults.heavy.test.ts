@@ -38,6 +38,7 @@ const LAST_FOUND_AT: Record<string, number> = {
   'faulty-host-returns': 5,
   'successor-is-not-accused': 288,
   'job-submitted-twice': 155,
+  'wait-without-reason': 4,
   'anyone-is-admitted': 4,
   'removal-is-ignored': 4,
   'purpose-is-gossiped': 4,
