@@ -87,6 +87,20 @@ describe('a lone own machine beside a busy referee', () => {
     expect(waits().filter((wait) => wait === 'referee-queue')).toHaveLength(queued + 1)
   })
 
+  it("CMP-22 keeps a result whose repetition fails after the referee's budget is used up", () => {
+    const { driver, compute, finishRuns, stats } = createJob('a', 96)
+    const findRepetition = () => driver.state.leases.values().find(({ isProbe }) => isProbe)
+    compute(() => (findRepetition() ? undefined : 'right'))
+    const { id: lease, node } = findRepetition() as LeaseRecord
+    Object.assign(driver.state.referee, { cpuTime: 1e6, computed: 30, audits: 25 })
+    driver.feed({ type: 'lost', losses: [{ lease, node, reason: 'fault/crashed' }] })
+    compute()
+    driver.sweep(1000)
+    driver.sweep(600_000)
+    finishRuns()
+    expect(stats()?.results).toBe(96)
+  })
+
   it('CMP-22 has all runs of the referee started again after a restart', () => {
     const { driver, runs, compute } = createJob('a', 24)
     compute()

@@ -33,6 +33,8 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
     settleLease(ctx, probe, 'rejected')
     accuseNode(ctx, probe, 'wrong-result', [])
   }
+  // A successful repetition does not affect the node's other tasks, of which thousands may wait for the referee.
+  if (first?.isReproduced) return [probe.task]
   return state.leases.ofNode(probe.node).map(({ task }) => task)
 }
 

@@ -23,7 +23,7 @@ import {
   patienceFor,
 } from '../../leases/patience.ts'
 import type { StepContext } from '../../state/context.ts'
-import { establishesClaim } from '../../state/credibility.ts'
+import { establishesClaim, quorumFor } from '../../state/credibility.ts'
 import { isWithReferee, mayUseReferee, type RefereePurpose } from '../../state/referee-budget.ts'
 import type { OpenTask } from '../../state/task.ts'
 import { leasesByStage, leasesOf } from '../../state/votes.ts'
@@ -36,6 +36,7 @@ import {
   type Verdict,
   waitFor,
 } from './rule.ts'
+import { judgeTask } from './task.ts'
 
 /** The referee runs a task once the failures lead by this many of its random draws. */
 const DRAWS_FOR_REFEREE = 4
@@ -97,6 +98,12 @@ export const FAILURE_RULES: RuleList<FailureEvaluation> = {
       outcome: FAILED,
     },
     {
+      name: 'result-awaits-check',
+      description: 'A quorum agrees on a result, which only waits for the referee or a repetition.',
+      when: awaitsCheck,
+      outcome: waitFor('referee'),
+    },
+    {
       name: 'volunteers-exhausted',
       description: 'No more volunteers are expected, and one that reported the failure is still admitted.',
       when: ({ ctx, state, task, reporters }) =>
@@ -144,6 +151,13 @@ function isProven({ ctx, state, task, stages, isEstablished }: FailureReports): 
   // The machines that failed may be slower than one that has answered, or is about to.
   const isRunning = stages.live.some((lease) => !lease.isWaiting && !isLate(ctx, lease))
   return (isConfirmedByReferee(task) || (isEstablished && !isRunning)) && !hasCredibleAnswer(state, task)
+}
+
+function awaitsCheck(facts: Evaluation): boolean {
+  const { ctx, state, task, leading } = facts
+  if (!ctx.verification.arbiter.runsTasks || leading.length < quorumFor(state, task, leading)) return false
+  const verdict = judgeTask(facts)
+  return verdict.kind === 'waiting' && (verdict.on === 'referee' || verdict.on === 'repetition')
 }
 
 /** Whether the task would wait for hours although it probably fails, or for ever, because a refusal uses up no attempt. */
