@@ -5,6 +5,7 @@ import type { CoordinatorConfig } from '../src/coordinator/state/state.ts'
 import { explainCampaign } from '../src/coordinator/waits/explain.ts'
 import type { Surroundings } from '../src/coordinator/waits/reasons.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
+import { commitAndReveal, createRefereedCampaign, finishRefereeRun } from './support/refereed.ts'
 
 const NOTHING: Surroundings = {
   hasStorageProblem: false,
@@ -98,4 +99,18 @@ it('CMP-22 tells an input on its way from a result that cannot be stored', () =>
   ])
   driver.commit(first, 'x')
   expect(explain(driver, { hasStorageProblem: true })[0]).toEqual({ storage: 1 })
+})
+
+it("CMP-22 keeps a faulty site's only host from running far ahead of the referee, and explains that", () => {
+  const driver = createRefereedCampaign('', { assurance: 'audited', count: 300 })
+  const [stopped, own] = [new Set(['site/1@h' as NodeId]), new Set(['site/2@h' as NodeId])]
+  for (const node of [...stopped, ...own]) driver.join(node)
+  const assign = () =>
+    driver
+      .feed({ type: 'assign', entropy: `${driver.now}`, own, stopped })
+      .filter((one) => one.type === 'assign')
+  for (let leases = assign(); leases.length > 0; leases = assign()) commitAndReveal(driver, leases)
+  expect(explain(driver)[0]).toEqual({ referee: 1, 'referee-queue': 255, confirmation: 44 })
+  finishRefereeRun(driver)
+  expect(assign()).not.toEqual([])
 })

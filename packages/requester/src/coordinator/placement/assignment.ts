@@ -74,7 +74,7 @@ export function startTogether(ctx: StepContext, pool: Pool): TaskStarter {
 export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarter): void {
   const { state } = ctx
   pool.withCapacity = pool.withCapacity.filter(
-    (node) => !START_FILTERS.some(({ rejects }) => rejects(node, pool)),
+    (node) => !START_FILTERS.some(({ rejects }) => rejects(node, pool, state)),
   )
   // A node that invents results is always idle, so its last answer must have waited for a while.
   const mayStartAlone: NodeFilter = (node) => {

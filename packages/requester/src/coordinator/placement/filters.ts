@@ -4,12 +4,15 @@ import { JOB_FILTERS, type NamedRule, TASK_FILTERS } from '../leases/eligibility
 import { canTakeTaskNow, type NodeFilter, someNodeCanTake } from '../leases/pool.ts'
 import { maxUnprovenReplicas } from '../leases/slots.ts'
 import type { StepContext } from '../state/context.ts'
-import { isCredible, isOwnNode } from '../state/credibility.ts'
+import { isCredible, isFaultySite, isOwnNode } from '../state/credibility.ts'
 import { excludedEngine, isEngineAllowed } from '../state/engines.ts'
 import type { CoordinatorState, NodeRecord } from '../state/state.ts'
 import type { OpenTask } from '../state/task.ts'
 import { holdersOf, leasesOf } from '../state/votes.ts'
 import type { Pool } from './round.ts'
+
+/** Every step visits the answers that wait for a check, so their number must not grow with the job. */
+const MAX_DOUBTED_ANSWERS = 256
 
 interface ReplicaFilter extends NamedRule {
   /** Returns the test that a node must pass, or false if the filter does not apply to this task. */
@@ -73,7 +76,15 @@ export const START_FILTERS = [
     description: "The job's checker has rejected a result of the node or has yet to check its first.",
     rejects: ({ id }, { rules }) => rules.suspects.has(id),
   },
-] as const satisfies readonly (NamedRule & { rejects(node: NodeRecord, pool: Pool): boolean })[]
+  {
+    name: 'doubted-answers',
+    description: `The node's site has given a wrong result, and ${MAX_DOUBTED_ANSWERS} of the node's answers wait for a check.`,
+    rejects: ({ id, site, inFlight }, _, state) =>
+      isFaultySite(state, site) && state.leases.ofNode(id).length - inFlight >= MAX_DOUBTED_ANSWERS,
+  },
+] as const satisfies readonly (NamedRule & {
+  rejects(node: NodeRecord, pool: Pool, state: CoordinatorState): boolean
+})[]
 
 /** All filters, for the reference. */
 export const PLACEMENT_FILTERS: readonly (NamedRule & { readonly stage: string })[] = Object.entries({

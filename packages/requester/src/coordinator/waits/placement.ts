@@ -4,7 +4,7 @@ import type { NodeId } from '@askee/core'
 import { isEligibleForCampaign, isEligibleForTask } from '../leases/pool.ts'
 import { isDrawnAtRandom, type PlacingPolicy, type TaskStarter } from '../placement/assignment.ts'
 import { ENGINE_FILTER, type PreparedFilter, prepareFilters, START_FILTERS } from '../placement/filters.ts'
-import { collectNodes, type Pool } from '../placement/round.ts'
+import { collectNodes, NO_RULES, type Pool } from '../placement/round.ts'
 import type { StepContext } from '../state/context.ts'
 import { isOwnNode } from '../state/credibility.ts'
 import { meetsEnginePolicy } from '../state/engines.ts'
@@ -114,15 +114,19 @@ export class PlacementPreview {
     }
     const waits = new Set<TaskReason>(this.#delays.values().filter((delay) => delay !== 'next-step'))
     const pool = this.#pool
+    const ownPool = { ...pool, rules: NO_RULES }
     pool.withCapacity = pool.withCapacity.filter((node) => {
-      const filter = isOwnNode(node) ? undefined : START_FILTERS.find(({ rejects }) => rejects(node, pool))
+      const filter = START_FILTERS.find(({ rejects }) =>
+        rejects(node, isOwnNode(node) ? ownPool : pool, state),
+      )
       if (filter === undefined) return true
       this.#record(node, 'unproven', filter.name)
       waits.add('confirmation')
       return false
     })
     const isEnough = pool.withCapacity.length >= Math.max(1, this.#starter.requiredNodes(task))
-    const starts = (pool.hasOwnNodes || isEnough) && meetsEnginePolicy(state.config, pool.withCapacity)
+    const starts =
+      (pool.withCapacity.some(isOwnNode) || isEnough) && meetsEnginePolicy(state.config, pool.withCapacity)
     for (const node of pool.withCapacity) this.#record(node, starts ? 'next-step' : 'no-partner')
     return (starts ? undefined : SOONEST_FIRST.find((reason) => waits.has(reason))) ?? 'next-step'
   }
