@@ -86,7 +86,7 @@ export const START_FILTERS = [
   rejects(node: NodeRecord, pool: Pool, state: CoordinatorState): boolean
 })[]
 
-/** All filters, for the reference. */
+/** All filters, for the reference. @internal */
 export const PLACEMENT_FILTERS: readonly (NamedRule & { readonly stage: string })[] = Object.entries({
   job: JOB_FILTERS,
   task: TASK_FILTERS,
