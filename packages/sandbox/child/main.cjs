@@ -15,6 +15,8 @@ const PROGRESS_PERIOD_MS = 100
 /** How often a stepwise task polls for SUSPEND. */
 const POLL_PERIOD_MS = 5
 const HOST_SHORTAGE = -2147483648
+/** With a lower memory limit, a runtime's spare pages leave no memory for caching shared data between tasks. */
+const MIN_MEMORY_FOR_CACHE = 512 * 1024 * 1024
 const MAX_FAULT_TEXT = 1000
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
 
@@ -31,6 +33,7 @@ function readLoad() {
   configureEngine(load.subarray(28), Number(load.readBigUInt64LE(8) / 65536n))
   return {
     fuel: load.readBigUInt64LE(0),
+    memoryBytes: Number(load.readBigUInt64LE(8)),
     outputBytes: load.readUInt32LE(16),
     logBytes: load.readUInt32LE(20),
     module: load.subarray(28),
@@ -50,8 +53,11 @@ function fuelLeft(exports) {
 }
 
 function compile(load) {
+  if (load.compiled !== null) return load.compiled
   try {
-    load.compiled ??= new WebAssembly.Module(load.module)
+    load.compiled = new WebAssembly.Module(load.module)
+    // The engine has its own copy. Freeing this one leaves memory for the cache of shared data.
+    load.module.buffer.transfer(0)
     return load.compiled
   } catch (error) {
     throw new Fault(FAULTS.module, String(error))
@@ -96,9 +102,9 @@ function createRun(task) {
 }
 
 /** Follows each GO. A checkpoint does not identify the shared data, so even a task that continues may have another image. */
-function begin(exports) {
+function begin(exports, task) {
   // Only a language runtime is resettable, and only its memory allowance covers a large cache.
-  openImage(exports.askee_reset !== undefined)
+  openImage(exports.askee_reset !== undefined && task.memoryBytes >= MIN_MEMORY_FOR_CACHE)
   pipes.listen()
 }
 
@@ -168,12 +174,12 @@ async function runTask(load) {
       if (shortage !== null) throw new Fault(FAULTS.hostMemory, shortage)
       task.stopAt = readGo()
     }
-    begin(exports)
+    begin(exports, task)
     while (await drive(exports, run, task)) {
       if (!writeState(exports, host, run.fuelUsed())) continue
       if (!(await pipes.isNextPossible())) return null
       task.stopAt = readGo()
-      begin(exports)
+      begin(exports, task)
     }
   } catch (caught) {
     if (caught instanceof Fault) throw caught

@@ -145,8 +145,8 @@ describe.runIf(process.platform === 'linux').each(executors)('a resettable modul
         return content
       }
       const shared: SharedImageReader = { size: 1, read, ...(hasId && { id: digestOf(content) }) }
-      // This small module lacks the memory allowance of a real runtime, which covers the cache.
-      const outcome = await run(bytes, { shared, series, limits: { ...limits, processBytes: 512 * MIB } })
+      const generous = { ...limits, memoryBytes: 512 * MIB, processBytes: 512 * MIB }
+      const outcome = await run(bytes, { shared, series, limits: generous })
       expect(outcome.kind === 'completed' ? outcome.result.output[0] : outcome).toBe(value)
     }
     expect(reads).toEqual([...(name === 'native' ? [1] : []), 1, 2, 3, 4, 2, 2])
@@ -154,7 +154,9 @@ describe.runIf(process.platform === 'linux').each(executors)('a resettable modul
 
   it('SBX-1 cannot exceed the memory limit in a used instance', async () => {
     const { bytes } = instrument(TASK, { runtimeFrom: 0 })
-    const changes = { limits: { ...limits, fuel: 1_000_000_000n as Fuel } }
+    // A cache for this image would exceed the limit too.
+    const shared = { id: digestOf(bytes), size: 1, read: async () => Uint8Array.of(1) }
+    const changes = { shared, limits: { ...limits, fuel: 1_000_000_000n as Fuel } }
     expect((await run(bytes, changes)).kind).toBe('completed')
     expect(summarize(await run(bytes, { ...changes, input: new Uint8Array(99) }))).toBe('fault/host-memory')
   })
