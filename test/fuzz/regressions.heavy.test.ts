@@ -20,6 +20,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a fast node with a record works on while its answers await slow partners', 981867670],
   ["a backup's answer is revealed without waiting for the replica that it replaced", 1941969171],
   ['a lone commitment does not keep a failing task from the referee', 1941969454],
+  ['a restored machine presents its personality before it offers to work', 526920803],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

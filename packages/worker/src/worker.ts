@@ -126,7 +126,11 @@ class VolunteerWorker implements Worker {
     this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
     this.#maintenance = new Maintenance(this.#context, this.#heartbeats, this.#outboxes)
-    this.#offers = new OfferService(context, (requester) => this.#finder.refresh(requester))
+    this.#offers = new OfferService(
+      context,
+      (requester) => this.#finder.refresh(requester),
+      (requester) => this.#finder.introduce(requester),
+    )
     this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
   }
 

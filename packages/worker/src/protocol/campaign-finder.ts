@@ -74,8 +74,8 @@ export class CampaignFinder {
   readonly #onManifest: (manifest: Uint8Array) => void
   /** Peers that are to be asked. Any connected peer may be granted a consent later. */
   readonly #unasked = new Set<NodeId>()
-  /** Peers with a request in flight. */
-  readonly #asking = new Set<NodeId>()
+  /** Peers with a request in flight, and its end. */
+  readonly #asking = new Map<NodeId, Promise<void>>()
   /** How often each peer was asked since the last poll. */
   readonly #recent = new Map<NodeId, number>()
   /** Connected peers that have responded. */
@@ -118,6 +118,18 @@ export class CampaignFinder {
     else if (this.#recent.get(requester) === MAX_REQUESTS_PER_POLL || this.#asking.has(requester))
       this.#unasked.add(requester)
     else void this.#ask(requester)
+  }
+
+  /**
+   * Makes the first application to a connected requester now, if it is still due and presents a personality. An open project would
+   * take an earlier offer of a restored machine for a newcomer's. Never rejects.
+   */
+  async introduce(requester: NodeId): Promise<void> {
+    if (this.#capable.has(requester) || this.#retries.has(requester)) return
+    const { credentials, hasLiveConsent } = this.#context
+    if (!hasLiveConsent?.(requester) || !credentials?.(requester).personality) return
+    if (this.#asking.has(requester)) await this.#asking.get(requester)
+    else if (this.#unasked.has(requester)) await this.#ask(requester)
   }
 
   spreadOf(requester: NodeId): Milliseconds {
@@ -176,7 +188,8 @@ export class CampaignFinder {
     const { mesh, clock, logger, init, hasLiveConsent } = this.#context
     const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     this.#unasked.delete(peer)
-    this.#asking.add(peer)
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>()
+    this.#asking.set(peer, ended)
     this.#recent.set(peer, (this.#recent.get(peer) ?? 0) + 1)
     let isRetry = false
     try {
@@ -200,6 +213,7 @@ export class CampaignFinder {
       logger.debug({ peer, error: errorText(error) }, 'the jobs of a requester were not listed')
     } finally {
       this.#asking.delete(peer)
+      end()
     }
   }
 

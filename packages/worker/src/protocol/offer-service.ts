@@ -87,9 +87,18 @@ export class OfferService {
   /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
   #unproven: CampaignId | null = null
   readonly #onBeacon: (requester: NodeId) => void
+  readonly #introduce: ((requester: NodeId) => Promise<void>) | undefined
 
-  /** @param onBeacon called when a requester announces that it has private work */
-  constructor(context: WorkerContext, onBeacon: (requester: NodeId) => void) {
+  /**
+   * @param onBeacon called when a requester announces that it has private work
+   * @param introduce awaited before each offer
+   */
+  constructor(
+    context: WorkerContext,
+    onBeacon: (requester: NodeId) => void,
+    introduce?: (requester: NodeId) => Promise<void>,
+  ) {
+    this.#introduce = introduce
     this.#context = context
     this.#onBeacon = onBeacon
   }
@@ -196,6 +205,7 @@ export class OfferService {
     this.offeredTo.add(requester)
     try {
       await timers.sleep(random.below(Math.max(1, init.offerJitter, spread)), stopping())
+      await this.#introduce?.(requester)
       await retryWhileBusy(this.#context, async () => {
         while ((await adaptive.run((timeout) => this.#send(signed, timeout, stopping()))) === 'retry');
       })
