@@ -5,7 +5,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
-import { ManageVolunteer } from '../volunteers/manage.tsx'
+import { ManageVolunteer, volunteerName } from '../volunteers/manage.tsx'
 
 /** One volunteer: the researcher's decisions about it, its trust zone and the evidence for that. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
@@ -14,9 +14,11 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const volunteer = listed.value?.volunteers.find(({ node }) => node === id)
   const controls = volunteer && <ManageVolunteer volunteer={volunteer} reload={listed.reload} />
   if (errorCode(error) === 'trust/unknown-node') {
+    // Trust is recorded for a site's nodes, so the site has no record however much it has worked.
+    const site = volunteer?.siteNodes === undefined ? undefined : volunteerName(volunteer)
     return (
       <>
-        <Headline say={messages.trust.unknown} because={<code>{id}</code>} />
+        <Headline say={site ?? messages.trust.unknown} because={<code>{id}</code>} />
         {controls}
       </>
     )
