@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import {
@@ -11,23 +11,7 @@ import {
 } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { asStoreError, isCorruption } from './errors.ts'
-
-/** Linux's numbers for the file systems that several computers may mount, each with file locks of its own. */
-const SHARED_FILE_SYSTEMS = Object.values({
-  nfs: 0x6969,
-  lustre: 0x0bd00bd0,
-  gpfs: 0x47504653,
-  beegfs: 0x19830326,
-  panfs: 0xaad7aaea,
-  ceph: 0x00c36400,
-  afs: 0x5346414f,
-  kafs: 0x6b414653,
-  cifs: 0xff534d42,
-  smb2: 0xfe534d42,
-  gfs2: 0x01161970,
-  ocfs2: 0x7461636f,
-  fuse: 0x65735546,
-})
+import { mayBeShared } from './shared-file-system.ts'
 
 /**
  * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the process ends.
@@ -75,10 +59,8 @@ function takeFileLock(directory: string): SQLite {
 
 function recordHost(directory: string): void {
   const path = join(directory, LOCK_HOST_FILE)
-  const type = process.platform === 'linux' ? orUndefined(() => statfsSync(directory).type) : undefined
   // On a local disk the name serves only messages. A laptop or container may have another after a crash, and must still start.
-  if (!SHARED_FILE_SYSTEMS.includes(type ?? 0))
-    return void orUndefined(() => writeFileSync(path, hostname(), { mode: 0o600 }))
+  if (!mayBeShared(directory)) return void orUndefined(() => writeFileSync(path, hostname(), { mode: 0o600 }))
   if (orUndefined(() => readFileSync(path, 'utf8')) === hostname()) return
   try {
     writeFileSync(path, hostname(), { flag: 'wx', mode: 0o600, flush: true })

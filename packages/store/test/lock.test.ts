@@ -1,16 +1,22 @@
-import { mkdtempSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, realpathSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { lockDirectory } from '../src/lock.ts'
 
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), hostname: vi.fn() }))
-vi.mock('node:fs', async (original) => ({ ...(await original<object>()), statfsSync: vi.fn() }))
+const readMounts = vi.hoisted(() => vi.fn())
+vi.mock('node:fs', async (original) => {
+  const fs = await original<typeof import('node:fs')>()
+  const readFileSync = (path: string, encoding: 'utf8') =>
+    path === '/proc/self/mounts' ? readMounts() : fs.readFileSync(path, encoding)
+  return { ...fs, readFileSync, statfsSync: vi.fn() }
+})
 
-const [EXT4, NFS] = [0xef53, 0x6969]
+const [EXT4, NFS, FUSE] = [0xef53, 0x6969, 0x65735546]
 let folder: string
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'askee-lock-'))
+  folder = mkdtempSync(join(tmpdir(), 'askee lock-'))
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
@@ -49,5 +55,24 @@ describe.runIf(process.platform === 'linux')('a network file system whose locks 
   it('yields to a computer that has not written its name yet', () => {
     writeFileSync(join(folder, 'lock-host'), '')
     expect(() => lockOn('login2', NFS)).toThrow('on another computer')
+  })
+})
+
+describe.runIf(process.platform === 'linux')('a FUSE mount after a crash under another host name', () => {
+  function lockMount(type: string): void {
+    const point = realpathSync(folder).replaceAll(' ', '\\040')
+    readMounts.mockReturnValue(
+      `a ${point} autofs rw\nb ${point} ${type} rw\nc / fuseblk rw\nd ${point}2 ext4 rw\n`,
+    )
+    writeFileSync(join(folder, 'lock-host'), 'earlier')
+    lockOn('container', FUSE)()
+  }
+
+  it.each(['fuseblk', 'fuse.fuse-overlayfs', 'fuse.shfs'])('opens on the local %s', (type) => {
+    expect(() => lockMount(type)).not.toThrow()
+  })
+
+  it.each(['fuse.sshfs', 'fuse'])('stays locked on %s, which may be shared', (type) => {
+    expect(() => lockMount(type)).toThrow('on earlier')
   })
 })
