@@ -79,6 +79,11 @@ class Learning(unittest.TestCase):
 
         self.assertEqual([count_threads(4), count_threads(None)], [4, 1])
 
+    def test_a_local_fit_has_no_more_processes_than_cores(self):
+        with mock.patch("askee.joblib._is_fitting", return_value=True), joblib.parallel_config(backend="askee", n_jobs=500, **LOCAL):
+            with joblib.Parallel() as parallel:
+                self.assertEqual(parallel.n_jobs, joblib.cpu_count())
+
     def test_formats_are_read_or_explained(self):
         def read(path):
             return len(getattr(pd, f"read_{path[2:]}")(path) if path[0] == "t" else Image.open(path).tobytes())

@@ -47,6 +47,15 @@ class Travel(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[1]"])
 
+    def test_an_argument_of_many_calls_is_searched_once_for_large_integers(self):
+        script = """
+            class Table(list):
+                def __iter__(self): return print("searched") or super().__iter__()
+            table = Table([[1, 2]])
+            print(askee._history.largest([[table, n] for n in (1, 9, 3)], [0]))
+        """
+        self.assertEqual(run(script), ["searched", "1"])
+
     def test_a_package_is_refused_only_if_it_needs_compiled_code(self):
         script = """
             import pathlib, outer

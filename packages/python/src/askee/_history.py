@@ -67,7 +67,10 @@ class History:
 
 def largest(calls: Sequence[Any], preferred: Sequence[int]) -> int:
     """Returns the position of the call whose arguments have the largest integer or length, if possible a `preferred` one."""
-    return max([*preferred, *range(len(calls))], key=lambda at: _scale(calls[at], numbers.Integral))
+    # Many calls may share one large argument.
+    distinct = {id(one): one for call in calls for one in call}
+    scales = {key: _scale(one, numbers.Integral, 2) for key, one in distinct.items()}
+    return max([*preferred, *range(len(calls))], key=lambda at: max([len(calls[at]), *(scales[id(one)] for one in calls[at])]))
 
 
 def _scale(value: Any, kind: Any = numbers.Real, depth: int = 3) -> Any:

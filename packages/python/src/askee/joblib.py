@@ -49,7 +49,8 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any) -> int:
         # Such calls are short, or return live objects: the trees of a random forest, when a search refits its best model.
         if prefer == "threads" or _caller().startswith(_SLICING) or _is_fitting():
-            parallel.n_jobs = _local_jobs(n_jobs)
+            # An n_jobs that was meant for hundreds of volunteers must not start as many processes here.
+            parallel.n_jobs = _local_jobs(n_jobs) if prefer == "threads" else min(_local_jobs(n_jobs), joblib.cpu_count())
             raise FallbackToBackend((ThreadingBackend if prefer == "threads" else LokyBackend)(nesting_level=self.nesting_level))
         self.parallel = parallel
         return self.effective_n_jobs(n_jobs)
