@@ -116,6 +116,15 @@ it('CMP-9 later jobs can read earlier results, even with the same pattern', asyn
   expect(await send([], { each: ['data/*.next'], results: '{}.next' })).toContain(at('data/a.txt.next'))
 })
 
+it('CMP-9 an earlier result that --files names is neither dropped nor overwritten', async () => {
+  const { send } = await createJobFixture()
+  await send([], { results: 'data/model' })
+  await send([], { files: ['data/*'], results: 'data/model' })
+  await expect(send([], { files: ['t.csv', 'data/model'], results: 'data/model' })).rejects.toThrow(
+    /is an input/,
+  )
+})
+
 it('CMP-9 an edited result among the inputs is not overwritten', async () => {
   const { send, write } = await createJobFixture()
   const options = { each: ['data/*'], results: '{}.res' }
@@ -139,6 +148,16 @@ it('CMP-9 --results writes beside an input that is outside the working directory
   const { run, at } = await createResearcherFixture({ 'a.in': '1' })
   await run(['a.in'], '--results', '{.}.res')
   expect(readFileSync(at('a.res'), 'utf8')).toBe('1')
+})
+
+it.each([
+  ['{}.out', 'a.in.out'],
+  ['./{.}.out', 'a.out'],
+  ['{//}/sums/{/.}', 'sums/a'],
+])('CMP-9 --results %s works with an absolute input', async (pattern, path) => {
+  const { run, at } = await createResearcherFixture({ 'a.in': '1' })
+  await run(['a.in'], '--results', pattern)
+  expect(readFileSync(at(path), 'utf8')).toBe('1')
 })
 
 it('CMP-9 --results refuses names that differ only in case on macOS', async () => {

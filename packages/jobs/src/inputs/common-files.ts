@@ -8,7 +8,7 @@ import type { ProgramFile } from '@askee/wasi'
 import { createFileChangedError, MAX_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, withProgress } from '../events.ts'
-import { tryStat } from './files.ts'
+import { fromRoot, tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
 import { expandInputs } from './patterns.ts'
@@ -75,7 +75,9 @@ export class CommonFiles {
       (folder) => folders.push(folder),
       context.root,
     )
-    const files = listed.filter((path) => !init.isOwnOutput?.(path))
+    // A result that is named outright is wanted, such as a model whose training continues.
+    const named = new Set(init.names.map((name) => fromRoot(context.root, name)))
+    const files = listed.filter((path) => named.has(path) || !init.isOwnOutput?.(path))
     const code = (init.code ?? []).map(({ source }) => source)
     if (init.followLinks !== true)
       checkLinks(

@@ -160,7 +160,7 @@ export class TaskCommandBuilder {
       ['', '.', '//'].includes(modifier) &&
       (source === 'input' || job.cells[Number(source)]?.file !== undefined)
     const outputs = this.#results.map((template, i) => {
-      const [first = '', ...rest] = template.filter((part) => part !== '')
+      const [first = '', ...rest] = template.filter((part, at) => part !== '' && (at > 0 || part !== './'))
       // A pattern that starts with an input's path names the place of that input, wherever it is.
       const start =
         (typeof first !== 'string' && isInputPath(first) && fillTemplate([first], values)) || first

@@ -45,7 +45,7 @@ export class ResultDestinations {
         (taken.has(foldCase(target)) &&
           'is named for several results. Add a placeholder that differs, such as {#}') ||
         (read.has(tryRealPath(target)) &&
-          'is an input of the job, and would be overwritten. If it is an earlier result, delete it') ||
+          'is an input of the job, and would be overwritten. If it is an earlier result, move or delete it') ||
         ((/[/\\]$/.test(path) || tryStat(target)?.isFile() === false) &&
           'must name a file, as in out/{/.}.txt') ||
         (!target.startsWith(join(resolve(root, folder), sep)) &&
