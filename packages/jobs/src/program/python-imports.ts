@@ -67,7 +67,8 @@ export function findScriptAndImports(
         seen.add(name)
         continue
       }
-      const problem = `${label} imports ${name}, which the Python runtime does not have`
+      // pandas imports pyarrow on the script's behalf.
+      const problem = `${label} ${name === 'pyarrow' ? 'needs' : 'imports'} ${name}, which the Python runtime does not have`
       const alternative =
         Object.hasOwn(limits.compiled, name) &&
         `${problem}. It needs compiled code, which cannot be sent. ${limits.compiled[name]}`

@@ -76,9 +76,13 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
     'Make the tasks smaller, or send an invitation with higher limits',
     INVITE,
   ],
-  'consent-ended': ['with a consent that has ended', 'Its owner can renew it, or accept a new invitation.'],
+  'consent-ended': ['with a consent that has ended', 'Its owner can accept an invitation again.'],
   'consent-ending': ['with a consent that ends within a minute', 'Its owner can renew it.'],
-  'low-reputation': ["below the job's --min-reputation", 'Submit the job with a lower one.'],
+  'low-reputation': [
+    "below the job's --min-reputation",
+    'End the job, then repeat its command with a lower value',
+    'askee jobs cancel JOB',
+  ],
   outdated: [
     'with an Askee that is too old for this job, or that --attested leaves out',
     'Its owner can update Askee.',
