@@ -21,6 +21,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ["a backup's answer is revealed without waiting for the replica that it replaced", 1941969171],
   ['a lone commitment does not keep a failing task from the referee', 1941969454],
   ['a restored machine presents its personality before it offers to work', 526920803],
+  ['an accusation reaches the node to which the standing has moved', 478],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {
