@@ -25,7 +25,7 @@ const LAST_FOUND_AT: Record<string, number> = {
   'false-failures': 51,
   'recalled-audits': 168,
   'lost-backup': 1489,
-  'slow-backups': 2946,
+  'slow-backups': 1599,
   'load-makes-load': 867,
   'finished-task-runs-again': 43,
   'large-task-idles-slots': 154,
