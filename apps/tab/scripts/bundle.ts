@@ -138,6 +138,8 @@ export async function bundleForWorker(
     format: 'iife',
     strict: true,
     minify: true,
+    // No further bundler reads the annotations. License comments stay.
+    comments: { annotation: false, jsdoc: false, legal: true },
     codeSplitting: false,
   })
   await build.close()
