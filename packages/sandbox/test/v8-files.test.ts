@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     expect([...named].sort()).toEqual([...needed].filter((name) => name !== loader).sort())
     const others = files.filter(({ inside }) => !inside.startsWith('/lib/')).map(({ inside }) => inside)
     expect(others.sort()).toEqual(
-      ['host', 'main', 'pipes', 'platform', 'program', 'shared', 'state', 'warm-up']
+      ['host', 'instances', 'main', 'pipes', 'platform', 'program', 'shared', 'state', 'warm-up']
         .map((name) => `/runner/${name}.cjs`)
         .concat('/runner/seal.node')
         .sort(),
