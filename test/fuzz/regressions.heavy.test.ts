@@ -22,6 +22,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a lone commitment does not keep a failing task from the referee', 1941969454],
   ['a restored machine presents its personality before it offers to work', 526920803],
   ['an accusation reaches the node to which the standing has moved', 478],
+  ["audits that an own machine can repeat leave the referee's other CPUs free", 1295908164],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -77,14 +77,15 @@ describe('a lone own machine beside a busy referee', () => {
   })
 
   it.each(['lost', 'late'])('CMP-22 leaves a repetition that is %s to the referee', (kind) => {
-    const { driver, compute, waits } = createJob('a', 96)
+    const { driver, runs, compute, waits } = createJob('a', 96)
     const findRepetition = () => driver.state.leases.values().find(({ isProbe }) => isProbe)
     compute(() => (findRepetition() ? undefined : 'right'))
     expect(waits()).toContain('repetition')
-    const queued = waits().filter((wait) => wait === 'referee-queue').length
+    const { task } = findRepetition() as LeaseRecord
+    expect(runs).toHaveLength(1)
     if (kind === 'lost') driver.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
     else driver.sweep(120_000)
-    expect(waits().filter((wait) => wait === 'referee-queue')).toHaveLength(queued + 1)
+    expect(runs.slice(1)).toEqual([task])
   })
 
   it("CMP-22 keeps a result whose repetition fails after the referee's budget is used up", () => {
@@ -102,7 +103,7 @@ describe('a lone own machine beside a busy referee', () => {
   })
 
   it('CMP-22 has all runs of the referee started again after a restart', () => {
-    const { driver, runs, compute } = createJob('a', 24)
+    const { driver, runs, compute } = createJob('a', 96)
     compute()
     const before = runs.splice(0)
     driver.restart()
