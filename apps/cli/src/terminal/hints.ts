@@ -26,7 +26,10 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
     REMOTE_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  ['(?:jobs|campaigns)(?: cancel| delete| hold| list| priority| release| story| waiting| why)?', REMOTE_OPTIONS],
+  [
+    '(?:jobs|campaigns)(?: cancel| delete| hold| list| priority| release| story| waiting| why)?',
+    REMOTE_OPTIONS,
+  ],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
