@@ -80,9 +80,9 @@ class Learning(unittest.TestCase):
         self.assertEqual([count_threads(4), count_threads(None)], [4, 1])
 
     def test_a_local_fit_has_no_more_processes_than_cores(self):
-        with mock.patch("askee.joblib._is_fitting", return_value=True), joblib.parallel_config(backend="askee", n_jobs=500, **LOCAL):
-            with joblib.Parallel() as parallel:
-                self.assertEqual(parallel.n_jobs, joblib.cpu_count())
+        fitting = mock.patch("askee.joblib._is_fitting", return_value=True)
+        with fitting, joblib.parallel_config(backend="askee", n_jobs=500, **LOCAL), joblib.Parallel() as parallel:
+            self.assertEqual(parallel.n_jobs, joblib.cpu_count())
 
     def test_formats_are_read_or_explained(self):
         def read(path):
