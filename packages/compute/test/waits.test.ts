@@ -23,7 +23,7 @@ function submit(
   return requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 60_000 } })
 }
 
-it('CMP-22 tells a slot that another job holds from one that the same job holds', async () => {
+it('CMP-22 distinguishes slots used by another job from those of the same job', async () => {
   const requester = await cluster.requester()
   await cluster.volunteer(neverEndingTask, { init: { slots: 1 } })
   const first = await submit(requester, 1, { f: 0 })

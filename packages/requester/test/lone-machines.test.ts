@@ -6,7 +6,7 @@ import type { LeaseRecord } from '../src/coordinator/state/state.ts'
 import { findTaskWait } from '../src/coordinator/verification/task-wait.ts'
 import { CORRECT_VOTE, commitAndReveal, createRefereedCampaign } from './support/refereed.ts'
 
-/** A job whose referee has two slots, and finishes no run until it is told to. The node `a` is an own machine. */
+/** A job whose referee has two slots, and finishes its runs only in `finishRuns`. The node `a` is an own machine. */
 function createJob(nodes: string, count: number, secret = 'secret') {
   const driver = createRefereedCampaign(nodes, {
     assurance: 'audited',

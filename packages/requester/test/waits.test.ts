@@ -91,7 +91,7 @@ it.for([
   expect(explain(driver)).toEqual([{ [ofTask]: 1 }, { a }])
 })
 
-it('CMP-22 tells an input on its way from a result that cannot be stored', () => {
+it('CMP-22 distinguishes an input transfer from a result that cannot be stored', () => {
   const { driver, first } = start({ f: 0 }, 'a')
   expect(explain(driver, { transferring: new Set(['a' as NodeId]) })).toEqual([
     { transfer: 1 },
