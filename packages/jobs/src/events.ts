@@ -22,6 +22,7 @@ export type NoticeCode =
   | 'first-input-only'
   | 'folder-task'
   | 'followed-link'
+  | 'integer-width'
   | 'legacy-results'
   | 'lost-work'
   | 'lost-campaign'

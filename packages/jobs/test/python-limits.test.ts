@@ -1,16 +1,35 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { findScriptAndImports } from '../src/program/python-imports.ts'
-import { pythonLimits } from '../src/program/python-limits.ts'
+import { INTEGER_NOTICE, NO_ADVICE, pythonLimits } from '../src/program/python-limits.ts'
 import { readModule } from '../src/program/read.ts'
 import { context, emit } from './context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-limits-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 const limits = pythonLimits(true)
+const hasPython = spawnSync('python3', ['-V']).status === 0
+const PYTHON_SOURCES = new URL('../../python/src/', import.meta.url)
+const MODULES = [
+  ...limits.exactIntegers.modules,
+  ...'PIL numpy pandas scipy importlib pkgutil struct _operator'.split(' '),
+]
+/** Statements, and an expression with another value in a task. `test_learning.py` checks that in the sandbox. */
+const TRUNCATING: string[][] = JSON.parse(
+  readFileSync(new URL('../tests/truncating.json', PYTHON_SOURCES), 'utf8'),
+)
+const INEXACT = [...TRUNCATING, ['import größe', 'größe.total(item)'], ['import keys', 'keys.key(item)']]
+const EXACT = [
+  ['', 'sum(item) ** 2'],
+  ['import math, os.path, sys', 'math.prod(item)'],
+  ['import plain', 'plain.mul(*item)'],
+]
+writeFileSync(join(directory, 'größe.py'), 'def total(item): import numpy; return numpy.sum(item)')
+writeFileSync(join(directory, 'keys.py'), 'def key(item): return hash(sum(item))')
+writeFileSync(join(directory, 'plain.py'), 'from operator import mul')
 const NONE = /^$/
 /** Code, and the warning or error that it causes. */
 const CASES: readonly (readonly [string, RegExp])[] = [
@@ -41,7 +60,7 @@ function checkScript(code: string, ...inputs: string[]): string {
   writeFileSync(path, code)
   emit.mockClear()
   try {
-    findScriptAndImports(path, new Set(['PIL']), { limits, inputs }, context)
+    findScriptAndImports(path, new Set(MODULES), { limits, inputs }, context)
   } catch (error) {
     return String(error)
   }
@@ -52,19 +71,70 @@ it.each(CASES)('CMP-23 checks a script before it is sent: %s', (code, expected) 
   expect(checkScript(code)).toMatch(expected)
 })
 
-it.runIf(spawnSync('python3', ['-V']).status === 0)('CMP-23 checks functions by the same rules', () => {
+it.runIf(hasPython)('CMP-23 checks functions by the same rules', () => {
   const code = `import ast, askee, json, sys, warnings
-warnings.simplefilter("error")
 limits, sources = json.load(sys.stdin)
 for source in sources:
     modules = askee._modules.Modules(askee._runtime.Runtime([], [], {}, frozenset(), {}, limits=limits), [])
-    try: print(modules.require_imports(ast.parse(source), "f") or "")
-    except (UserWarning, askee.AskeeError) as error: print(error)`
+    try:
+        with warnings.catch_warnings(record=True) as seen: modules.require_imports(ast.parse(source), "f")
+        print(*(one.message for one in seen))
+    except askee.AskeeError as error: print(error)`
   const input = JSON.stringify([limits, CASES.map(([source]) => source)])
-  const cwd = new URL('../../python/src', import.meta.url)
-  const lines = execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' }).split(/\r?\n/)
+  const lines = execFileSync('python3', ['-Bc', code], {
+    cwd: PYTHON_SOURCES,
+    input,
+    encoding: 'utf8',
+  }).split(/\r?\n/)
   expect(lines.slice(0, -1)).toEqual(CASES.map(([, expected]) => expect.stringMatching(expected)))
 })
+
+it.each(INEXACT)('CMP-23 notes that a script can truncate integers: %s; %s', (setup, expression) => {
+  expect(checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
+})
+
+it.each(EXACT)('CMP-23 gives no notice for a script with exact integers: %s; %s', (setup, expression) => {
+  expect(checkScript(`${setup}\nprint(${expression})`)).toBe('')
+})
+
+it('CMP-23 gives no advice for a script that declines it', () => {
+  expect(checkScript(`${NO_ADVICE}\nimport numpy as np\nnp.arange(9).sum()`)).toBe('')
+})
+
+it.runIf(hasPython)(
+  'CMP-23 notes once that a function can truncate integers, and -W error stops no job',
+  () => {
+    const code = `import askee, json, logging, pathlib, runpy, sys
+limits, modules, folder, sources = json.load(sys.stdin.buffer)
+sys.path.insert(0, folder)
+askee._runtime._runtimes[None] = askee._runtime.Runtime([], [], {}, frozenset(modules), {}, limits=limits)
+logging.getLogger("askee.advice").addFilter(lambda record: print(record.getMessage()[:5], end=""))
+for index, source in enumerate(sources):
+    askee._limits._log_once.cache_clear()
+    path = pathlib.Path(folder, f"f{index}.py")
+    path.write_bytes(source.encode())
+    function = runpy.run_path(str(path))["f"]
+    for _ in range(2): askee.map(function, [1], local=True, compare="off")
+    print()`
+    // A function cannot import `*`.
+    const define = ([setup = '', expression]: string[]): string =>
+      `def f(item):\n ${setup.replace('*', 'add')}\n return ${expression}`
+    const cases = [
+      ...INEXACT.map((row) => [define(row), 'Note:']),
+      ...EXACT.map((row) => [define(row), '']),
+      ['f = hash', 'Note:'],
+      ['from operator import neg as f', ''],
+      [define(['import numpy as np', 'np.arange(9).sum()']), 'f hasNote:'],
+    ]
+    const input = JSON.stringify([limits, MODULES, directory, cases.map(([source]) => source)])
+    const lines = execFileSync('python3', ['-Werror', '-Bc', code], {
+      cwd: PYTHON_SOURCES,
+      input,
+      encoding: 'utf8',
+    }).split(/\r?\n/)
+    expect(cases.map(([source], index) => [source, lines[index]])).toEqual(cases)
+  },
+)
 
 it('CMP-23 advises pip only for a package that may be pure Python', () => {
   const names = ['simpy', 'torch', 'xgboost', 'pyarrow']

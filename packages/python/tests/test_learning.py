@@ -1,8 +1,10 @@
 """CMP-23 in the real sandbox, for `npm run test:python`. The tests need the `askee` command, the extra `science` and Pillow."""
 
 import importlib.metadata
+import json
 import pathlib
 import re
+import runpy
 import tempfile
 import threading
 import unittest
@@ -23,6 +25,7 @@ from sklearn.tree import DecisionTreeClassifier
 
 import askee
 import askee.joblib
+from askee._limits import _log_once
 from askee._runtime import find_runtime
 
 LOCAL = {"local": True, "compare": "off"}
@@ -106,6 +109,21 @@ class Learning(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, "np.int64"):
             results = askee.map(lambda n: pd.DataFrame({"a": [n], "b": [n]}).astype(types).iloc[0].tolist(), [5 * 10**9], **LOCAL)
         self.assertEqual(results.values(), [[705032704, 5 * 10**9]])
+
+    def test_each_function_that_truncates_causes_the_notice(self):
+        item = [2 * 10**9, 2 * 10**9 + 1]
+        functions = {"a compiled function": np.square, "a library's function": np.sum}
+        with tempfile.TemporaryDirectory() as folder:
+            for index, (setup, expression) in enumerate(json.loads(pathlib.Path(__file__).with_name("truncating.json").read_text())):
+                path = pathlib.Path(folder, f"f{index}.py")
+                path.write_text(f"{setup}\ndef f(item): return {expression}")
+                functions[path.read_text()] = runpy.run_path(str(path))["f"]
+            values = askee.map(lambda function: function(item), functions.values(), **LOCAL).values()
+            for (name, function), value in zip(functions.items(), values):
+                _log_once.cache_clear()
+                with self.subTest(name), self.assertLogs("askee.advice"):
+                    self.assertFalse(np.array_equal(value, function(item)))
+                    askee.map(function, [item], **LOCAL)
 
     def test_a_duration_can_be_an_item(self):
         self.assertEqual(askee.map(str, [np.timedelta64(7, "D")], local=True).values(), ["7 days"])

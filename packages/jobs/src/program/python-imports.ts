@@ -2,14 +2,20 @@ import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { decodeText, escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
-import { type Emit, type JobContext, warning } from '../events.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
-import { findPitfalls, type PythonLimits } from './python-limits.ts'
+import {
+  findPitfalls,
+  hasExactIntegers,
+  INTEGER_NOTICE,
+  NO_ADVICE,
+  type PythonLimits,
+} from './python-limits.ts'
 
 /** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
-const IMPORT = /(?:^|;)([ \t]*)(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+([^;\n]+))/gm
+const IMPORT = /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+import\b|import[ \t]+([^;\n]+))/gmu
 
 interface Import {
   /** The top-level module. */
@@ -22,8 +28,9 @@ function importsOf(source: string, { methods }: PythonLimits): Import[] {
   const code = source.replace(NOT_CODE, '""').replace(/\\\r?\n/g, ' ')
   const stated = [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
     (from ?? list ?? '').split(',').flatMap((item) => {
-      const name = /^\s*(\w+)/.exec(item)?.[1]
-      return name === undefined ? [] : [{ name, isConditional: indent !== '' && !statement.startsWith(';') }]
+      const name = /^\s*(\p{IDC}+)/u.exec(item)?.[1]
+      const isConditional = statement.startsWith(':') || (indent !== '' && !statement.startsWith(';'))
+      return name === undefined ? [] : [{ name, isConditional }]
     }),
   )
   const implied = code.split('\n').flatMap((line) =>
@@ -48,19 +55,25 @@ export function findScriptAndImports(
   const folder = dirname(script)
   const files = new Map([[script, true]])
   const seen = new Set<string>()
+  const sources: string[] = []
+  const libraries: string[] = []
+  const wantsAdvice = !readSource(script).includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
     const source = readSource(file)
+    sources.push(source)
     const label = escapeTerminalText(relative(root, file))
     // A string of one word may name a type.
     const code = source.replace(NOT_CODE, (text) =>
       /^["']\w+["']$/.test(text) ? text : text[0] === '#' ? '' : '"…"',
     )
-    for (const text of findPitfalls(code)) emit(warning('advice', `${label} ${escapeTerminalText(text)}`))
+    if (wantsAdvice)
+      for (const text of findPitfalls(code)) emit(warning('advice', `${label} ${escapeTerminalText(text)}`))
     for (const { name, isConditional } of importsOf(source, limits)) {
       const isRequired = isAlwaysRun && !isConditional
       if (seen.has(name)) continue
       const isAvailable = available === null || available.has(name) || name.startsWith('_')
       const local = localModule(folder, name, isAvailable, emit)
+      if (local.length === 0) libraries.push(name)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
       if (local.length > 0 || isAvailable) {
@@ -81,6 +94,7 @@ export function findScriptAndImports(
     inputs,
     limits.formats.filter(({ reader }) => seen.has(reader)),
   )
+  if (wantsAdvice && !hasExactIntegers(sources, libraries)) emit(note('integer-width', INTEGER_NOTICE))
   return [...files.keys()]
 }
 

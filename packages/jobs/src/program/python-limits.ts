@@ -12,6 +12,10 @@ const IMAGES =
   'The runtime cannot read or write JPEG, WebP, AVIF or compressed TIFF. Use PNG, and convert on your computer: Image.open("a.jpg").save("a.png")'
 const INT64 = 'Write np.int64 as the dtype'
 
+/** A script with this comment gets neither the notice nor warnings about pitfalls. */
+export const NO_ADVICE = '# askee: no-advice'
+export const INTEGER_NOTICE = `Note: NumPy's default integer, hash() and sys.maxsize have 32 bits in a task. If integers can exceed 2147483647, write np.int64 as the dtype. To hide this, add "${NO_ADVICE}" to the script.`
+
 const { raw } = String
 /** The start of a call's arguments, which may have one level of parentheses. */
 const ARGUMENTS = raw`(?:[^()]|\([^()]{0,200}\)){0,200}?`
@@ -29,6 +33,8 @@ const MAKES_INTEGERS = [
 export interface PythonLimits {
   /** Code that causes a warning if it matches all `patterns`. The warning quotes the line that the first one matches. */
   readonly pitfalls: readonly { readonly patterns: readonly string[]; readonly advice: string }[]
+  /** Code cannot truncate an integer if it imports only these `modules`, and does not match the pattern `unless`. */
+  readonly exactIntegers: { readonly modules: readonly string[]; readonly unless: string }
   /** Well-known packages that have compiled code, each with an alternative. */
   readonly compiled: Readonly<Record<string, string>>
   /** The package that each of these methods imports. */
@@ -70,6 +76,15 @@ const LIMITS: PythonLimits = {
       advice: `Never load a volunteer's pickle on your computer: it can run any code. ${GUIDE} shows how to use fitted models safely`,
     },
   ],
+  exactIntegers: {
+    modules:
+      `__future__ abc argparse base64 bisect builtins bz2 cmath collections contextlib copy copyreg csv dataclasses
+      datetime decimal enum fileinput fractions functools glob gzip hashlib heapq io itertools json logging lzma math numbers
+      operator os pathlib pprint random re shutil statistics string sys tempfile textwrap time typing unicodedata uuid
+      warnings zlib`.split(/\s+/),
+    // These names depend on the word size, or load code without an import statement, as `askee.Model` does.
+    unless: raw`\b(?:hash|__hash__|maxsize|memoryview|eval|exec|__import__|__builtins__|Model)\b`,
+  },
   compiled: {
     ...forEach('torch torchvision tensorflow keras jax onnxruntime sentence_transformers', NETWORKS),
     ...forEach('transformers tokenizers safetensors', `Use it on your computer. ${NETWORKS}`),
@@ -100,6 +115,12 @@ const LIMITS: PythonLimits = {
 /** @param isDefault whether the runtime is the default one. Which formats another can read is unknown */
 export function pythonLimits(isDefault: boolean): PythonLimits {
   return isDefault ? LIMITS : { ...LIMITS, formats: [] }
+}
+
+/** @param libraries the top-level modules that the sources import, except for each other */
+export function hasExactIntegers(sources: readonly string[], libraries: readonly string[]): boolean {
+  const { modules, unless } = LIMITS.exactIntegers
+  return libraries.every((name) => modules.includes(name)) && !sources.some((source) => source.match(unless))
 }
 
 /** Describes each pitfall in Python code without comments, as the rest of a sentence that starts with the code's name. */

@@ -2,9 +2,30 @@
 
 from __future__ import annotations
 
+import functools
+import logging
 import re
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
+
+_INTEGER_NOTICE = (
+    "Note: NumPy's default integer, hash() and sys.maxsize have 32 bits in a task. If integers can exceed 2147483647, "
+    'write np.int64 as the dtype. To hide this: logging.getLogger("askee.advice").setLevel("ERROR")'
+)
+
+
+def warn_without_raising(text: str) -> None:
+    """Warns about code that may well be correct. Where warnings are errors, the text is logged instead."""
+    try:
+        warnings.warn(text, stacklevel=3)
+    except UserWarning:
+        _log_once(text)
+
+
+@functools.cache
+def _log_once(text: str) -> None:
+    logging.getLogger("askee.advice").warning("%s", text)
 
 
 class Limits:
@@ -23,6 +44,14 @@ class Limits:
             if (found := re.search(first, code)) and all(re.search(pattern, code) for pattern in others):
                 line = code[code.rfind("\n", 0, found.start()) + 1 :].partition("\n")[0]
                 yield line.strip()[:120], rule["advice"]
+
+    def check_integers(self, sources: Iterable[str], libraries: Iterable[str]) -> None:
+        """Logs a notice unless the code, which imports these top-level modules, cannot truncate an integer."""
+        exact = self._table.get("exactIntegers", {})
+        # Pickles name the compiled parts of modules, such as `_operator`.
+        is_known = exact and all(name in exact["modules"] or name.removeprefix("_") in exact["modules"] for name in libraries)
+        if not is_known or re.search(exact["unless"], "\n".join(sources)):
+            _log_once(_INTEGER_NOTICE)
 
     def unreadable(self, paths: Iterable[str], imports: Iterable[str]) -> str | None:
         """Describes the first file that one of the imported modules can read here, but not in a task."""

@@ -19,7 +19,7 @@ from typing import Any
 
 from ._errors import AskeeError
 from ._files import stays_inside
-from ._limits import Limits
+from ._limits import Limits, warn_without_raising
 from ._runtime import Runtime
 from ._session import functions_in
 from ._source import is_outdated
@@ -103,21 +103,27 @@ class Modules:
             # Generated formulas can be nested too deeply to unparse.
             with contextlib.suppress(RecursionError):
                 for line, advice in self.limits.pitfalls(ast.unparse(tree)):
-                    warnings.warn(f"{user} has `{line}`. {advice}", stacklevel=2)
+                    warn_without_raising(f"{user} has `{line}`. {advice}")
 
     def check_types(self, values: Iterable[Any]) -> None:
         """Warns if a variable or argument may be the dtype `int`, which the source text does not show."""
         parts = (part for one in values for part in (itertools.islice(one.values(), 1000) if isinstance(one, dict) else [one]))
         if any(name.startswith(("numpy", "pandas")) for name in self.imports) and any(part is int for part in parts):
             for _, advice in self.limits.pitfalls("dtype=int"):
-                warnings.warn(f"the function gets `int`, perhaps as a dtype. {advice}", stacklevel=2)
+                warn_without_raising(f"the function gets `int`, perhaps as a dtype. {advice}")
+
+    def check_integers(self, names: Iterable[str]) -> None:
+        """:param names: the names that the pickled code uses"""
+        sources = {path: source.decode(errors="replace") for path, source in self.files.items() if isinstance(source, bytes)}
+        own = {"askee", "__main__", *(_module_name(path).partition(".")[0] for path in sources)}
+        self.limits.check_integers([*names, *sources.values()], {name.partition(".")[0] for name in self.imports} - own)
 
     def check_files(self, items: Iterable[str], shared: Iterable[str]) -> None:
         """Refuses items that the imported modules cannot read. Shared files cause a warning, because they may never be read."""
         if problem := self.limits.unreadable(items, self.imports):
             raise AskeeError("askee/cannot-send", f"{problem}. Nothing was sent")
         if problem := self.limits.unreadable(shared, self.imports):
-            warnings.warn(problem, stacklevel=2)
+            warn_without_raising(problem)
 
     def add_package(self, name: str) -> None:
         """Sends a module or package with its data files, and the pure-Python distributions that it requires."""

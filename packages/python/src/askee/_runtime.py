@@ -26,7 +26,7 @@ from ._files import Files, lay_out
 CODE_FOLDER = ".askee"
 SCRIPT = f"{CODE_FOLDER}/main.py"
 GUEST_FILES: Files = {
-    SCRIPT: b"from askee._guest_main import main\n\nmain()\n",
+    SCRIPT: b"# askee: no-advice\nfrom askee._guest_main import main\n\nmain()\n",
     f"{CODE_FOLDER}/askee/__init__.py": b"from ._guest_model import Model\n",
     **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
 }

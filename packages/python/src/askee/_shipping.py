@@ -185,6 +185,9 @@ class _Pickler(pickle.Pickler):
             self.code.add(id(value) if isinstance(value, type) else (type(value), str(getattr(value, "__name__", ""))))
         if isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)):
             return self._definition(value)
+        if callable(value):
+            # A compiled function, such as `np.square`, is pickled by its name alone.
+            self._modules.imports.add(getattr(value, "__module__", None) or type(value).__module__)
         if isinstance(value, types.ModuleType):
             self._modules.require(value.__name__, "the function")
             return _guest.make_module, (value.__name__, [])
@@ -196,6 +199,7 @@ class _Pickler(pickle.Pickler):
             return getattr, (value.__self__, value.__name__)
         if isinstance(value, types.BuiltinFunctionType) and value.__module__:
             self._modules.require(value.__module__, "the function")
+            self.mentioned.add(value.__name__)
         for module, name in GLOBAL_GENERATORS:
             if module in sys.modules and value is getattr(sys.modules[module], name, None):
                 return _guest.module_value, (module, name)
