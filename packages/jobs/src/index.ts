@@ -62,6 +62,7 @@ export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
 export { omitPackages } from './program/python-archive.ts'
+export { describeOmittablePackages } from './program/python-packages.ts'
 export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
 export {

@@ -66,18 +66,19 @@ class Rounds(unittest.TestCase):
     def test_tasks_that_miss_a_package_are_sent_once_more_with_the_whole_library(self):
         script = """
             import dataclasses
-            _runtime._runtimes[None] = dataclasses.replace(_runtime._runtimes[None], is_tailorable=True)
+            table = {"likely": {"sympy": []}, "possible": {"sympy": []}, "exitCode": 121}
+            _runtime._runtimes[None] = dataclasses.replace(_runtime._runtimes[None], omittable=table)
             def store(*args):
                 state.omits = "--omit" in args[-1]
                 return {"module": "", "shared": ""}
             def next_update(self, real=Campaign.next_update):
                 task = real(self)
                 is_missing = task is not None and task.index == 1 and state.omits
-                return dataclasses.replace(task, files={_calls.ANSWER_FILE: _calls.PACKAGE_OMITTED}) if is_missing else task
+                return dataclasses.replace(task, files={}, error="exit code 121", _exit_code=121) if is_missing else task
             plain.PlainRuntime.store, Campaign.next_update = store, next_update
-            round(batch_size=2, idempotency_key="key"); round(batch_size=3); round(batch_size=4)
+            round(batch_size=3); round(batch_size=4); round(batch_size=2, idempotency_key="key")
         """
-        self.assertEqual(campaign_sizes(textwrap.dedent(script)), [4, 3, 1, 2])
+        self.assertEqual(campaign_sizes(textwrap.dedent(script)), [3, 1, 2, 4, 1])
 
     def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
         script = """

@@ -80,12 +80,14 @@ class Snapshots(unittest.TestCase):
             self.assertEqual("--initial-memory-mb" in options, expected)
 
     def test_packages_that_a_job_names_or_depends_on_are_not_omitted(self):
-        def sent(*imports, names=()):
-            return {"sklearn", "scipy", "matplotlib", "sympy"} - set(_tailoring.omitted_packages(imports, names))
+        table = {"likely": {"scipy": ["sklearn"], "matplotlib": ["plot"], "sympy": ["sympy"]}}
+        self.assertEqual(_tailoring.unlikely_packages(table, ["sklearn.svm"], ["plot"]), ["sympy"])
 
-        self.assertEqual((sent("numpy"), sent("sklearn.svm")), (set(), {"sklearn", "scipy"}))
-        self.assertIn("matplotlib", sent("pandas", names=["plot"]))
-        self.assertEqual(len(sent(names=["import_module"])), 4)
+    def test_a_job_without_a_second_attempt_gets_what_its_modules_and_files_may_import(self):
+        table = {"possible": {"scipy": ["sklearn"], "PIL": ["eval"], "sympy": ["sys.path"]}, "codeFile": r"\.py$"}
+        self.assertEqual(_tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]), ["sympy"])
+        self.assertEqual(_tailoring.unreachable_packages(table, ["sys", "path"], {}, []), ["scipy", "PIL"])
+        self.assertEqual(_tailoring.unreachable_packages(table, [], {}, ["a.PY"]), [])
 
     def test_the_cache_is_bounded(self):
         for number in range(14):

@@ -11,7 +11,7 @@ const POLL_PERIOD: Milliseconds = 2000
 export function resendLostBlocks(
   client: ControlClient,
   campaigns: readonly string[],
-  { task, shared }: Pick<CampaignPlan, 'task' | 'shared'>,
+  { task, shared, trimShared }: Pick<CampaignPlan, 'task' | 'shared' | 'trimShared'>,
   inputs: readonly CampaignInput[],
   emit: Emit,
 ): Disposable {
@@ -33,7 +33,10 @@ export function resendLostBlocks(
       silent,
       -1,
     )
-    if (lost.size > 0 && shared !== undefined) await uploadSharedImage(client, shared, silent)
+    if (lost.size === 0) return
+    // A campaign of an earlier version has the whole image.
+    for (const image of [await trimShared?.(), shared])
+      if (image !== undefined) await uploadSharedImage(client, image, silent)
   }
   const report = (error: unknown): void => {
     // The agent may be restarting.

@@ -41,6 +41,8 @@ export interface CampaignPlan {
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
   readonly shared?: SharedImageReader | undefined
+  /** Returns an image to send in place of `shared`. It gives the same results, so tasks are still identified by `shared`. */
+  readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
   readonly work: CampaignTerms
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
@@ -142,7 +144,8 @@ export async function submitCampaign(
   const listed = await sendInputs(client, inputs, emit, inlineBytes)
   const program = 'stored' in task ? task.stored : { module: await sendModule(client, task.module, emit) }
   const check = plan.checker && (await client.putBlock(plan.checker))
-  const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
+  const image = (await plan.trimShared?.()) ?? plan.shared
+  const shared = image && (await uploadSharedImage(client, image, emit))
   beforeSubmit?.()
   emit({ type: 'submitting' })
   const { id } = await client.submit({

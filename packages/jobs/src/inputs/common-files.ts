@@ -197,9 +197,10 @@ export class CommonFiles {
 
   /**
    * The image of the shared files, read from disk on demand; undefined if there are none.
+   * @param replaced other content of the same size for one local file
    * @throws AskeeError `cli/usage` beyond the limits for shared data
    */
-  async image(): Promise<SharedImageReader | undefined> {
+  async image(replaced?: { source: string; bytes: Uint8Array }): Promise<SharedImageReader | undefined> {
     const files = this.#shared
     if (files.length === 0) return undefined
     const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
@@ -220,8 +221,7 @@ export class CommonFiles {
     }
     const parts = [...firsts].map(([path, i]) => ({
       offset: offsets[i] ?? 0,
-      path,
-      size: files[i]?.size ?? 0,
+      ...(path === replaced?.source ? { bytes: replaced.bytes } : { path, size: files[i]?.size ?? 0 }),
     }))
     return assembleSharedData(size, [{ offset: 0, bytes: index }, ...parts])
   }

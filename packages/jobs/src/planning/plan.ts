@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
@@ -9,7 +10,10 @@ import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
-import { findProgram } from '../program/find.ts'
+import { findProgram, type ProgramToRun } from '../program/find.ts'
+import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../program/python-archive.ts'
+import { listUnreachablePackages } from '../program/python-packages.ts'
+import { isDefaultRuntime } from '../program/python-runtime.ts'
 import { readModule } from '../program/read.ts'
 import { CopyRecord } from '../results/copy-record.ts'
 import { ResultDestinations } from '../results/destinations.ts'
@@ -32,6 +36,8 @@ export interface PlannedJob {
   readonly source: Source
   /** The image of the files that all tasks share. */
   readonly shared: SharedImageReader | undefined
+  /** Returns that image without the Python packages that the script cannot import. */
+  readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
   readonly invocation: TaskCommandBuilder
   /** The input and parameter values of each task. */
   readonly definitions: readonly JobDefinition[]
@@ -98,7 +104,7 @@ export async function planJob(
     [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
-  const job = {
+  const whole = {
     program,
     source,
     shared: await common.image(),
@@ -107,6 +113,7 @@ export async function planJob(
     options,
     context,
   }
+  const job = { ...whole, trimShared: createTrimmer(whole, started) }
   if (options.results === undefined && options.return === undefined) return job
   const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
   const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root, copies)
@@ -116,6 +123,20 @@ export async function planJob(
       context.emit(event)
   }
   return { ...job, destinations, context: { ...context, emit } }
+}
+
+function createTrimmer(job: PlannedJob, { module, library, code }: ProgramToRun): PlannedJob['trimShared'] {
+  const source = library[0]?.source
+  const hidesFailure = job.options.okExit?.includes(OMITTED_PACKAGE_EXIT_CODE)
+  if (source === undefined || !isDefaultRuntime(module) || hidesFailure) return undefined
+  const scanned = new Set(code.map((file) => file.source))
+  const sent = listSentFiles({ ...job, context: { ...job.context, emit: () => {} } })
+  const omitted = listUnreachablePackages(
+    [...scanned].map((path) => readFileSync(path, 'utf8')),
+    new Set(sent.map((file) => file.source)).difference(scanned),
+  )
+  if (omitted.length === 0) return undefined
+  return async () => job.invocation.common.image({ source, bytes: await omitPackages(source, omitted) })
 }
 
 /** Makes the options' paths start at `root`. Patterns are resolved when they are expanded. */

@@ -1,9 +1,24 @@
 /** The zip archive with the library of a Python runtime. */
-import { open, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import type { MountedFile } from '../inputs/task-paths.ts'
+import { open, readFile } from 'node:fs/promises'
+import { deflateRawSync } from 'node:zlib'
 
+/** The exit code of a task that imports an omitted package. */
+export const OMITTED_PACKAGE_EXIT_CODE = 121
 const LOCAL_HEADER_BYTES = 30
+/** The source of an omitted module. It exits, because the task could catch an exception and give another answer. */
+const STUB = String.raw`import posix
+try: posix.write(2, "{0} was not sent to volunteers. Add this line to your code: import {0}\n".format(__name__.split(".")[0]).encode())
+finally: posix._exit(${OMITTED_PACKAGE_EXIT_CODE})`
+/** The header of a `.pyc` file of Python 3.15. */
+const PYC_HEADER = '520e0d0a'.padEnd(32, '0')
+/**
+ * The bytes before and after the string's length and content in Python 3.15's
+ * `marshal.dumps(compile('exec("…")', "", "exec").replace(co_linetable=b"", co_name="", co_qualname=""), 2)`.
+ */
+const EXEC_CODE = [
+  '6300000000000000000000000003000000000000007318000000800000005c001f00510032010000000000001d0050072100280100000075',
+  '2801000000750400000065786563280000000073000000007500000000750000000075000000000100000073000000007300000000',
+] as const
 
 interface ZipEntry {
   readonly name: string
@@ -33,23 +48,26 @@ export async function listZipEntries(path: string): Promise<ZipEntry[]> {
 }
 
 /**
- * Returns the default runtime's library with zeros in place of these packages, as a copy in `folder`. Zeros cost almost nothing
- * to send, and the other files must keep their offsets, because a snapshot of the interpreter holds the archive's directory.
+ * Returns the default runtime's archive with stubs in place of these packages' modules, and zeros in place of their data. Both cost
+ * almost nothing to send. Every file keeps its offset, because a snapshot of the interpreter holds the archive's directory.
  */
-export async function omitPackages(
-  library: readonly MountedFile[],
-  packages: readonly string[],
-  folder: string,
-): Promise<readonly MountedFile[]> {
-  const original = library[0]?.source
-  if (original === undefined || packages.length === 0) return library
-  const [archive, omitted] = [await readFile(original), new Set(packages)]
-  for (const { name, offset, storedBytes } of await listZipEntries(original)) {
-    if (!omitted.has(name.split('/')[0] ?? '')) continue
+export async function omitPackages(path: string, packages: readonly string[]): Promise<Uint8Array> {
+  const [archive, omitted, stub] = [await readFile(path), new Set(packages), compileStub()]
+  for (const { name, offset, storedBytes } of await listZipEntries(path)) {
+    const isModule = name.endsWith('.pyc')
+    if (!omitted.has(name.split('/')[0] ?? '') || (isModule && storedBytes < stub.byteLength)) continue
     const header = LOCAL_HEADER_BYTES + archive.readUInt16LE(offset + 26) + archive.readUInt16LE(offset + 28)
-    archive.fill(0, offset, offset + header + storedBytes)
+    // zipimport needs only the header's signature, and ignores what follows the compressed stream.
+    archive.fill(0, isModule ? offset + 4 : offset, offset + header + storedBytes)
+    if (isModule) archive.set(stub, offset + LOCAL_HEADER_BYTES)
   }
-  const source = join(folder, 'library.zip')
-  await writeFile(source, archive)
-  return library.map((file) => (file.source === original ? { ...file, source } : file))
+  return archive
+}
+
+/** Returns the stub as a deflate stream. It is not compressed, so that its bytes do not depend on the version of zlib. */
+function compileStub(): Uint8Array {
+  const length = Buffer.alloc(4)
+  length.writeUInt32LE(STUB.length)
+  const [before, after] = [Buffer.from(PYC_HEADER + EXEC_CODE[0], 'hex'), Buffer.from(EXEC_CODE[1], 'hex')]
+  return deflateRawSync(Buffer.concat([before, length, Buffer.from(STUB), after]), { level: 0 })
 }

@@ -57,6 +57,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     ...prepared,
     program,
     shared,
+    trimShared: job.trimShared,
     work,
     checker,
     areCeilings,

@@ -16,7 +16,7 @@ from ._comparison import Comparison, Sample
 from ._errors import AskeeError
 from ._files import Files, size_of, user_files
 from ._guest import get_precision
-from ._guest_main import ANSWER_FILE, CALL_RAISED, PACKAGE_OMITTED, RUN_SEPARATELY
+from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from ._history import history_of, remember
 from ._inputs import read_input
 from ._interrupts import reporting_interrupts
@@ -27,7 +27,7 @@ from ._request import Options, Submitter
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
 from ._snapshot import snapshot_files
-from ._tailoring import missed_package, omitted_packages, store_options
+from ._tailoring import missed_package, store_options, unlikely_packages, unreachable_packages
 
 #: A batch with more input than this is split.
 _BATCH_BYTES = 16 * 1024 * 1024
@@ -129,6 +129,7 @@ class Calls:
         self._shipment.precision = job.precision
         self._rounds: collections.deque[_Round] = collections.deque()
         self._count, self._fuel = len(items), 0
+        self._has_missed_package = False
         if not items:
             return
         if job.seed is None:
@@ -226,7 +227,8 @@ class Calls:
                 unsent = [*current.separate, *(item for batch in current.incomplete for item in batch.items)]
                 return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in unsent]
             if current.incomplete:
-                self._send(current.incomplete, current.splits)
+                # The order is part of the work that an idempotency key stands for.
+                self._send(sorted(current.incomplete, key=lambda one: one.items[0].index), current.splits)
                 current.incomplete = []
             while current.separate and self._submitter is not None:
                 count = int(self._submitter.plan["maxTasks"])
@@ -236,8 +238,9 @@ class Calls:
             return []
         batch = current.batches[task.index]
         self._fuel += task._fuel
-        if current.omits_packages and task.error is None and task.files.get(ANSWER_FILE) == PACKAGE_OMITTED:
+        if current.omits_packages and self._runtime.omittable and task._exit_code == self._runtime.omittable["exitCode"]:
             missed_package.set()
+            self._has_missed_package = True
             current.incomplete.append(batch)
             return []
         if task.error is None or (task._exit_code == CALL_RAISED and ANSWER_FILE in task.files):
@@ -319,16 +322,24 @@ class Calls:
             return files
         return {**files, **snapshot_files(self._runtime, self._shipment.modules.imports, self._names, files, self._may_skip_snapshot)}
 
+    def _omitted_packages(self) -> list[str]:
+        table, modules = self._runtime.omittable, self._shipment.modules
+        if table is None or self._has_missed_package:
+            return []
+        if self._options.idempotency_key is None:
+            return unlikely_packages(table, modules.imports, self._names)
+        # This job may have to finish without the process that would send a second attempt.
+        files = [*self._files, *map(str, self._shipment.item_files)]
+        return unreachable_packages(table, modules.imports | self._names, modules.files, files)
+
     def _send(self, batches: list[_Batch], splits: int) -> None:
         submitter, runtime = self._submitter, self._runtime
         if submitter is None:
             self._rounds.append(_Round(batches, splits))
             return
         shared = self._sandbox_files(self._shared_values(batches))
-        imports = self._shipment.modules.imports
-        # A job with an idempotency key must not depend on earlier jobs, and may have to finish without this process.
-        omitted = omitted_packages(imports, self._names) if runtime.is_tailorable and self._options.idempotency_key is None else []
-        tailoring = store_options(omitted, imports, shared) if runtime.is_tailorable else []
+        omitted = self._omitted_packages()
+        tailoring = store_options(omitted, self._shipment.modules.imports, shared) if runtime.omittable else []
 
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 

@@ -11,7 +11,6 @@ import pickle
 import sys
 import time
 import warnings
-import zipimport
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -24,12 +23,9 @@ from ._guest_state import Snapshot, copy_call, is_iterator, reachable
 ANSWER_FILE = ".askee-answer"
 #: The content of that file if each call of the batch needs a task of its own.
 RUN_SEPARATELY = b"run separately"
-#: Its content if the task has tried to read a package that was omitted from the library.
-PACKAGE_OMITTED = b"package omitted"
 #: The exit code of a task in which a call raised an exception, so that the queue counts the task as failed.
 CALL_RAISED = 70
 MAX_WARNINGS = 100
-_LIBRARY_FOLDER = "/usr/local/lib/"
 #: Only this many generators in variables are checked for use by several calls, because there may be one for each item.
 _MAX_GENERATORS = 16
 #: The sandbox's descriptors after the standard streams and the root folder.
@@ -44,7 +40,6 @@ class SharedState(Exception):
 
 def main() -> None:
     path = os.path.abspath(ANSWER_FILE)
-    _end_at_omitted_packages(path)
     sys.meta_path.insert(0, _ImportHook(lambda name: name == "matplotlib", _unpack_matplotlib_data, lambda _: None))
     try:
         batch = Batch(sys.stdin.buffer.read())
@@ -64,23 +59,6 @@ def main() -> None:
         atexit._run_exitfuncs()
         os._exit(code)
     sys.exit(code)
-
-
-def _end_at_omitted_packages(answer_path: str) -> None:
-    """An omitted package is zeros in the library's archive. The task ends there, because its code could catch an `ImportError`."""
-    read: Any = vars(zipimport).get("_get_data")
-
-    def read_or_end(archive: str, *entry: Any) -> Any:
-        try:
-            return read(archive, *entry)
-        except zipimport.ZipImportError:
-            if not archive.startswith(_LIBRARY_FOLDER):
-                raise
-            with open(answer_path, "wb") as file:
-                file.write(PACKAGE_OMITTED)
-            os._exit(0)
-
-    vars(zipimport).update(_get_data=read_or_end)
 
 
 def _advance_clock(seconds: float, nanoseconds: int = 0) -> None:

@@ -54,8 +54,8 @@ class Runtime:
     snapshots: str | None = None
     #: Which calls are compared with a native run; None if the command is too old to compare them.
     sampling: Mapping[str, Any] | None = None
-    #: Whether `store` accepts the options of `_tailoring`.
-    is_tailorable: bool = False
+    #: The table for `_tailoring`; None if `store` does not accept its options.
+    omittable: Mapping[str, Any] | None = None
     #: The table for `Limits`.
     limits: Mapping[str, Any] | None = None
 
@@ -92,7 +92,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset(found["modules"])
-            optional = found.get("snapshots"), found.get("sampling"), found.get("tailorable", False), found.get("limits")
+            optional = found.get("snapshots"), found.get("sampling"), found.get("omittable"), found.get("limits")
             _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
         return _runtimes[name]
 

@@ -2,27 +2,14 @@
 
 from __future__ import annotations
 
+import re
 import threading
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 from ._files import Files
 from ._snapshot import added_memory
 
-_PLOTTING = "matplotlib mpl_toolkits pylab seaborn plot plotting hist boxplot from_estimator from_predictions"
-#: Groups of large packages, each with the other imports and names that need it. A gap here costs a second attempt, never a result.
-_GROUPS = {
-    "sympy mpmath": "",
-    "matplotlib mpl_toolkits seaborn fontTools": _PLOTTING,
-    "PIL": f"{_PLOTTING} reportlab pypdf openpyxl read_excel to_excel ExcelFile ExcelWriter load_sample_image load_sample_images",
-    "reportlab pypdf": "",
-    "openpyxl xlsxwriter xlrd": "read_excel to_excel ExcelFile ExcelWriter",
-    "networkx": "",
-    "statsmodels patsy formulaic": "seaborn",
-    "sklearn": "",
-    "scipy pandas narwhals": "sklearn statsmodels patsy formulaic seaborn networkx sympy",
-}
-#: Code with one of these names may import anything.
-_DYNAMIC = frozenset(("import_module", "__import__", "exec"))
 #: With a larger snapshot, a task outgrows the default initial memory of 128 MiB, of which the interpreter takes 40.
 _LARGE_SNAPSHOT_BYTES = 80 * 1024 * 1024
 
@@ -30,12 +17,25 @@ _LARGE_SNAPSHOT_BYTES = 80 * 1024 * 1024
 missed_package = threading.Event()
 
 
-def omitted_packages(imports: Iterable[str], names: Iterable[str]) -> list[str]:
+def unlikely_packages(table: Mapping[str, Any], imports: Iterable[str], names: Iterable[str]) -> list[str]:
     """Returns the packages that a job with these imports, and with these names in its code, is unlikely to import."""
     used = {*names, *(name.partition(".")[0] for name in imports)}
-    if missed_package.is_set() or used & _DYNAMIC:
+    return [] if missed_package.is_set() else [package for package, words in table["likely"].items() if used.isdisjoint(words)]
+
+
+def unreachable_packages(table: Mapping[str, Any], names: Iterable[str], modules: Files, files: Iterable[str]) -> list[str]:
+    """
+    Returns the packages that a job cannot import. The choice does not depend on earlier jobs.
+
+    :param names: its imports, and the words in its pickled code
+    :param files: the paths of its files, other than those of `modules`
+    """
+    sources = {path: file for path, file in modules.items() if path.endswith(".py")}
+    if any(re.search(table["codeFile"], path, re.IGNORECASE) for path in (*files, *(modules.keys() - sources.keys()))):
         return []
-    return [one for group, users in _GROUPS.items() if used.isdisjoint(f"{group} {users}".split()) for one in group.split()]
+    texts = [*names, *((file if isinstance(file, bytes) else file.read_bytes()).decode(errors="replace") for file in sources.values())]
+    used = {word for text in texts for word in re.findall(r"\w+", text)}
+    return [package for package, words in table["possible"].items() if not any(used.issuperset(word.split(".")) for word in words)]
 
 
 def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> list[str]:

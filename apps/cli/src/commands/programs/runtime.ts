@@ -1,10 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
   compareValues,
+  describeOmittablePackages,
   findRuntime,
   type InterpreterRuntime,
   type JobContext,
@@ -81,9 +79,9 @@ async function show(options: RuntimeOptions): Promise<void> {
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options, context))
     const { module: path, args, env, snapshots } = runtime
-    // Whether `--omit` and `--initial-memory-mb` apply.
-    const tailorable = options.runtime === undefined
-    return printJson({ path, args, env, snapshots, tailorable, sampling: SAMPLING, ...contents, ...stored })
+    // `--omit` and `--initial-memory-mb` apply only to the default runtime.
+    const omittable = options.runtime === undefined ? describeOmittablePackages() : undefined
+    return printJson({ path, args, env, snapshots, omittable, sampling: SAMPLING, ...contents, ...stored })
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
@@ -97,18 +95,17 @@ async function store(
 ): Promise<object> {
   const client = createClient(options)
   const { emit } = context
-  const { omit = [], initialMemoryMb } = options
-  const scratch = await mkdtemp(join(tmpdir(), 'askee-library-'))
-  await using _removal = { [Symbol.asyncDispose]: () => rm(scratch, { recursive: true, force: true }) }
+  const { omit, initialMemoryMb } = options
   const files = {
     names: options.files ?? [],
-    library: await omitPackages(runtime.library, omit, scratch),
+    library: runtime.library,
     inlineBytes: 0,
     followLinks: options.followLinks,
     ...legacyPythonOptions(options.files),
   }
   const common = await CommonFiles.find(files, context)
-  const image = await common.image()
+  const source = runtime.library[0]?.source ?? ''
+  const image = await common.image(omit && { source, bytes: await omitPackages(source, omit) })
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
   const task = await readAndPrepareModule(
     runtime.module,
