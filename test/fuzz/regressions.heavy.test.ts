@@ -23,6 +23,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a restored machine presents its personality before it offers to work', 526920803],
   ['an accusation reaches the node to which the standing has moved', 478],
   ["audits that an own machine can repeat leave the referee's other CPUs free", 1295908164],
+  ['a task that timed out on the fastest node is not repeated on a slower one', 1023794047],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -4,6 +4,7 @@ import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import { hasCredibleFailure } from '../src/coordinator/leases/failures.ts'
 import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
 import type { EventOf } from '../src/coordinator/state/events.ts'
 import type { LeaseRecord } from '../src/coordinator/state/state.ts'
@@ -144,6 +145,23 @@ describe('failing tasks', () => {
     })
     campaign.run(MINUTE).remove('n0' as NodeId, 'disconnected')
     expect(campaign.run(4 * HOUR).reasons).toHaveLength(8)
+  })
+
+  it.for([
+    ['the fastest node timed out', {}, true],
+    ['another node is as fast', { otherSpeed: 2 }, false],
+    ["another node's speed is unknown", { otherSpeed: undefined }, false],
+    ['it ran out of memory', { code: 'fault/host-memory' }, false],
+    ['the referee refuted the last report', { lastFailureReport: 'refuted' }, false],
+    ['the job tolerates a liar', { f: 1 }, false],
+  ] as const)('CMP-19 weigh a single report if %s', ([, changes, isCredible]) => {
+    const defaults = { f: 0, otherSpeed: 1, code: 'fault/wall-time', lastFailureReport: 'confirmed' } as const
+    const { f, otherSpeed, code, lastFailureReport } = { ...defaults, ...changes }
+    const driver = createRefereedCampaign('ab', { f, count: 1 })
+    const nodes = { a: { verified: true, speed: 2 }, b: { verified: true, speed: otherSpeed } }
+    const state = { ...driver.state, nodes, referee: { lastFailureReport } }
+    const task = { attempts: { failures: { a: { code } }, tried: { a: { failures: 4 } } } }
+    expect(hasCredibleFailure(state as never, task as never)).toBe(isCredible)
   })
 
   it.for(['fault/wall-time', 'fault/host-memory'])(

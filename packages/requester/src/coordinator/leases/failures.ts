@@ -88,8 +88,8 @@ export function isReportedFailing(
 }
 
 /**
- * Whether credible nodes have established that the task fails. Time and memory depend on the machine, so one node never
- * suffices. A failure that may be transient must have recurred.
+ * Whether credible nodes have established that the task fails. Time and memory depend on the machine, so one node suffices
+ * only if it is the fastest and ran out of time. A failure that may be transient must have recurred.
  */
 export function hasCredibleFailure(state: CoordinatorState, task: TaskRecord): boolean {
   const { nodes, config } = state
@@ -101,7 +101,20 @@ export function hasCredibleFailure(state: CoordinatorState, task: TaskRecord): b
       !isVolunteerLimitCode(failures?.[id]?.code ?? ''),
   )
   const attempts = reporters.reduce((sum, id) => sum + (tried[id]?.failures ?? 0), 0)
-  return attempts >= MAX_ATTEMPTS_PER_NODE && countVoters(state, reporters) > Math.max(1, config.f)
+  const voters = countVoters(state, reporters)
+  if (attempts < MAX_ATTEMPTS_PER_NODE || voters <= config.f) return false
+  if (voters > 1) return true
+  return (
+    state.referee.lastFailureReport === 'confirmed' &&
+    reporters.some((id) => classifyFailure(failures?.[id]?.code ?? '') === 'time' && isFastest(state, id))
+  )
+}
+
+/** Whether other nodes are present, and each of them has been measured as slower. */
+function isFastest({ nodes, present }: CoordinatorState, id: NodeId): boolean {
+  const speed = nodes[id]?.speed ?? 0
+  for (const other of present) if (other !== id && (nodes[other]?.speed ?? speed) >= speed) return false
+  return present.size > 1
 }
 
 export function hasCredibleAnswer(state: CoordinatorState, task: TaskRecord): boolean {
