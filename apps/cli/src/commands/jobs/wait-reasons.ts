@@ -49,7 +49,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
     INVITE,
   ],
   'referee-queue': [
-    'their turn to be verified on this computer',
+    'a turn to be verified on this computer',
     'Restart the agent with a higher --referee-cpus, or invite more machines',
     INVITE,
   ],
@@ -117,8 +117,13 @@ const ADVANCING: ReadonlySet<TaskGroup['reason']> = new Set([
   'next-step',
 ])
 
-/** Whether no volunteer works on the job, and more holds it up than its last verifications. */
-export function isStalled({ tasks }: JobWaitsView): boolean {
+/** Tasks of a healthy job also wait for these, for example while a slow computer compiles the program. */
+const ROUTINE: ReadonlySet<TaskGroup['reason']> = new Set(['other-work', 'cpu', 'referee', 'referee-queue'])
+const MAX_ROUTINE_WAIT_MS = 30_000
+
+/** Whether no volunteer works on the job, and more holds it up than its last verifications or a short routine wait. */
+export function isStalled({ tasks }: JobWaitsView, msSinceAnswer: number): boolean {
+  if (msSinceAnswer < MAX_ROUTINE_WAIT_MS && tasks.every(({ reason }) => ROUTINE.has(reason))) return false
   return (
     tasks.some(({ reason }) => reason !== 'referee') && !tasks.some(({ reason }) => ADVANCING.has(reason))
   )

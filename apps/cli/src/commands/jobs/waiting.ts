@@ -64,6 +64,7 @@ async function report(
   const describe = createProgressFormatter()
   let nextStallCheck = FIRST_STALL_CHECK_MS
   let answersBefore = 0
+  let answeredAt = 0
   let nextPathPoll = PATH_POLL_MS
   const reported = new Set<string>()
   const noteOnce = (key: string, text: string): void => {
@@ -94,7 +95,11 @@ async function report(
     if (first !== undefined && elapsed >= nextStallCheck) {
       nextStallCheck = elapsed + STALL_CHECK_MS
       const answers = campaigns.reduce((sum, one) => sum + one.accepted + one.provisional, 0)
-      const stall = answers > answersBefore ? undefined : await describeStall(client, awaited, first)
+      const hasAdvanced = answers > answersBefore
+      if (hasAdvanced) answeredAt = elapsed
+      const stall = hasAdvanced
+        ? undefined
+        : await describeStall(client, awaited, first, elapsed - answeredAt)
       answersBefore = answers
       signal.throwIfAborted()
       if (stall !== undefined)
@@ -123,12 +128,13 @@ async function describeStall(
   client: ControlClient,
   awaited: AwaitedCampaigns,
   campaign: CampaignSummaryView,
+  msSinceAnswer: number,
 ): Promise<{ key: string; text: string } | undefined> {
   const { id, accepted, transfers, admission, volunteers } = campaign
   const site = accepted === 0 && (await describeAwaitedSite(client, awaited, campaign))
   if (site) return { key: 'site', text: site }
   const waits = hasAgentFeature(await client.status(undefined, 0), 'waits') && (await client.jobWaits(id))
-  if (waits && waits.machines.length > 0 && isStalled(waits))
+  if (waits && waits.machines.length > 0 && isStalled(waits, msSinceAnswer))
     return {
       key: [...waits.tasks, ...waits.machines].map(({ reason }) => reason).join(),
       text: `${shortId(id)} has:\n${formatWaits(shortId(id), waits)}\n${formatWhyHint(id)}`,
