@@ -15,7 +15,7 @@ const COPIES: Readonly<Record<string, string>> = {
   'packages/python/pyproject.toml': '^version = "',
   'apps/agent/src/version.ts': "AGENT_VERSION = '",
   'packages/sandbox/src/native/shipped.ts': "NATIVE_VERSION = '",
-  'README.md': 'dist/askee-',
+  '{README,docs/install}.md': 'dist/askee-',
 }
 
 for (const [pattern, prefix] of Object.entries(COPIES)) {

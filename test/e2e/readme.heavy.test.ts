@@ -6,8 +6,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 
 const readme = readFileSync('README.md', 'utf8')
 const firstTable = /(?:^\|.*\n)+/m.exec(readme) as RegExpExecArray
-/** The last command before the table, without the installation. */
-const start = [...readme.slice(0, firstTable.index).matchAll(/^npm ci && (.*)$/gm)].at(-1)?.[1] ?? ''
+/** The first command, without the installation. */
+const start = /^npm ci && (.*)$/m.exec(readme)?.[1] ?? ''
 const commands = [...firstTable[0].matchAll(/`([^`]*)` \|$/gm)].map(([, command]) => command ?? '')
 
 function isGroupRunning(leader: number): boolean {

@@ -11,7 +11,8 @@ import { Machines, type Running } from './machines.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
-const SECTION = /^## Use two computers$(.*?)^## /ms.exec(README)?.[1] ?? ''
+const GUIDE = readFileSync(join(ROOT, 'docs/install.md'), 'utf8')
+const SECTION = /^## Use two computers$(.*?)^## /ms.exec(GUIDE)?.[1] ?? ''
 const COMMANDS = SECTION.match(/^askee .*/gm) ?? []
 const CODE = /\w{4}-\w{4}-\w{4}/
 const HOSTS = { desk: 'public1', attic: 'public2', neighbor: 'public3' } as const
@@ -91,7 +92,7 @@ describe.skipIf(SimulatedInternet.skipReason())('two computers in a home', () =>
     expect(await finish(asked, 3)).toContain('no agent answers')
   })
 
-  it("CLI-3 DSK-9 the README's six commands run a C program on the other computer, and on no neighbor", async () => {
+  it("CLI-3 DSK-9 the guide's six commands run a C program on the other computer, and on no neighbor", async () => {
     expect(COMMANDS).toHaveLength(6)
     const [pair = '', joinDesk = '', resume = '', create = '', compile = '', run = ''] = COMMANDS
     await at.run('neighbor', 'askee start')

@@ -119,11 +119,12 @@ print(askee.map(find, ["mpmath", "json", "absent"], batch_size=1, compare="off")
     expect(run, run.stderr).toMatchObject({ code: 0, stdout: '10.0\n' })
   })
 
-  it("WSM-8 runs the README's example on one volunteer", async () => {
+  it("WSM-8 runs the installation guide's example on one volunteer", async () => {
     await Promise.all([liar, ...honest.slice(1)].map((volunteer) => volunteer.stop()))
     const [, code = ''] =
-      /```python\n(.*?)```/s.exec(readFileSync(join(PYTHON_PACKAGE_DIRECTORY, '../../README.md'), 'utf8')) ??
-      []
+      /```python\n(.*?)```/s.exec(
+        readFileSync(join(PYTHON_PACKAGE_DIRECTORY, '../../docs/install.md'), 'utf8'),
+      ) ?? []
     writeFileSync(at('readme.py'), code)
     symlinkSync(at('requester'), at('researcher'))
     const here = code.replace(/askee\.map\((.*), data=.*/, 'list(map($1))')

@@ -7,6 +7,7 @@ export interface Step {
 }
 
 const README = readFileSync(new URL('../../README.md', import.meta.url), 'utf8')
+const GUIDE = readFileSync(new URL('../../docs/install.md', import.meta.url), 'utf8')
 
 /** `start TEXT COMMAND…` leaves a command running once it has printed the text, and fails if it ends before. */
 export const SHELL_FUNCTIONS = `start() {
@@ -37,16 +38,20 @@ export const FURTHER_STEPS: readonly Step[] = [
     network: 'host',
   },
   {
-    name: 'ask for work, and give it',
+    name: 'run a job',
     script: quote(/^askee .* --data .*/gm)
       .map((line) => line.replace(/^askee join.*/, "echo yes | script -qec '$&' /dev/null"))
+      .concat('grep -x "askee 1" answers/LICENSE-MIT.out')
       .join('\n'),
   },
   // It uses npm's cache. Without a network there is no Electron, so the packages open the browser.
   { name: 'npm run installer', script: 'npm run installer -- linux --uncompressed' },
   {
     name: 'install from git',
-    script: `rm -r ~/.local/{bin,lib}; clone=$PWD; cd\n${quote(/(?<=`)npm install -g [^`]*git\+file[^`]*/g)
+    script: `rm -r ~/.local/{bin,lib}; clone=$PWD; cd\n${quote(
+      /(?<=`)npm install -g [^`]*git\+file[^`]*/g,
+      GUIDE,
+    )
       .map((line) => withPrefix(line.replace('/path/to/clone', '$clone')))
       .join('\n')}`,
     network: 'host',
@@ -55,10 +60,10 @@ export const FURTHER_STEPS: readonly Step[] = [
   { name: 'update from 0.4.0', script: '. test/stock/update.sh', network: 'host' },
 ]
 
-/** Returns the README's commands that match a pattern. */
-function quote(pattern: RegExp): string[] {
-  const commands = README.match(pattern)
-  if (commands === null) throw new Error(`README.md has no command that matches ${pattern}`)
+/** Returns a page's commands that match a pattern. */
+function quote(pattern: RegExp, page: string = README): string[] {
+  const commands = page.match(pattern)
+  if (commands === null) throw new Error(`the page has no command that matches ${pattern}`)
   return commands
 }
 
