@@ -1,44 +1,139 @@
-import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { type ControlClient, createControlClient } from '@askee/client'
 import { benchmarkSize } from '@askee/core/testing'
+import { renderQrPng } from '@askee/discovery/pictures'
+import { submitLongCampaign } from '../desktop/campaign.ts'
 import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
 import { DesktopTestMachine } from '../desktop/machine.ts'
-import { installDebianPackages } from '../desktop/packages.ts'
-import { AppPageDriver } from '../desktop/page.ts'
-import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
-import { readProcFile } from './cpu-time.ts'
+import { TrayMenuDriver } from '../desktop/menu.ts'
+import { copyBuiltApp } from '../desktop/packages.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
+import { type AppUsage, ASKEE, BenchApp } from './desktop-app.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-const APP = join(ROOT, 'apps/desktop/build')
-const SOURCE = join(ROOT, 'apps/cli/src/main.ts')
-const ASKEE = [process.execPath, join(ROOT, 'apps/cli/bin/askee.js')]
+const APP = fileURLToPath(new URL('../../apps/desktop/build', import.meta.url))
 const PURPOSE = 'Finding prime numbers for a school'
 /** Number of app starts that are timed. Every second one has a cold page cache. */
 const STARTS = benchmarkSize(10, 1)
-/** How long to wait after a start for the app's background work to finish. */
-const SETTLE_MS = benchmarkSize(40_000, 500)
-const IDLE_MS = benchmarkSize(120_000, 100)
-/** Linux counts CPU time in hundredths of a second. */
-const TICK_MS = 10
+/** The wait after a start or a task. Spare sandboxes end after 30 s, and the agent frees its garbage after 10 idle seconds. */
+const SETTLE_MS = benchmarkSize(35_000, 500)
+/** How long the idle app's CPU time is counted. */
+const IDLE_MS = benchmarkSize(60_000, 100)
+const LEAK_MIB = 300
 
-interface Usage {
-  /** Proportional set size in MiB: shared pages are divided among the processes that use them. */
-  readonly memory: number
-  readonly agentMemory: number
-  /** CPU time so far, in milliseconds. */
-  readonly cpuTime: number
+interface Desktop {
+  readonly machine: DesktopTestMachine
+  readonly requester: InProcessAgent
+  readonly invitation: { readonly link: string; readonly code: string }
 }
 
-/**
- * Runs the desktop app on a virtual screen. Measures the time until the consent screen appears (DSK-1), and the memory and
- * CPU time of the tray icon and the agent while idle (M-13).
- */
-export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkResult[]> {
+/** DSK-1: measures the time from the app's first start until its consent screen appears. */
+export function measureDesktopStart(log: ProgressLogger): Promise<BenchmarkResult[]> {
+  return withDesktop(log, async (desktop) => {
+    log('DSK-1: from a double click on an invitation to its consent screen …')
+    const times: number[] = []
+    for (let index = 0; index < STARTS; index++) {
+      if (index % 2 === 1) dropPageCache()
+      times.push(await timeStart(desktop, ASKEE))
+    }
+    const control = await timeStart(desktop, [
+      'sh',
+      '-c',
+      `sleep ${benchmarkSize(5, 0)}; exec "$0" "$@"`,
+      ...ASKEE,
+    ])
+    log(`  ${times.map((seconds) => `${seconds.toFixed(1)} s`).join(', ')}`)
+    return [
+      {
+        id: 'DSK-1',
+        what: 'from a double click on an invitation to its consent screen, where Askee was never started, the slowest start',
+        value: Math.max(...times),
+        unit: 's',
+        least: 5,
+        aim: 3,
+        better: 'lower',
+        references: [],
+        control: { what: 'its agent started 5 s late', value: control },
+      },
+    ]
+  })
+}
+
+/** M-13: measures the private memory of the idle app and its agent, after a start and after use, and their CPU time. */
+export function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkResult[]> {
+  return withDesktop(log, async (desktop) => {
+    const { machine } = desktop
+    const program = await copyBuiltApp(machine)
+    const menu = new TrayMenuDriver(machine, join(program, '../resources'))
+    log('M-13: the app after a start without a window …')
+    const startedAt = performance.now()
+    const app = new BenchApp(machine, ['--hidden'], { program })
+    await app.waitForAgent()
+    const startingPercent = (100 * app.usage().cpuTime) / (performance.now() - startedAt)
+    await sleep(SETTLE_MS)
+    const started = app.usage()
+    log(`  ${started.summary}`)
+
+    log('M-13: the app after one scan and one task …')
+    await scanAndRunTask(desktop, app, menu)
+    // Other apps do not change this one's private memory, so the reference and the control run while it settles.
+    const bareApp = new BenchApp(machine, [writeBareApp(machine.shared)])
+    const [leaking] = await Promise.all([measureLeakingApp(machine), sleep(SETTLE_MS)])
+    const { cpuTime } = app.usage()
+    await sleep(IDLE_MS)
+    const [used, bare] = [app.usage(), bareApp.usage()]
+    log(`  ${used.summary}`)
+    return [
+      ...memoryResults('after a start', started, bare, leaking),
+      ...memoryResults('after one scan and one task', used, bare, leaking),
+      {
+        id: 'M-13',
+        what: 'CPU time of the idle app with its agent, as a share of one core',
+        value: (100 * (used.cpuTime - cpuTime)) / IDLE_MS,
+        unit: '%',
+        least: 1,
+        aim: 0.3,
+        better: 'lower',
+        references: [],
+        control: { what: 'while it starts', value: startingPercent },
+      },
+    ]
+  })
+}
+
+function memoryResults(when: string, usage: AppUsage, bare: AppUsage, leaking: AppUsage): BenchmarkResult[] {
+  const common = { id: 'M-13', unit: 'MB', better: 'lower' } as const
+  const control = `the agent leaves a process of ${LEAK_MIB} MB running`
+  return [
+    {
+      ...common,
+      what: `private memory of the idle agent with all its processes, ${when}`,
+      value: usage.agentMemory,
+      least: 100,
+      aim: 50,
+      references: [],
+      control: { what: control, value: leaking.agentMemory },
+    },
+    {
+      ...common,
+      what: `private memory of the app with its agent and no window, ${when}`,
+      value: usage.memory,
+      least: 300,
+      aim: 150,
+      references: [{ what: 'the same Electron with an icon and nothing else', value: bare.memory }],
+      control: { what: control, value: leaking.memory },
+    },
+  ]
+}
+
+/** Runs a benchmark on a virtual screen, with a project that has an invitation. Ends every app that it has started. */
+async function withDesktop(
+  log: ProgressLogger,
+  measure: (desktop: Desktop) => Promise<BenchmarkResult[]>,
+): Promise<BenchmarkResult[]> {
   const missing = desktopTestSkipReason()
   if (missing !== undefined) {
     log(`the desktop app was not measured: ${missing}`)
@@ -48,206 +143,69 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
   const machine = new DesktopTestMachine()
   try {
     const requester = await mesh.start('requester')
-    const { link } = await requester.client.createInvitation({
+    const invitation = await requester.client.createInvitation({
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
     })
     // The first call downloads Electron, which must not count as a start.
     obtainTestElectron()
     await machine.waitUntilReady()
-    log('DSK-1: from a double click on an invitation to its consent screen …')
-    const opened: { seconds: number; memory: number }[] = []
-    for (let index = 0; index < STARTS; index++) {
-      if (index % 2 === 1) dropPageCache()
-      opened.push(await open(machine, link))
-    }
-    const control = await open(machine, link, [
-      'sh',
-      '-c',
-      `sleep ${benchmarkSize(5, 0)}; exec "$0" "$@"`,
-      process.execPath,
-      SOURCE,
-    ])
-    log(`  ${opened.map(({ seconds }) => `${seconds.toFixed(1)} s`).join(', ')}`)
-
-    log('M-13: an icon and nothing else …')
-    const bare = await idle(new BenchApp(machine, [bareApp(machine.shared)]), 0)
-    log('M-13: the installed app with one consent and one peer, without a window …')
-    await installDebianPackages(machine)
-    const app = new BenchApp(machine, ['--hidden'], 'installed')
-    const startedAt = performance.now()
-    await waitForCondition('the agent', () => app.isAgentReady(), 120)
-    const starting = app.usage()
-    const startingPercent = (100 * starting.cpuTime) / (performance.now() - startedAt)
-    await app.agreeTo(link)
-    const hidden = await idle(app, IDLE_MS)
-    return [
-      {
-        id: 'DSK-1',
-        what: 'from a double click on an invitation to its consent screen, where Askee was never started, the slowest start',
-        value: Math.max(...opened.map(({ seconds }) => seconds)),
-        unit: 's',
-        least: 5,
-        aim: 3,
-        better: 'lower',
-        references: [],
-        control: { what: 'its agent started 5 s late', value: control.seconds },
-      },
-      {
-        id: 'M-13',
-        what: 'memory of the app with its icon and no window, agent included',
-        value: hidden.memory,
-        unit: 'MB',
-        least: 230,
-        aim: 200,
-        better: 'lower',
-        references: [{ what: 'the same Electron with an icon and nothing else', value: bare.memory }],
-        control: { what: 'with a window open, its agent run from source', value: control.memory },
-      },
-      {
-        id: 'M-13',
-        what: 'memory of its agent',
-        value: hidden.agentMemory,
-        unit: 'MB',
-        least: 100,
-        aim: 80,
-        better: 'lower',
-        references: [],
-        control: { what: 'just after its start', value: starting.agentMemory },
-      },
-      {
-        id: 'M-13',
-        what: 'CPU time of the same, of one core',
-        value: hidden.percent,
-        unit: '%',
-        least: 1,
-        aim: 0.3,
-        better: 'lower',
-        references: [],
-        control: { what: 'while it starts', value: startingPercent },
-      },
-    ]
+    return await measure({ machine, requester, invitation })
   } finally {
     await machine.stop()
     await mesh.stop()
   }
 }
 
-/** One run of the app, with a home directory of its own. */
-class BenchApp {
-  readonly #pid: number
-  readonly #client: ControlClient
-  readonly page: AppPageDriver
-
-  /** @param askee the command line that starts the CLI, or `installed` for the app of the Debian packages */
-  constructor(
-    machine: DesktopTestMachine,
-    args: readonly string[],
-    askee: readonly string[] | 'installed' = ASKEE,
-  ) {
-    const home = mkdtempSync(join(machine.shared, 'home-'))
-    const port = 20_000 + Math.floor(Math.random() * 10_000)
-    const environment = [
-      `HOME=${home}`,
-      ...(askee === 'installed' ? ['PATH=/usr/bin'] : [`ASKEE_COMMAND=${JSON.stringify(askee)}`]),
-      'ASKEE_AGENT_OPTIONS=["--network","local","--no-mdns"]',
-    ]
-    const electron = askee === 'installed' ? 'askee-desktop' : join(obtainTestElectron(), 'electron')
-    const options = ['--no-sandbox', '--disable-gpu', `--remote-debugging-port=${port}`]
-    const child = machine.start(
-      'env',
-      ...environment,
-      electron,
-      ...options,
-      ...args,
-      '--data',
-      join(home, 'askee'),
-    )
-    this.#pid = child.pid as number
-    this.#client = createControlClient(join(home, 'askee/control.sock'))
-    this.page = new AppPageDriver(port)
-  }
-
-  isAgentReady(): Promise<boolean> {
-    return this.#client.state().then(
-      () => true,
-      () => false,
-    )
-  }
-
-  async agreeTo(link: string): Promise<void> {
-    const { id } = await this.#client.join(link)
-    await this.#client.agree(id, (await this.#client.review(id, {})).textDigest)
-  }
-
-  /** Returns the total memory and CPU time of the app's processes, including the agent. */
-  usage(): Usage {
-    const all = this.#processes().map((pid) => {
-      const memory = /^Pss:\s+(\d+) kB$/m.exec(readProcFile(`${pid}/smaps_rollup`))?.[1] ?? 0
-      const [, , , , , , , , , , , user = 0, system = 0] = (
-        readProcFile(`${pid}/stat`).split(') ')[1] ?? ''
-      ).split(' ')
-      const isAgent = readProcFile(`${pid}/cmdline`).includes('\0agent\0')
-      return { isAgent, memory: Number(memory) / 1024, cpuTime: (Number(user) + Number(system)) * TICK_MS }
-    })
-    return {
-      memory: all.reduce((sum, { memory }) => sum + memory, 0),
-      agentMemory: all.find(({ isAgent }) => isAgent)?.memory ?? Number.NaN,
-      cpuTime: all.reduce((sum, { cpuTime }) => sum + cpuTime, 0),
-    }
-  }
-
-  async end(): Promise<void> {
-    // The agent first: it would outlive the app.
-    // `kill` continues past a process that has just exited.
-    spawnSync('sh', ['-c', `kill -KILL ${this.#processes().reverse().join(' ')}`])
-  }
-
-  /** Returns the ids of the app's main process and its descendants. */
-  #processes(): number[] {
-    const found = [this.#pid]
-    for (const pid of found) found.push(...childrenOf(pid))
-    return found.filter((pid) => existsSync(`/proc/${pid}/exe`))
-  }
-}
-
-function childrenOf(pid: number): number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).flatMap((thread) =>
-      readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').split(' ').filter(Boolean).map(Number),
-    )
-  } catch {
-    // The process has just exited.
-    return []
-  }
-}
-
-async function open(
-  machine: DesktopTestMachine,
-  link: string,
-  askee = ASKEE,
-): Promise<{ seconds: number; memory: number }> {
+/** Returns the seconds until the consent screen appears. */
+async function timeStart({ machine, invitation }: Desktop, askee: string[]): Promise<number> {
   const startedAt = performance.now()
-  const app = new BenchApp(machine, [APP, link], askee)
+  const app = new BenchApp(machine, [APP, invitation.link], { askee })
   await waitForCondition('the consent screen', async () => (await app.page.text()).includes(PURPOSE), 120)
   const seconds = (performance.now() - startedAt) / 1000
-  const { memory } = app.usage()
-  await app.end()
-  return { seconds, memory }
+  app.end()
+  return seconds
 }
 
-/** Waits for start-up work to finish, measures the app's memory and CPU use for `duration` milliseconds, and quits the app. */
-async function idle(app: BenchApp, duration: number): Promise<Usage & { percent: number }> {
-  await sleep(SETTLE_MS)
-  const before = app.usage().cpuTime
-  await sleep(duration)
+/** Does what a new volunteer does: scans a code on the screen, agrees, watches a task and closes the window. */
+async function scanAndRunTask(
+  { machine, requester, invitation }: Desktop,
+  { page }: BenchApp,
+  menu: TrayMenuDriver,
+): Promise<void> {
+  const click = async (label: string): Promise<void> => {
+    await waitForCondition(label, async () => (await page.locate(label)) !== undefined)
+    machine.run('xdotool', 'mousemove', ...((await page.locate(label)) ?? []).map(String), 'click', '1')
+  }
+  const campaign = await submitLongCampaign(requester, PURPOSE, 1)
+  const picture = join(machine.shared, 'code.png')
+  writeFileSync(picture, renderQrPng(invitation.code))
+  machine.start('display', '-geometry', '+700+200', picture)
+  await machine.waitForWindow('code.png')
+  await menu.choose(['on the screen'])
+  await click('Agree')
+  await click('See it work now')
+  await waitForCondition(
+    'the result',
+    async () => (await requester.client.campaign(campaign)).tasks[0]?.state === 'accepted',
+  )
+  await click('Close this window')
+  await waitForCondition('no window', async () => (await page.evaluate('1')) === undefined)
+}
+
+/** The control: an app whose agent has a child process that holds memory. */
+async function measureLeakingApp(machine: DesktopTestMachine): Promise<AppUsage> {
+  // `dd` fills its buffer before the first byte arrives, and then blocks on the pipe.
+  const script = `exec 9< <(dd if=/dev/zero bs=${LEAK_MIB}M count=1); head -c1 <&9 >/dev/null; exec "$0" "$@"`
+  const app = new BenchApp(machine, [APP, '--hidden'], { askee: ['bash', '-c', script, ...ASKEE] })
+  await app.waitForAgent()
   const usage = app.usage()
-  await app.end()
-  return { ...usage, percent: duration === 0 ? 0 : (100 * (usage.cpuTime - before)) / duration }
+  app.end()
+  return usage
 }
 
 /** Writes an Electron app that only shows a tray icon, and returns its folder. */
-function bareApp(folder: string): string {
+function writeBareApp(folder: string): string {
   const app = join(folder, 'bare')
   mkdirSync(app)
   writeFileSync(join(app, 'package.json'), '{ "name": "bare", "main": "main.js" }')

@@ -18,7 +18,7 @@ import { measureCrowd } from './crowd.ts'
 import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDataFlow } from './data-flow.ts'
-import { measureDesktopApp } from './desktop.ts'
+import { measureDesktopApp, measureDesktopStart } from './desktop.ts'
 import { measureDishonesty } from './dishonesty.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
@@ -101,7 +101,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'BEH-4': [measureInterleavedVerification],
   'M-12': [measureSimulator],
   'M-13': [measureDesktopApp],
-  'DSK-1': [measureDesktopApp],
+  'DSK-1': [measureDesktopStart],
   'M-14': [measureFirstSimulation],
   'M-16': [measureDashboard],
   'M-17': [(log) => measureVolunteerThroughput(log, tasks)],

@@ -21,7 +21,7 @@ exec chroot /mnt/root bash -c '
   Xvfb "$DISPLAY" -screen 0 1280x800x24 -nolisten tcp -noreset >/dev/null 2>&1 &
   until xdotool getdisplaygeometry >/dev/null 2>&1; do sleep 0.2; done
   exec dbus-run-session -- bash -c "
-    openbox 2>/dev/null &
+    openbox >/dev/null 2>&1 &
     dunst 2>/dev/null &
     trayer --edge top --align left --widthtype request --height 32 --SetDockType false 2>/dev/null &
     exec \"\$@\"" session "$@"

@@ -1,7 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, rmSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { cpSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { addAppToResources, copyElectron } from '../../scripts/installer/build.ts'
 import { obtainTestElectron } from './electron.ts'
 import type { DesktopTestMachine } from './machine.ts'
 
@@ -21,4 +23,18 @@ export async function installDebianPackages(machine: DesktopTestMachine): Promis
   }
   await machine.waitUntilReady()
   machine.run('bash', '-c', `dpkg --install ${machine.shared}/*.deb >&2`)
+}
+
+/** Lays out the built app like an installed one, as `app` in the machine's shared folder. Returns its program. */
+export async function copyBuiltApp({ shared }: DesktopTestMachine): Promise<string> {
+  const folder = obtainTestElectron()
+  // Under another name, Electron counts as an installed app.
+  const program = join(shared, 'app/askee-desktop')
+  renameSync(await copyElectron({ folder, program: join(folder, 'electron') }, join(shared, 'app')), program)
+  addAppToResources(join(shared, 'app/resources'))
+  // The Debian package `askee` installs Node beside the app's folder.
+  const [node] = locateBundledCommand(shared)
+  mkdirSync(dirname(node), { recursive: true })
+  symlinkSync(process.execPath, node)
+  return program
 }

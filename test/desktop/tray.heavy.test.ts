@@ -1,18 +1,18 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createControlClient, type InvitationRequest } from '@askee/client'
 import { renderQrPng } from '@askee/discovery/pictures'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { createPng } from '../../packages/projects/test/pictures.ts'
-import { addAppToResources, copyElectron, ROOT } from '../../scripts/installer/build.ts'
+import { ROOT } from '../../scripts/installer/build.ts'
 import { recordFigure } from '../bench/record-figure.ts'
 import { writeQrCodeVideo } from '../e2e/browser/film.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
 import { submitLongCampaign } from './campaign.ts'
-import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
+import { desktopTestSkipReason } from './electron.ts'
 import { DesktopTestMachine } from './machine.ts'
 import { TrayMenuDriver } from './menu.ts'
+import { copyBuiltApp } from './packages.ts'
 import { AppPageDriver } from './page.ts'
 
 const PORT = 20_000 + (process.pid % 10_000)
@@ -98,15 +98,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
 
   beforeAll(async () => {
     machine = new DesktopTestMachine()
-    const folder = obtainTestElectron()
-    const program = await copyElectron({ folder, program: join(folder, 'electron') }, path('app'))
-    // Under another name, Electron counts as an installed app.
-    renameSync(program, path('app/askee-desktop'))
-    addAppToResources(path('app/resources'))
-    // The Debian package `askee` installs Node beside the app's folder.
-    const [node] = locateBundledCommand(machine.shared)
-    mkdirSync(dirname(node), { recursive: true })
-    symlinkSync(process.execPath, node)
+    await copyBuiltApp(machine)
     requester = await mesh.host('requester')
     const picture = createPng(400, 300, (x, y) => [10, 70 + y / 3, 90 + x / 4, 255]).toString('base64')
     await requester.client.setProfile({
