@@ -8,7 +8,7 @@ import { nodePackage } from './node-package.js'
 /** @param {string[]} args the script and its arguments */
 export function runOnInstalledNode(args) {
   const env = { ...process.env, ASKEE_ENDS_WITH_STARTER: '1' }
-  const child = spawn(installedNode(), args, { stdio: 'inherit', env })
+  // The handlers come first, because a signal can arrive before `spawn` returns.
   // The terminal sends Ctrl-C to both processes, and a second SIGINT would kill the child. On Windows any signal would.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {
@@ -16,6 +16,7 @@ export function runOnInstalledNode(args) {
       if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
     })
   }
+  const child = spawn(installedNode(), args, { stdio: 'inherit', env })
   child.once('exit', (code, signal) => {
     if (signal === null) process.exit(code)
     process.removeAllListeners(signal)

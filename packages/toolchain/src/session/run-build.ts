@@ -40,11 +40,12 @@ export async function runBuild(
     }
     // A task's input is read before it starts, so a pipe that nothing closes would stall the build.
     const stdin = isatty(0) || fstatSync(0).isFile() ? 'inherit' : 'ignore'
-    // `env` accepts leading assignments, and runs scripts that have no `#!` line.
-    const child = spawn('env', [command, ...args], { env, stdio: [stdin, 'inherit', 'inherit'] })
+    // The handlers come first, because a signal can arrive before `spawn` returns.
     // The terminal sends Ctrl-C to the command too. This process cleans up after it.
     process.on('SIGINT', () => isatty(0) || child.kill('SIGINT'))
     for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal))
+    // `env` accepts leading assignments, and runs scripts that have no `#!` line.
+    const child = spawn('env', [command, ...args], { env, stdio: [stdin, 'inherit', 'inherit'] })
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals]
     return code ?? 128 + system.signals[signal]
   } finally {
