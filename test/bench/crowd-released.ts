@@ -1,16 +1,64 @@
-/** `npx node test/bench/crowd-released.ts`: the CPU time of this requester and that of 0.4.0, each with 150 volunteers, side by side. */
-import assert from 'node:assert/strict'
-import { buildReleasedVersion, RECENT_RELEASES } from '../e2e/released.ts'
+import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../e2e/released.ts'
+import { SimulatedInternet } from '../internet/internet.ts'
 import { CrowdRun } from './crowd-run.ts'
+import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
+const LAST_RELEASE = '0.4.0'
 /** Ten replicas a second. */
-const CROWD = { count: 150, taskSeconds: 15, kind: 'light', path: 'direct' } as const
-const SECONDS = 120
+const CROWD = {
+  count: benchmarkSize(150, 3),
+  taskSeconds: benchmarkSize(15, 1),
+  kind: 'light',
+  path: 'direct',
+} as const
+const SECONDS = benchmarkSize(120, 2)
+const CONTROL_SECONDS = SECONDS / 4
 /** Enough for ten minutes, so that neither job ends during the measurement. */
-const TASKS = 3000
-const MAX_RATIO = 1.15
+const TASKS = benchmarkSize(3000, 100)
 
-const log = (line: string): void => void process.stdout.write(`${line}\n`)
+/**
+ * M-24: the CPU time of this requester, divided by that of the last release. The two run side by side, because one build
+ * varies more from day to day than the versions differ. A smoke run compares this version with itself.
+ */
+export async function measureCrowdCpu(log: ProgressLogger): Promise<BenchmarkResult | null> {
+  const skipReason = SimulatedInternet.skipReason() ?? releasedVersionSkipReason()
+  if (skipReason !== undefined) {
+    log(`M-24 is skipped: ${skipReason}`)
+    return null
+  }
+  log(`M-24: this version beside ${LAST_RELEASE}, with ${CROWD.count} volunteers each …`)
+  const released = IS_SMOKE_RUN ? undefined : buildReleasedVersion(RECENT_RELEASES[LAST_RELEASE])
+  const current = new CrowdRun(CROWD, log)
+  const reference = new CrowdRun(released ? { ...CROWD, command: released.main } : CROWD, log)
+  const compare = async (seconds: number): Promise<number> => {
+    const [cost, before] = await Promise.all([
+      measureCost(log, 'this version', current, seconds),
+      measureCost(log, LAST_RELEASE, reference, seconds),
+    ])
+    return cost / before
+  }
+  try {
+    await Promise.all([startJob(current), startJob(reference)])
+    const value = await compare(SECONDS)
+    log('M-24: control …')
+    const [control] = await Promise.all([compare(CONTROL_SECONDS), current.pollStatus(CONTROL_SECONDS)])
+    return {
+      id: 'M-24',
+      what: `requester's CPU time ÷ that of ${LAST_RELEASE}, with ${CROWD.count} volunteers each`,
+      value,
+      unit: '×',
+      least: 1.15,
+      aim: 0.5,
+      better: 'lower',
+      references: [],
+      control: { what: 'status requested without a pause', value: control },
+    }
+  } finally {
+    await Promise.all([current.stop(), reference.stop()])
+    released?.remove()
+  }
+}
 
 async function startJob(run: CrowdRun): Promise<void> {
   await run.start()
@@ -20,26 +68,15 @@ async function startJob(run: CrowdRun): Promise<void> {
 }
 
 /** Returns the requester's CPU time for each busy slot, so that idle volunteers are no advantage. */
-async function measureCost(name: string, run: CrowdRun): Promise<number> {
-  const { busy, requester } = await run.measure(SECONDS)
+async function measureCost(
+  log: ProgressLogger,
+  name: string,
+  run: CrowdRun,
+  seconds: number,
+): Promise<number> {
+  const { busy, requester } = await run.measure(seconds)
   log(
-    `${name}: ${requester.cpu.toFixed(1)} % of a core, ${requester.memory.toFixed(0)} MB, ${busy.toFixed(1)} % of slots busy`,
+    `  ${name}: ${requester.cpu.toFixed(1)} % of a core, ${requester.memory.toFixed(0)} MB, ${busy.toFixed(1)} % of slots busy`,
   )
   return requester.cpu / busy
-}
-
-const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'])
-const current = new CrowdRun(CROWD, log)
-const reference = new CrowdRun({ ...CROWD, command: released.main }, log)
-try {
-  await Promise.all([startJob(current), startJob(reference)])
-  const [cost, before] = await Promise.all([
-    measureCost('this version', current),
-    measureCost('0.4.0', reference),
-  ])
-  log(`${(cost / before).toFixed(2)} times the CPU time of 0.4.0`)
-  assert(cost <= MAX_RATIO * before, `expected at most ${MAX_RATIO} times`)
-} finally {
-  await Promise.all([current.stop(), reference.stop()])
-  released.remove()
 }

@@ -132,6 +132,12 @@ export class CrowdRun {
     }
   }
 
+  /** Wastes the requester's CPU time with one status request after another. */
+  async pollStatus(seconds: number): Promise<void> {
+    const end = performance.now() + seconds * 1000
+    while (performance.now() < end) await this.#requester.client.status()
+  }
+
   async stop(): Promise<void> {
     await this.#crowd?.stop()
     await this.#agents.remove()

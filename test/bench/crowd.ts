@@ -2,7 +2,7 @@ import { measureBareConnections } from '../../packages/network/test/bare-connect
 import type { CrowdSample } from '../crowd/crowd.ts'
 import { SimulatedInternet } from '../internet/internet.ts'
 import { type CrowdMeasurement, CrowdRun, type CrowdRunInit, type ProcessCost } from './crowd-run.ts'
-import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 
 /** Replicas per task with the default options. */
 const REPLICAS = 2
@@ -23,6 +23,7 @@ interface Scenario extends Omit<CrowdRunInit, 'count'> {
 const BASE = { path: 'direct', kind: 'light', taskSeconds: TASK_SECONDS, ending: 'finish' } as const
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   direct: { ...BASE, what: 'directly', ending: 'restart' },
+  steady: { ...BASE, what: 'directly', ending: 'abandon' },
   relay: { ...BASE, what: 'through one relay', path: 'relay', kind: 'minimal' },
   whole: { ...BASE, what: 'as whole agents', kind: 'whole' },
   // For crowds whose own processes would saturate the machine with tasks of a minute.
@@ -38,7 +39,7 @@ export async function measureCrowd(
   count: number,
   names: readonly string[] = ['direct', 'relay'],
   { smoke = false } = {},
-): Promise<BenchmarkResult[] | null> {
+): Promise<BenchmarkReport | null> {
   const skipReason = SimulatedInternet.skipReason()
   if (skipReason !== undefined) {
     log(`M-24 is skipped: ${skipReason}`)
@@ -56,7 +57,25 @@ export async function measureCrowd(
   log(`M-24: control, a requester with --max-connections ${CONTROL_LIMIT} …`)
   const control = await runControl(log, smoke ? count : CONTROL_COUNT, TASK_SECONDS * timeScale)
   const bare = await measureBareConnections(smoke ? count : 1000)
-  return results.flatMap((result) => rate(result, count, control, bare))
+  return {
+    results: results.flatMap((result) => rate(result, count, control, bare)),
+    userTable: tabulate(results, count),
+  }
+}
+
+function tabulate(results: readonly ScenarioResult[], count: number): Table {
+  const row = (title: string, format: (steady: CrowdMeasurement) => string): string[] => [
+    title,
+    ...results.map(({ steady }) => format(steady)),
+  ]
+  return [
+    [`${count.toLocaleString('en')} volunteers, connected`, ...results.map(({ what }) => what)],
+    row("volunteers' time spent on tasks", ({ busy }) => `${busy.toFixed(1)} %`),
+    row("requester's mean CPU use", ({ requester }) => `${requester.cpu.toFixed(1)} % of a core`),
+    row("requester's mean traffic", ({ requester }) => `${(requester.traffic / 1000).toFixed(0)} kB/s`),
+    row("requester's peak memory", ({ requester }) => `${requester.memory.toFixed(0)} MiB`),
+    row('slowest answer to a status request', ({ status }) => `${status.toFixed(0)} ms`),
+  ]
 }
 
 interface ScenarioResult {
@@ -73,11 +92,10 @@ async function runScenario(
   timeScale: number,
 ): Promise<ScenarioResult> {
   const { what, ending, taskSeconds } = scenario
-  const restarts = ending === 'restart'
+  // An abandoned campaign gets spare tasks too, so that a slow start cannot use them up.
+  const extraSeconds = ending === 'finish' ? 0 : RESTART_SECONDS
   // The start takes longer in a larger crowd. The last round keeps the end of the campaign out of the measured time.
-  const rounds =
-    (STEADY_SECONDS + (restarts ? RESTART_SECONDS : 0) + count * START_SECONDS_PER_VOLUNTEER) / taskSeconds +
-    1
+  const rounds = (STEADY_SECONDS + extraSeconds + count * START_SECONDS_PER_VOLUNTEER) / taskSeconds + 1
   const tasks = Math.ceil((count * rounds) / REPLICAS)
   log(`M-24: ${count} volunteers ${what}, ${tasks} tasks …`)
   const run = new CrowdRun({ ...scenario, count, taskSeconds: taskSeconds * timeScale }, log)
@@ -94,7 +112,7 @@ async function runScenario(
     log(`  steady: ${formatMeasurement(steady)}`)
     let result: ScenarioResult = { what, steady }
     if (ending === 'abandon') return result
-    if (restarts) {
+    if (ending === 'restart') {
       const sinceKill = startStopwatch()
       const restart = await run.measure(RESTART_SECONDS * timeScale, async () => {
         await run.restartRequester()
@@ -203,12 +221,6 @@ function rate(
     ]),
     busy,
     ...(busyWithRestart === undefined ? [] : [withRestart]),
-    row(
-      "requester's CPU per 1,000",
-      '% of a core',
-      [25, 5],
-      ({ requester }, served) => (1000 * requester.cpu) / served,
-    ),
     row(
       "requester's memory per 1,000",
       'MB',

@@ -1,11 +1,10 @@
-import { type Mesh, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
+import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createLibp2pMesh } from '@askee/network'
 import type { MeshFactory } from '../../packages/compute/bench/coordination.ts'
 
-/** Real libp2p nodes over TCP loopback, all in this process, so on one core. */
-export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): MeshFactory {
-  let first: readonly string[] = []
+/** Real libp2p nodes over TCP loopback. They connect to `bootstrap`, or else to the first node. */
+export function libp2pMeshFactory(bootstrap: readonly string[] = []): MeshFactory {
+  let first = bootstrap
   return {
     async create(identity, topics, blocks) {
       const mesh = createLibp2pMesh(
@@ -28,18 +27,7 @@ export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): 
       await mesh.start()
       if (first.length === 0) first = mesh.addresses()
       else await mesh.dial(first[0]!)
-      return wrap(mesh)
+      return mesh
     },
   }
-}
-
-/** Delays every request. The throughput benchmark M-1 uses it for its deliberately slow run. */
-export function withRequestDelay(milliseconds: number): (mesh: Mesh) => Mesh {
-  return (mesh) =>
-    overrideMethods(mesh, {
-      request: async (...args) => {
-        await systemTimers.sleep(milliseconds)
-        return mesh.request(...args)
-      },
-    })
 }

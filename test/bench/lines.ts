@@ -13,7 +13,7 @@ import {
   type Project,
   withProject,
 } from '../internet/lines/project.ts'
-import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 
 const SIZE = benchmarkSize(20 * MB, MB / 10)
 /** At the consent's rate, this transfer outlasts the household's measurements. */
@@ -25,7 +25,10 @@ const DEFAULT_RUNS = benchmarkSize(['cable/tcp', 'dsl/tcp'], ['cable/tcp'])
 /** The lines on which the household is measured. Loss and stalls are random, and on fiber the consent leaves most of the line. */
 const HOUSEHOLD_PROFILES = ['cable', 'dsl', 'far']
 
-type Row = Omit<BenchmarkResult, 'id'>
+interface Row extends Omit<BenchmarkResult, 'id'> {
+  /** Cells of the users' table, by the titles of their rows. */
+  readonly cells: Readonly<Record<string, string>>
+}
 
 interface Trial {
   readonly project: Project
@@ -41,11 +44,11 @@ interface Trial {
 export async function measureLines(
   log: ProgressLogger,
   runs: readonly string[] = DEFAULT_RUNS,
-): Promise<BenchmarkResult[]> {
+): Promise<BenchmarkReport | null> {
   const skipReason = Line.skipReason()
   if (skipReason !== undefined) {
     log(`M-32: not measured: ${skipReason}`)
-    return []
+    return null
   }
   const cases = Object.entries<LineSettings>(PROFILES)
     .flatMap(([profile, line]) => PATHS.map((path) => ({ profile, line, path })))
@@ -58,6 +61,7 @@ export async function measureLines(
   if (display === undefined) log('M-32: a present user is not measured: no Xvfb')
   const stopRaising = raiseNestedSandboxPriority()
   const results: BenchmarkResult[] = []
+  const columns = new Map<string, Row['cells']>()
   try {
     for (const { name, profile, line, path, direction } of cases) {
       log(`M-32: ${name} …`)
@@ -66,15 +70,28 @@ export async function measureLines(
           const trial = { project, household, direction, display }
           const rows = await measureTransfer(trial)
           if (HOUSEHOLD_PROFILES.includes(profile)) rows.push(...(await measureHousehold(trial)))
-          results.push(...rows.map((row) => ({ ...row, id: 'M-32', what: `${name}: ${row.what}` })))
+          results.push(
+            ...rows.map(({ cells: _, ...row }) => ({ ...row, id: 'M-32', what: `${name}: ${row.what}` })),
+          )
+          const title = `${direction === 'down' ? 'input' : 'result'} (${profile}, ${path})`
+          columns.set(title, Object.assign({}, ...rows.map(({ cells }) => cells)))
         }),
       )
     }
-    return results
+    return { results, userTable: tabulate(columns) }
   } finally {
     stopRaising()
     display?.close()
   }
+}
+
+function tabulate(columns: ReadonlyMap<string, Row['cells']>): Table {
+  const cases = [...columns.values()]
+  const titles = [...new Set(cases.flatMap((cells) => Object.keys(cells)))]
+  return [
+    ['what', ...columns.keys()],
+    ...titles.map((title) => [title, ...cases.map((cells) => cells[title] ?? '')]),
+  ]
 }
 
 async function measureTransfer({ project, household, direction }: Trial): Promise<Row[]> {
@@ -93,6 +110,7 @@ async function measureTransfer({ project, household, direction }: Trial): Promis
   return [
     {
       what: 'bytes ÷ size',
+      cells: { [`traffic for ${SIZE / MB} MB of data`]: `${(askee.bytes / MB).toFixed(1)} MB` },
       value: askee.bytes / SIZE,
       unit: '×',
       least: MAX_BYTES_RATIO,
@@ -103,6 +121,10 @@ async function measureTransfer({ project, household, direction }: Trial): Promis
     },
     {
       what: `time ÷ plain TCP within the consent's rate (${plain.seconds.toFixed(0)} s)`,
+      cells: {
+        'time with Askee': `${askee.seconds.toFixed(0)} s`,
+        'time with plain TCP': `${plain.seconds.toFixed(0)} s`,
+      },
       value: askee.seconds / plain.seconds,
       unit: '×',
       least: Number.POSITIVE_INFINITY,
@@ -146,6 +168,9 @@ async function measureHousehold({ project, household, direction, display }: Tria
   return [...samples].flatMap(([state, { ping, rate, load }]): Row[] => [
     {
       what: `household's download, ${state}`,
+      cells: {
+        [`speed of the household's download, volunteer ${state}`]: `${Math.round((100 * rate) / alone.rate)} %`,
+      },
       value: (100 * rate) / alone.rate,
       unit: '%',
       least: state === 'away' ? Number.NEGATIVE_INFINITY : 95,
@@ -156,6 +181,7 @@ async function measureHousehold({ project, household, direction, display }: Tria
     },
     {
       what: `added ping, ${state} (Askee moves ${load.toFixed(2)} Mbit/s)`,
+      cells: { [`added ping, volunteer ${state}`]: `${Math.round(ping - alone.ping)} ms` },
       value: ping - alone.ping,
       unit: 'ms',
       least: Number.POSITIVE_INFINITY,

@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- [ID...]`: runs the benchmarks, or only the named ones, and prints one table (`--json`: one array). The exit
  * code is 1 if a result is unacceptable, or if a deliberately bad run is rated acceptable.
+ * `--write` also puts the figures into the documentation.
  * With `ASKEE_CASES=smoke`, each benchmark runs at its smallest size, and only errors count.
  */
 import { availableParallelism, loadavg } from 'node:os'
@@ -15,11 +16,13 @@ import {
 } from './containment.ts'
 import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordination.ts'
 import { measureCrowd } from './crowd.ts'
+import { measureCrowdCpu } from './crowd-released.ts'
 import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDataFlow } from './data-flow.ts'
 import { measureDesktopApp, measureDesktopStart } from './desktop.ts'
 import { measureDishonesty } from './dishonesty.ts'
+import { describeSetup, formatMarkdownTable, writeTables } from './documentation.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
@@ -27,6 +30,7 @@ import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from '.
 import { measureLargeInputs } from './large-inputs.ts'
 import { measureLines } from './lines.ts'
 import {
+  type BenchmarkReport,
   type BenchmarkResult,
   benchmarkVerdict,
   formatBenchmarkTable,
@@ -51,12 +55,17 @@ import { measureUnevenJob } from './uneven-job.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
 import { measureYield } from './yield.ts'
 
-type Results = BenchmarkResult | readonly BenchmarkResult[] | null
+type Results = BenchmarkReport | BenchmarkResult | readonly BenchmarkResult[] | null
 type Benchmark = (log: ProgressLogger) => Results | Promise<Results>
 
-const { values, positionals: selected } = parseArgs({
+const {
+  values,
+  positionals: selected,
+  tokens,
+} = parseArgs({
   options: {
     json: { type: 'boolean' },
+    write: { type: 'boolean' },
     // Ids to leave out, separated by commas.
     skip: { type: 'string', default: '' },
     // M-11 and M-22: size of the mesh.
@@ -76,6 +85,7 @@ const { values, positionals: selected } = parseArgs({
     runs: { type: 'string' },
   },
   allowPositionals: true,
+  tokens: true,
 })
 const nodes = positiveNumber('nodes')
 const tasks = positiveNumber('tasks')
@@ -85,7 +95,10 @@ const runs = values.runs?.split(',') ?? benchmarkSize(undefined, ['direct'])
 const programs = values.programs?.split(',') ?? []
 const measurePython: Benchmark = (log) => measurePythonTasks(log, rounds)
 
-/** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
+/**
+ * The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once.
+ * `M-24` selects both `M-24/crowd` and `M-24/cpu`.
+ */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-1': [measureCoordinatorThroughput],
   'M-3': [measureSlowdownVersusNative],
@@ -111,7 +124,8 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-22': [measureDishonesty, (log) => measureCollusion(log, nodes)],
   'M-23': [measurePython],
   'M-26': [measurePython],
-  'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
+  'M-24/crowd': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
+  'M-24/cpu': [measureCrowdCpu],
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
   'M-30': [measureRealJobs, measureUnevenJob],
@@ -127,7 +141,9 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'AUD-1': [measureAuditLog],
 }
 
-function positiveNumber(option: Exclude<keyof typeof values, 'json' | 'skip' | 'programs' | 'runs'>): number {
+function positiveNumber(
+  option: Exclude<keyof typeof values, 'json' | 'write' | 'skip' | 'programs' | 'runs'>,
+): number {
   const value = Number(values[option])
   if (!(value > 0)) throw new Error(`expected a positive number for --${option}, received ${values[option]}`)
   return value
@@ -135,31 +151,62 @@ function positiveNumber(option: Exclude<keyof typeof values, 'json' | 'skip' | '
 
 const log: ProgressLogger = (text) => void process.stderr.write(`${text}\n`)
 const skipped = values.skip.split(',').filter(Boolean)
-const unknown = [...selected, ...skipped].find((id) => !(id in BENCHMARKS))
-if (unknown !== undefined)
-  throw new Error(`expected any of ${Object.keys(BENCHMARKS).join(', ')}, received ${unknown}`)
+const ids = Object.keys(BENCHMARKS)
+const isNamed = (id: string, name: string): boolean => id === name || id.startsWith(`${name}/`)
+const unknown = [...selected, ...skipped].find((name) => !ids.some((id) => isNamed(id, name)))
+if (unknown !== undefined) throw new Error(`expected any of ${ids.join(', ')}, received ${unknown}`)
+if (values.write && IS_SMOKE_RUN) throw new Error('--write needs a real run, but ASKEE_CASES is smoke')
 const load = loadavg()[0] ?? 0
 if (load > availableParallelism())
   log(
     `The machine is busy (load ${load.toFixed(1)}): timings are unreliable, and tasks run at idle priority.`,
   )
 
-const benchmarks = Object.entries(BENCHMARKS)
-  .filter(([id]) => (selected.length === 0 || selected.includes(id)) && !skipped.includes(id))
-  .flatMap(([id, list]) => list.map((benchmark) => [benchmark, id] as const))
-const measures: BenchmarkResult[] = []
+const setup = values.write ? describeSetup() : ''
+const options = tokens.flatMap((token) =>
+  token.kind === 'option' && token.value !== undefined ? [token.rawName, token.value] : [],
+)
+const finished = new Map<Benchmark, BenchmarkReport>()
 const errors: string[] = []
-for (const [benchmark, id] of new Map(benchmarks)) {
-  const started = performance.now()
+
+async function runOnce(benchmark: Benchmark): Promise<BenchmarkReport> {
+  const returned = finished.get(benchmark) ?? (await benchmark(log)) ?? []
+  const report = 'results' in returned ? returned : { results: [returned].flat() }
+  finished.set(benchmark, report)
+  return report
+}
+
+function recordError(id: string, error: unknown): void {
+  errors.push(`${id} failed: ${error}`)
+  log(inspect(error))
+}
+
+for (const [id, benchmarks] of Object.entries(BENCHMARKS)) {
+  const isIn = (names: readonly string[]): boolean => names.some((name) => isNamed(id, name))
+  if ((selected.length > 0 && !isIn(selected)) || isIn(skipped)) continue
+  const reports: BenchmarkReport[] = []
+  for (const benchmark of benchmarks) {
+    const started = performance.now()
+    try {
+      const report = await runOnce(benchmark)
+      reports.push({ ...report, results: report.results.filter((result) => isNamed(id, result.id)) })
+      if (report.userTable !== undefined) log(formatMarkdownTable(report.userTable))
+      log(`${id}: done in ${((performance.now() - started) / 1000).toFixed(1)} s`)
+    } catch (error) {
+      recordError(id, error)
+    }
+  }
+  if (!values.write || reports.length < benchmarks.length) continue
   try {
-    measures.push(...[(await benchmark(log)) ?? []].flat())
-    log(`${id}: done in ${((performance.now() - started) / 1000).toFixed(1)} s`)
+    const command = ['npm run bench --', id, ...options, '--write'].join(' ')
+    writeTables(id, reports, `\`${command}\` wrote this table. ${setup}`)
+    log(`${id}: written to the documentation`)
   } catch (error) {
-    errors.push(`${id} failed: ${error}`)
-    log(inspect(error))
+    recordError(id, error)
   }
 }
 
+const measures = [...finished.values()].flatMap(({ results }) => results)
 const report = values.json
   ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: benchmarkVerdict(measure) })))
   : formatBenchmarkTable(measures)

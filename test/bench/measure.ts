@@ -11,7 +11,7 @@ export interface ReferenceValue {
 
 /** One row of the table that `npm run bench` prints. `--json` prints these fields as they are. */
 export interface BenchmarkResult {
-  /** The measure's id in docs/reference/measurements.md, such as `M-19`. */
+  /** The measure's id in docs/internals/benchmarks.md, such as `M-19`. */
   readonly id: string
   readonly what: string
   readonly value: number
@@ -25,6 +25,16 @@ export interface BenchmarkResult {
   readonly references: readonly ReferenceValue[]
   /** A deliberately bad run. It must be worse than the worst acceptable value, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
+}
+
+/** Rows of cells. The first row holds the columns' titles. */
+export type Table = readonly (readonly string[])[]
+
+export interface BenchmarkReport {
+  /** Empty if the benchmark cannot run on this machine. */
+  readonly results: readonly BenchmarkResult[]
+  /** The table for docs/reference/measurements.md. Default: each result's description and figure. */
+  readonly userTable?: Table
 }
 
 /** Maps each verdict's spelling in `--json` to its label in the table. */

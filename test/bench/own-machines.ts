@@ -6,7 +6,7 @@ import { withOutcome } from '../../apps/cli/src/simulate/faults/executor.ts'
 import { askee } from '../e2e/askee.ts'
 import { writeJobProgram } from '../e2e/job-program.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
-import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import type { BenchmarkReport, ProgressLogger } from './measure.ts'
 
 const TASKS = benchmarkSize(500, 4)
 const CONTROL_TASKS = benchmarkSize(100, 4)
@@ -27,7 +27,7 @@ interface JobOutcome {
 }
 
 /** M-28: `askee run` with its default options, on whole agents that joined with an invitation for own machines. */
-export async function measureOwnMachines(log: ProgressLogger): Promise<BenchmarkResult[]> {
+export async function measureOwnMachines(log: ProgressLogger): Promise<BenchmarkReport> {
   const lab = new Lab(log)
   try {
     await lab.start()
@@ -41,7 +41,7 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
     let [faulty, jobs] = [await lab.run(TASKS), 1]
     for (; !faulty.isFound && jobs < MAX_JOBS; jobs++) faulty = await lab.run(TASKS)
     const common = { id: 'M-28', unit: '', better: 'lower', references: [] } as const
-    return [
+    const results = [
       {
         ...common,
         what: `computations for each result of a first job on ${MACHINES} own machines (${TASKS} tasks)`,
@@ -59,6 +59,12 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
         control: { what: 'without audits', value: unaudited.wrong },
       },
     ]
+    const userTable = [
+      ['own machines', 'computations for each result'],
+      ['all are healthy', healthy.cost.toFixed(2)],
+      [`one corrupts a result in ${CORRUPTION_INTERVAL}`, faulty.cost.toFixed(2)],
+    ]
+    return { results, userTable }
   } finally {
     await lab.mesh.stop()
   }

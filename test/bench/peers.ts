@@ -96,13 +96,16 @@ async function measureTrivialTasks(lab: Lab, schedulers: readonly Scheduler[]): 
   const costs = await lab.compare('a trivial task', schedulers, (one) =>
     lab.runProgram(one, countFor(one), false),
   )
-  return rate('a trivial task among 1,000', costs, 1, ['a command for each task', lone.get('Askee') as Cost])
+  return rate('a trivial task among 1,000', costs, { least: 1, aim: 0.5 }, [
+    'a command for each task',
+    lone.get('Askee') as Cost,
+  ])
 }
 
 async function measureLargeTasks(lab: Lab, schedulers: readonly Scheduler[]): Promise<BenchmarkResult> {
   const lone = await lab.compare('the first large task', schedulers, (one) => lab.runProgram(one, 1, true))
   const costs = await lab.compare('a large task', schedulers, (one) => lab.runProgram(one, LARGE_TASKS, true))
-  const result = rate('a task with 50 MB in and 10 MB out', costs, 2.5, [
+  const result = rate('a task with 50 MB in and 10 MB out', costs, { least: 7, aim: 3 }, [
     'a command for each task',
     lone.get('Askee') as Cost,
   ])
@@ -138,7 +141,12 @@ async function logFunctionCosts(
     await lab.compare('the second scikit-learn result', schedulers, runClient('fit'))
 }
 
-function rate(what: string, costs: Costs, least: number, [control, bad]: [string, Cost]): BenchmarkResult {
+function rate(
+  what: string,
+  costs: Costs,
+  bounds: Pick<BenchmarkResult, 'least' | 'aim'>,
+  [control, bad]: [string, Cost],
+): BenchmarkResult {
   const dask = costs.get('Dask') as Cost
   const ratioOf = (name: string): number | null => (costs.has(name) ? costs.get(name)!.cpu / dask.cpu : null)
   const duration = formatFigure((costs.get('Askee') as Cost).wall / dask.wall)
@@ -148,8 +156,7 @@ function rate(what: string, costs: Costs, least: number, [control, bad]: [string
     what: `${what}: CPU time ÷ Dask's (duration: ${duration} ×)`,
     value: ratioOf('Askee') as number,
     unit: '×',
-    least,
-    aim: 1,
+    ...bounds,
     better: 'lower',
     references: peers.map((name) => ({ what: name, value: ratioOf(name) })),
     control: { what: control, value: bad.cpu / dask.cpu },

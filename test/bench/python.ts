@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
 import { readPeakMb, readProcessCpuTime, watchSandbox } from './cpu-time.ts'
-import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
+import { type BenchmarkReport, type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 /** The backends and functions of python-calls.py. */
@@ -26,7 +26,7 @@ interface Timing {
 }
 
 /** M-23 and M-26: the fixed costs and the speed of Python tasks on one volunteer, compared with native CPython. */
-export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkResult[]> {
+export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkReport> {
   const mesh = new AgentMeshFixture()
   try {
     log('M-23: installing NumPy, SciPy and scikit-learn …')
@@ -63,18 +63,18 @@ export async function measurePythonTasks(log: ProgressLogger, rounds: number): P
       return { value: calls.at(-1)?.value ?? Number.NaN, cpu, wall }
     }
     const sandbox = watchSandbox(volunteer.pid)
-    const results = await measureCalls(time, rounds).finally(sandbox.stop)
+    const report = await measureCalls(time, rounds).finally(sandbox.stop)
     log(
       `M-23: peak memory: requester's agent ${formatFigure(readPeakMb(requester.pid))} MB, its Python ${formatFigure(readPeakMb(python.pid ?? 0))} MB, volunteer's agent ${formatFigure(readPeakMb(volunteer.pid))} MB, its sandbox ${formatFigure(sandbox.peak())} MB`,
     )
     python.stdin.end()
-    return results
+    return report
   } finally {
     await mesh.stop()
   }
 }
 
-async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult[]> {
+async function measureCalls(time: Time, rounds: number): Promise<BenchmarkReport> {
   /** The first call on each side makes the snapshot or compiles the packages, and is not counted. */
   const compare = async (name: Name, backend: Backend, reference: Backend, count: number) => {
     const [first, warm] = [await time(backend, name, 0), await time(backend, name, 1, count)]
@@ -88,8 +88,21 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult
   const start = await compare('start', 'askee', 'joblib', rounds)
   const trivial = await compare('trivial', 'executor', 'pool', TRIVIAL_CALLS)
   const learn = await compare('learn', 'executor', 'pool', LEARNING_CALLS)
-  // These have no minimum, and appear only in the log.
-  for (const name of ['loop', 'product'] as const) await compare(name, 'askee', 'pool', rounds)
+  const loop = await compare('loop', 'askee', 'pool', rounds)
+  const product = await compare('product', 'askee', 'pool', rounds)
+  const row = (what: string, { warm, native }: typeof job): string[] => [
+    what,
+    `${formatFigure(native.cpu)} s`,
+    `${formatFigure(warm.cpu)} s`,
+    `${formatFigure(warm.cpu / native.cpu)} ×`,
+  ]
+  const userTable = [
+    ['work', 'native', 'as a task', 'slowdown'],
+    row('a mix of NumPy and SciPy', job),
+    row("that mix, as a new volunteer's first task", { ...job, warm: job.first }),
+    row('a loop in pure Python', loop),
+    row('matrix products', product),
+  ]
 
   const control = 'the first job, which also installs the runtime'
   const latency = (
@@ -109,7 +122,7 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult
     control: { what: control, value: job.first.wall },
   })
   const common = { id: 'M-23', better: 'lower' } as const
-  return [
+  const results = [
     {
       ...common,
       what: "volunteer's CPU time for a task that imports NumPy",
@@ -133,4 +146,5 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult
     latency('a call through a warm Executor, from submit to result', trivial, 1, 0.2),
     latency('the same for a call that imports scikit-learn', learn, 2, 0.5),
   ]
+  return { results, userTable }
 }

@@ -8,7 +8,7 @@ import { benchmarkSize } from '@askee/core/testing'
 import { HOUR, MIB, SECOND } from '@askee/core/units'
 import { runScenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { simpleDuration } from '../fuzz/cost.ts'
-import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import type { BenchmarkReport, BenchmarkResult, ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
 const VOLUNTEERS = benchmarkSize(30, 4)
@@ -30,7 +30,7 @@ const SMALL_JOBS = {
 type Ratios = Record<'work' | 'duration', number>
 
 /** M-30: replays jobs on the product's requester and workers, with honest volunteers and the defaults of `askee run`. */
-export async function measureRealJobs(log: ProgressLogger): Promise<BenchmarkResult[]> {
+export async function measureRealJobs(log: ProgressLogger): Promise<BenchmarkReport> {
   const text = readFileSync(new URL('data/task-times.json', import.meta.url), 'utf8')
   const jobs = Object.entries<{ seconds: number[] }>(JSON.parse(text)).slice(0, benchmarkSize(undefined, 1))
   const runs: Ratios[] = []
@@ -57,7 +57,7 @@ export async function measureRealJobs(log: ProgressLogger): Promise<BenchmarkRes
       aim: 1.1,
     },
   ] as const
-  return rows.map(({ ratio, ...row }) => {
+  const results = rows.map(({ ratio, ...row }): BenchmarkResult => {
     const values = runs.map((run) => run[ratio])
     return {
       ...{ id: 'M-30', ...row, value: Math.max(...values), unit: '×', better: 'lower' },
@@ -71,6 +71,13 @@ export async function measureRealJobs(log: ProgressLogger): Promise<BenchmarkRes
       control: { what: 'three replicas', value: control[ratio] },
     }
   })
+  const work = [...runs, ...small].map((run) => run.work)
+  const userTable = [
+    ['job', 'computations for each result'],
+    ['the median job', median(work).toFixed(2)],
+    ['the worst job', Math.max(...work).toFixed(2)],
+  ]
+  return { results, userTable }
 }
 
 /** One audit can repeat half of an uneven job's work, so a single seed measures luck. */

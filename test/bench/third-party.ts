@@ -15,7 +15,7 @@ import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../progr
 import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
 import { assertSameResult, runJobTimed, type TimedResult } from '../programs/run.ts'
 import { pinToOneCpu } from './affinity.ts'
-import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 import { buildSmallProgram } from './small-program.ts'
 import { geometricMean, median } from './statistics.ts'
 
@@ -58,11 +58,11 @@ export interface ThirdPartyOptions {
 export async function measureThirdPartyPrograms(
   log: ProgressLogger,
   { rounds, scale, programs }: ThirdPartyOptions,
-): Promise<BenchmarkResult[]> {
+): Promise<BenchmarkReport | null> {
   const missing = IS_SMOKE_RUN ? [] : findMissingBuildTools('g++', 'go', 'cargo')
   if (missing.length > 0) {
     log(`M-19: skipped, missing ${missing.join(', ')}`)
-    return []
+    return null
   }
   log(`M-19: third-party programs ÷ native, ${rounds} rounds, load ${loadavg()[0]?.toFixed(1)} …`)
   const built: BuiltProgram[] = []
@@ -96,10 +96,28 @@ export async function measureThirdPartyPrograms(
     (['native', 'bare V8'] as const).map((base) =>
       summarize(group, base, `geometric mean of ${group.length} ${noun}`, geometricMean),
     )
-  return [
+  const results = [
     ...means(rows, 'programs'),
     ...(heldOut.length > 0 ? means(heldOut, 'held-out programs') : []),
     { ...summarize(rows, 'bare V8', 'worst program', (ratios) => Math.max(...ratios)), least: 1.6, aim: 1.6 },
+  ]
+  return { results, userTable: tabulate(rows) }
+}
+
+function tabulate(rows: readonly Row[]): Table {
+  const slowdown = (row: Row): number => row.Askee / row.native
+  const seconds = (milliseconds: number): string => `${(milliseconds / 1000).toFixed(2)} s`
+  return [
+    ['program', 'native', 'as a task', 'slowdown'],
+    ['**geometric mean**', '', '', `**${geometricMean(rows.map(slowdown)).toFixed(2)} ×**`],
+    ...rows
+      .toSorted((a, b) => slowdown(b) - slowdown(a))
+      .map((row, rank) => [
+        rank === 0 ? `${row.name} (the worst)` : row.name,
+        seconds(row.native),
+        seconds(row.Askee),
+        `${slowdown(row).toFixed(2)} ×`,
+      ]),
   ]
 }
 

@@ -120,15 +120,19 @@ export interface CoordinationBenchmarkResult {
   readonly seconds: number
   /** Verified results per second, with three replicas each. */
   readonly tasksPerSecond: number
+  /** Verified results per CPU second of this process, with all its threads. */
+  readonly tasksPerCpuSecond: number
 }
 
 /**
  * Measures the time from submission to the last decision for `tasks` empty tasks on three workers with f = 1 (M-1). The
  * journal is on disk with full synchronization, and every commitment and receipt is signed and verified.
+ * @param connectWorkers starts the workers, and returns a function that stops them. By default they share this process
  */
 export async function measureCoordination(
   factory: MeshFactory,
   tasks: number,
+  connectWorkers: (requester: Mesh) => Promise<() => Promise<void>> = () => startWorkers(factory),
 ): Promise<CoordinationBenchmarkResult> {
   const directory = await mkdtemp(join(tmpdir(), 'askee-bench-'))
   const topics = createCampaignTopicRules(systemClock)
@@ -145,7 +149,8 @@ export async function measureCoordination(
     )
     await requester.start()
     stops.push(() => requester.stop())
-    for (let i = 0; i < 3; i++) stops.push(...(await startWorker(factory, topics)))
+    stops.push(await connectWorkers(mesh))
+    const cpuBefore = process.cpuUsage()
     const started = performance.now()
     const id = await requester.submit({
       purpose: 'bench',
@@ -159,12 +164,28 @@ export async function measureCoordination(
     })
     const report = await requester.wait(id)
     const seconds = (performance.now() - started) / 1000
+    const { user, system } = process.cpuUsage(cpuBefore)
     const accepted = report.tasks.filter(({ state }) => state === 'accepted').length
     if (accepted !== tasks) throw new Error(`expected ${tasks} accepted tasks, got ${accepted}`)
-    return { tasks, seconds, tasksPerSecond: tasks / seconds }
+    return {
+      tasks,
+      seconds,
+      tasksPerSecond: tasks / seconds,
+      tasksPerCpuSecond: (1e6 * tasks) / (user + system),
+    }
   } finally {
     for (const stop of stops.reverse()) await stop()
     await rm(directory, { recursive: true })
+  }
+}
+
+/** Starts three workers in this process, and returns a function that stops them. */
+export async function startWorkers(factory: MeshFactory): Promise<() => Promise<void>> {
+  const topics = createCampaignTopicRules(systemClock)
+  const stops: (() => Promise<void>)[] = []
+  for (let i = 0; i < 3; i++) stops.push(...(await startWorker(factory, topics)))
+  return async () => {
+    for (const stop of stops.reverse()) await stop()
   }
 }
 
