@@ -13,7 +13,8 @@ const CROWD = {
   path: 'direct',
 } as const
 const SECONDS = benchmarkSize(120, 2)
-const CONTROL_SECONDS = SECONDS / 4
+const CONTROL_SECONDS = benchmarkSize(30, 4)
+const CONTROL_CLIENTS = 16
 /** Enough for ten minutes, so that neither job ends during the measurement. */
 const TASKS = benchmarkSize(3000, 100)
 
@@ -42,7 +43,8 @@ export async function measureCrowdCpu(log: ProgressLogger): Promise<BenchmarkRes
     await Promise.all([startJob(current), startJob(reference)])
     const value = await compare(SECONDS)
     log('M-24: control …')
-    const [control] = await Promise.all([compare(CONTROL_SECONDS), current.pollStatus(CONTROL_SECONDS)])
+    const polls = Array.from({ length: CONTROL_CLIENTS }, () => current.pollStatus(CONTROL_SECONDS))
+    const [control] = await Promise.all([compare(CONTROL_SECONDS), ...polls])
     return {
       id: 'M-24',
       what: `requester's CPU time ÷ that of ${LAST_RELEASE}, with ${CROWD.count} volunteers each`,
