@@ -53,6 +53,7 @@ export class Maintenance {
     prefetcher.update()
     void lostWork.flush()
     this.#context.bandwidth.prune()
+    if (this.#context.runs.size === 0) this.#context.modules.addIdleTime(init.heartbeatPeriod)
     this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
   }
 

@@ -55,6 +55,8 @@ export const MIN_CPU_TIME_TO_STORE: Milliseconds = 1000
 export const TASK_POLL_PERIOD: Milliseconds = 1000
 /** The CPU time after which short tasks get an optimized runtime. It takes a minute to make, and speeds up only some programs. */
 export const MAX_PROVISIONAL_TIME: Milliseconds = 300_000
+/** How long instrumented modules stay in memory after the last task. Preparing one again takes up to some seconds. */
+export const MODULE_LINGER: Milliseconds = 5 * MINUTE
 /** Maximum interval between progress reports. The interval grows with the task's running time. */
 export const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
 /** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */

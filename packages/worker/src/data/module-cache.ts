@@ -4,7 +4,7 @@ import { BoundedMap, digestOf, type Milliseconds, utf8 } from '@askee/core'
 import { instrumentInThread, LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/gated-work.ts'
-import { MAX_PROVISIONAL_TIME } from '../timing.ts'
+import { MAX_PROVISIONAL_TIME, MODULE_LINGER } from '../timing.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { LruCache } from './lru-cache.ts'
 import { ProgramDownload } from './program-download.ts'
@@ -30,6 +30,7 @@ export class ModuleCache {
   /** The keys of the provisional modules that have been given checkpoints. */
   readonly #upgraded = new BoundedMap<string, true>(256)
   readonly #provisionalTimes = new BoundedMap<string, Milliseconds>(256)
+  #idleTime: Milliseconds = 0
 
   constructor(context: WorkerContext) {
     const { modules: capacity, moduleBytes: maxWeight } = context.init
@@ -46,6 +47,7 @@ export class ModuleCache {
    * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `fault/*`, or the signal's reason
    */
   async get(permit: Permit, signal: AbortSignal, needsCheckpoints = false): Promise<InstrumentedModule> {
+    this.#idleTime = 0
     const key = keyOf(permit)
     // A browser can throttle and stop a task only between its steps.
     const mayBeProvisional = !needsCheckpoints && this.#context.executor.describe().name !== 'browser'
@@ -70,6 +72,12 @@ export class ModuleCache {
     const total = (this.#provisionalTimes.get(key) ?? 0) + cpuTime
     this.#provisionalTimes.set(key, total % MAX_PROVISIONAL_TIME)
     return total >= MAX_PROVISIONAL_TIME
+  }
+
+  /** Counts time in which no task ran. An idle worker empties the cache, because a consent may last for months. */
+  addIdleTime(time: Milliseconds): void {
+    this.#idleTime += time
+    if (this.#idleTime >= MODULE_LINGER) this.clear()
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */

@@ -1,0 +1,22 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { MODULE_LINGER } from '../../worker/src/timing.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
+import { honestTask } from './support/function-executor.ts'
+
+it('M-13 keeps a module in memory between jobs, until the volunteer has been idle for five minutes', async () => {
+  const cluster = new Cluster()
+  onTestFinished(() => cluster.stop())
+  const requester = await cluster.requester()
+  const copies = new Set<Uint8Array>()
+  await cluster.volunteer((request) => {
+    copies.add(request.module)
+    return honestTask(request)
+  })
+  const counts: number[] = []
+  for (const pause of [0, 0.6, 0.6, 1.1]) {
+    await cluster.time.sleep(pause * MODULE_LINGER)
+    await expectFinished(requester, await requester.submit(createCampaignSpec(1, { f: 0 })))
+    counts.push(copies.size)
+  }
+  expect(counts).toEqual([1, 1, 1, 2])
+})
