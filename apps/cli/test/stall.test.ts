@@ -9,6 +9,6 @@ it.for([
   [['paused', 'referee-queue'], 3, true],
   [['paused', 'computing'], 60, false],
 ] as const)('CMP-22 waiting for %j for %i s counts as a stall: %s', ([reasons, seconds, expected]) => {
-  const tasks = reasons.map((reason) => ({ reason, count: 1, examples: [] }))
+  const tasks = reasons.map((reason) => ({ reason, count: 1, examples: [], rules: [] }))
   expect(isStalled({ tasks, machines: [] }, seconds * 1000)).toBe(expected)
 })
