@@ -1,4 +1,4 @@
-# npm run pack -- installers/fleet/askee.tgz, then: docker compose build
+# npm run pack -- installers/fleet/askee.tgz, then: docker compose build service
 # Another base needs glibc, npm, Node 20 or newer, and a user node with the id 1000.
 ARG BASE=docker.io/library/node:24-bookworm-slim
 FROM ${BASE}

@@ -7,6 +7,8 @@ x-askee: &askee
   build: .
   restart: unless-stopped
   init: true
+  # An agent saves its running tasks before it exits, which can take longer than the default of ten seconds.
+  stop_grace_period: 300s
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]

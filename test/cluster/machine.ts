@@ -1,5 +1,6 @@
 /** A Debian 13 machine in namespaces of its own, with the packed `askee`. It shares the host's kernel and devices. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import {
   chmodSync,
@@ -21,7 +22,8 @@ import { runTool } from '../programs/debian.ts'
 export const ROOT = join(import.meta.dirname, '../..')
 /** Caches the Debian systems. Git ignores it. */
 const BUILD = join(import.meta.dirname, 'build')
-const PACKAGES = 'slurmctld slurmd slurm-client munge condor podman buildah crun uidmap catatonit iproute2'
+const PACKAGES =
+  'slurmctld slurmd slurm-client munge condor podman podman-compose aardvark-dns nftables buildah crun uidmap catatonit iproute2'
 
 export const canStartMachine = process.getuid?.() === 0 && spawnSync('mmdebstrap', ['--version']).status === 0
 
@@ -39,7 +41,8 @@ echo ready; exec catatonit -- cat`
 
 /** Builds a minimal Debian 13 with these packages as a folder or a `.tar`, once. mmdebstrap starts no daemon. */
 export async function bootstrapDebian(name: string, packages: string, ...options: string[]): Promise<string> {
-  const [path, partial] = [join(BUILD, name), join(BUILD, `${process.pid}-${name}`)]
+  const file = `${hash('sha256', packages).slice(0, 8)}-${name}`
+  const [path, partial] = [join(BUILD, file), join(BUILD, `${process.pid}-${file}`)]
   if (existsSync(path)) return path
   mkdirSync(BUILD, { recursive: true })
   const namespaces = ['--mount', '--pid', '--fork', '--mount-proc']

@@ -19,7 +19,7 @@ const MACHINES = 5
 const PORT = 20_000 + (process.pid % 10_000)
 
 /**
- * No container engine is available, so the compose file's commands run as plain processes, with directories as volumes.
+ * Runs the compose file's commands as plain processes, with directories as volumes. test/cluster runs it in containers.
  */
 describe('the services of installers/fleet/compose.yaml', () => {
   const { services } = parse(readFileSync(COMPOSE, 'utf8'), { merge: true }) as {
