@@ -2,7 +2,7 @@ import type { Digest, Fuel, Milliseconds, Startable } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 
 /**
- * How strongly the operating system isolates a task. A consent can require a tier.
+ * How strongly the operating system isolates a task.
  *
  * - `contained`: the kernel enforces isolation (namespaces, system call filter, limits), set up by the warden.
  * - `process`: a separate process with only pipes. The engine alone protects files and the network.
