@@ -44,6 +44,8 @@ const MAY_RUN_OTHER_CODE = [
   'sys.path addsitedir extractall unpack_archive',
 ].join(' ')
 const CODE_FILE = /\.(?:py[cwz]?|whl|egg|pkl|pickle|joblib)$/i
+/** `sys.path` under another name, or `allow_pickle` as a positional argument. */
+const HIDDEN_IMPORT = /\bfrom sys import [\w\s,(]{0,200}(?:\bpath\b|\*)|\bsys as\b|\bload\(.{0,200},\s*True\b/
 
 /** For each package that can be omitted, the words in a job's code that prevent it. */
 type WordsByPackage = Readonly<Record<string, readonly string[]>>
@@ -89,6 +91,7 @@ export function describeOmittablePackages(): OmittablePackages {
 export function listUnreachablePackages(sources: readonly string[], files: Iterable<string>): string[] {
   // Code that names a Python file may write and then import it.
   if (sources.some((text) => /\.pyc?["']/.test(text))) return []
+  if (sources.some((text) => HIDDEN_IMPORT.test(text))) return []
   for (const path of files) if (CODE_FILE.test(path)) return []
   const used = new Set(sources.flatMap((text) => text.match(/sys\.path|\w+/g) ?? []))
   return Object.entries(describeOmittablePackages().possible)
