@@ -79,7 +79,7 @@ function run(failure: string, args: string[]): void {
 function skipBuild(reason: string): never {
   process.stderr.write(
     `Without native containment: ${reason}.\n` +
-      'Askee still works, but your files have only basic protection from tasks. Work whose terms require the full sandbox does not run here.\n',
+      'Askee still works, but your files have only basic protection from tasks.\n',
   )
   process.exit(flags.has('--optional') ? 0 : 1)
 }
