@@ -45,8 +45,11 @@ import type { MeshRunPlan } from './mesh.ts'
 
 /** The failure of a task that was stopped at its time limit. */
 const OUT_OF_TIME = 'out-of-time'
-/** The CPU time beyond its limit in which a task can hand over its output. */
-const STOP_GRACE_MS = 5000
+/**
+ * The CPU time beyond its limit in which a task can hand over its output. A task notices the request to stop only at its next
+ * pause, which can be more than five seconds away on a slow computer.
+ */
+const STOP_GRACE_MS = 60_000
 const POLL_MS = 250
 
 interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options' | 'nativeCheck'> {
