@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -5,6 +6,9 @@ import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_P
 import { PythonEnvironment } from './environment.ts'
 
 const GUIDE = readFileSync(new URL('../../docs/researchers/machine-learning.md', import.meta.url), 'utf8')
+/** The guide says that its tokenizer needs Python 3.11. */
+const hasTokenizer =
+  spawnSync('python3', ['-c', 'import sys; sys.exit(sys.version_info < (3, 11))']).status === 0
 const mesh = new AgentMeshFixture()
 let python: PythonEnvironment
 let requester: InProcessAgent
@@ -21,7 +25,7 @@ async function expectExample(heading: string): Promise<void> {
 describe('the guide to machine learning', { timeout: 1_800_000 }, () => {
   beforeAll(async () => {
     const packages = /^pip install (\w.*)/m.exec(GUIDE)?.[1]?.split(' ') ?? []
-    python = new PythonEnvironment(mesh.directory, [...packages, 'pillow'], 'science')
+    python = new PythonEnvironment(mesh.directory, [...(hasTokenizer ? packages : []), 'pillow'], 'science')
     requester = await mesh.host('requester')
     const honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)
@@ -42,7 +46,9 @@ describe('the guide to machine learning', { timeout: 1_800_000 }, () => {
 
   it('CMP-23 searches parameters, and ends with a usable forest', () => expectExample('A parameter search'))
 
-  it('CMP-23 computes embeddings with a model that is downloaded by name', () => expectExample('Embeddings'))
+  it.runIf(hasTokenizer)('CMP-23 computes embeddings with a model that is downloaded by name', () =>
+    expectExample('Embeddings'),
+  )
 
   it('CMP-23 gives advice that works in the real sandbox', async () => {
     await expect(python.run('package/tests/test_learning.py')).resolves.toBe('')
