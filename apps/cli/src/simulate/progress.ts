@@ -1,4 +1,5 @@
 import type { EventView } from '@askee/client'
+import { formatCount } from '../terminal/count.ts'
 import { supportsAnsi } from '../terminal/output.ts'
 
 const BAR = 28
@@ -77,7 +78,7 @@ export class SimulationProgress {
 
   #summary(): string {
     const seconds = ((performance.now() - this.#begun) / 1000).toFixed(0)
-    return `${this.#phase}  ${seconds} s, ${this.#assigned} replicas assigned, ${this.#lost} lost, ${this.#accused} accusations`
+    return `${this.#phase}  ${seconds} s, ${this.#assigned} replicas assigned, ${this.#lost} lost, ${formatCount(this.#accused, 'accusation')}`
   }
 
   #draw(): void {

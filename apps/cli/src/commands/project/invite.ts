@@ -245,7 +245,7 @@ function reachWarning(
       '  On any machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
     ),
     '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
-    withNpxPrefix('  Or enter that address in the window, under Settings: askee ui'),
+    makeCommandsPasteable('  Or enter that address in the window, under Settings: askee ui'),
     '  For firewalls, port 443 and forwarded ports, see docs/operators/reaching-each-other.md.',
   ]
 }
