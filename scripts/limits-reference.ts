@@ -84,9 +84,11 @@ function renderConsents(): string {
 | --- | --- | --- | --- | --- |
 ${rows.join('\n')}
 
-With \`--own\` or \`--site\`, an invitation's default for the network is ${consent.OWN_BANDWIDTH_MBPS.toLocaleString('en')} Mbit/s.
-The processor limit is each task's share of one CPU. A consent to an invitation lasts ${duration(consent.INVITATION_LIFETIME_MS)} by default (\`--hours\`).
-One grant has at most ${duration(consent.MAX_CONSENT_LIFETIME_MS)}, ${consent.MAX_RENEWALS} renewals, and ${consent.MAX_PURPOSES} purposes of ${consent.MAX_PURPOSE_LENGTH} characters.`
+- An invitation created with \`--own\` or \`--site\` has a default bandwidth limit of ${consent.OWN_BANDWIDTH_MBPS.toLocaleString('en')} Mbit/s.
+- The processor limit is each task's share of one CPU.
+- A consent to an invitation lasts ${duration(consent.INVITATION_LIFETIME_MS)} by default (\`--hours\`).
+- A consent is granted for at most ${duration(consent.MAX_CONSENT_LIFETIME_MS)}, and can be renewed at most ${consent.MAX_RENEWALS} times.
+- A consent names at most ${consent.MAX_PURPOSES} purposes of ${consent.MAX_PURPOSE_LENGTH} characters.`
 }
 
 function renderAgent(): string {

@@ -41,19 +41,23 @@ These tables decide which node gets a task, and when a task has its result. [Tru
 
 ## Placing a replica
 
-A node must pass every filter. The stage says what a filter bars it from: the whole job, one task, one replica, or the start of new tasks.
+A node can get a replica (one copy of a task) only if none of these filters rejects it. The column *stage* says what a rejected node is kept from: the whole job, one task, one replica, or any task that has not started yet.
 
 ${renderTable(['filter', 'stage', 'rejects a node when'], filters)}
 
-Each score is between 0 and 1. The node with the lowest weighted sum gets the replica. Auditors are drawn at random instead.
+If several nodes may take a replica, the scheduler gives each node the scores below, which range from 0 to 1. The node with the lowest weighted sum gets the replica. For an [audit](../glossary.md), the node is drawn at random instead.
 
 ${renderTable(['score', 'weight', 'meaning'], scores)}
 
 ## Deciding a task
 
-In a job with a referee, the first list is applied whenever one of a task's replicas changes, and periodically. Rules are tried in order until one has an **outcome**.
-If a linked list has none, the earlier list continues. The list for failures is applied periodically in every job.
-[Majorities and checkers](protocol/verification.md) decide the results of jobs without a referee.
+The following tables decide the tasks of a job that has a [referee](../glossary.md). [Majorities and checkers](protocol/verification.md) decide the results of other jobs.
+
+The scheduler examines a task periodically, and whenever one of the task's replicas changes. It applies the rules of the table [Every open task](#every-open-task) from top to bottom, and stops at the first matching rule that has an outcome, shown in **bold**.
+
+A rule that says "see" calls another table, like a subroutine. If that table reaches no outcome, the scheduler returns to the calling table and continues with its next rule.
+
+The table [Volunteers report a failure](#volunteers-report-a-failure) is applied periodically in every job, with or without a referee.
 
 ${[...lists].map(renderList).join('\n\n')}
 
@@ -63,8 +67,9 @@ ${renderTable(['wait', 'for'], Object.entries(TASK_WAITS))}
 
 ## The referee's purposes
 
-The budget is ${100 * DEFAULT_REFEREE_SHARE} % of a job's computations, and at least one run (\`--referee-budget\`). With a budget of 0 the referee runs nothing.
-All jobs together use [a share of the researcher's computer](../researchers/trust.md#what-it-costs-your-computer).
+The referee checks volunteers by computing some tasks on the researcher's own computer. Its budget (\`--referee-budget\`) limits how many: by default ${100 * DEFAULT_REFEREE_SHARE} % of a job's computations, but at least one task. A budget of 0 turns the referee off.
+
+The referees of all jobs together use only [a share of the researcher's computer](../researchers/trust.md#what-it-costs-your-computer).
 
 ${renderTable(['purpose', 'when', 'budget', 'runs at once in a job'], purposes)}
 `
