@@ -1,4 +1,4 @@
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 
 export interface ButtonProps {
@@ -130,7 +130,7 @@ export function Checkbox(props: {
 export function TextField(props: {
   id: string
   label: string
-  hint?: string
+  hint?: ComponentChildren
   maxLength: number
   rows?: number
   /** Keeps the text from spell checkers, which may send it to a server. */

@@ -57,7 +57,7 @@ export function RelayForm({
         <TextField
           id="relay"
           label={text.address}
-          hint="/ip4/203.0.113.5/tcp/4001/p2p/12D3KooW…"
+          hint={<code>/ip4/203.0.113.5/tcp/4001/p2p/12D3KooW…</code>}
           maxLength={MAX_RELAY_ADDRESS_LENGTH}
           value={relay}
           onInput={edit(setRelay)}
