@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { releaseIdleMemory } from '@askee/profile'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { followAgentLoad } from '../src/garbage-collection.ts'
@@ -23,4 +24,23 @@ it('M-13 frees a module that an idle agent drops after its compaction, and then 
 
   await idleForAMinute()
   expect(releaseIdleMemory).toHaveBeenCalledTimes(2)
+})
+
+it('M-24 lets the young generation grow for a crowd, but not to the maximum of V8', () => {
+  const script = `import { getHeapSpaceStatistics } from 'node:v8'
+    import { followAgentLoad, tuneGarbageCollection } from ${JSON.stringify(new URL('../src/garbage-collection.ts', import.meta.url))}
+    tuneGarbageCollection()
+    const mesh = { peers: () => Array(1000), onPeer: (handler) => (setImmediate(handler), () => {}) }
+    followAgentLoad({ mesh, requester: { onEvent() {} } })
+    const survivors = []
+    let peak = 0
+    for (let turn = 0; turn < 3000; turn++) {
+      survivors[turn % 500] = new Array(10_000).fill(turn)
+      await new Promise(setImmediate)
+      peak = Math.max(peak, getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size)
+    }
+    process.stdout.write(String(peak))`
+  const mebibytes = Number(execFileSync(process.execPath, ['--input-type=module', '-e', script])) / 2 ** 20
+  expect(mebibytes).toBeGreaterThanOrEqual(16)
+  expect(mebibytes).toBeLessThanOrEqual(32)
 })
