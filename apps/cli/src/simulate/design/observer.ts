@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SimulatedNodeView, SimulationEventView } from '@askee/client'
 import { type Milliseconds, SerialQueue } from '@askee/core'
+import type { MachineEvent } from './machine/protocol.ts'
 import { findCoreFragment } from './steps/personality.ts'
 import type { Machine, Testbed } from './testbed.ts'
 
@@ -12,16 +13,26 @@ export function observeMesh(bed: Testbed, emit: (event: SimulationEventView) => 
   const excluded = new Set<string>()
   /** The last known placement, because a dead owner cannot be asked. */
   let core: Awaited<ReturnType<typeof findCoreFragment>>
+  /** The accusations and notices that wait in the queue. The quarantines that they cause must not be emitted before them. */
+  const queuedCauses = new Set<MachineEvent>()
+  const emittedRecords = new Map<Machine, Awaited<ReturnType<Machine['client']['trust']>>>()
 
   const observe = async (): Promise<void> => {
     const { fragmentOwner } = bed
     const machines = [...bed.machines]
     const projects = machines.filter(({ role }) => role === 'project')
-    const [tables, activities] = await Promise.all([
+    const [latest, activities] = await Promise.all([
       Promise.all(projects.map(async (project) => ({ project, records: await project.client.trust() }))),
       Promise.all(machines.map(readActivity)),
     ])
     if (fragmentOwner?.isAlive()) core = await findCoreFragment(fragmentOwner)
+    for (const { project, records } of latest) {
+      const isAhead = queuedCauses
+        .values()
+        .some((cause) => cause.type !== 'message' || cause.to === project.node)
+      if (!isAhead) emittedRecords.set(project, records)
+    }
+    const tables = projects.map((project) => ({ project, records: emittedRecords.get(project) ?? [] }))
     const nodes = machines.map(({ role, label, node, isLying }, i) => {
       const zones = tables.flatMap(({ project, records }) =>
         records
@@ -48,9 +59,14 @@ export function observeMesh(bed: Testbed, emit: (event: SimulationEventView) => 
   bed.observer = {
     refresh,
     receive({ key, ...event }) {
-      void queue.run(() => (key === undefined || key === core?.key) && emit(event))
+      const isFirstAccusation = event.type === 'accused' && !accused.has(event.node)
+      if (isFirstAccusation || (event.type === 'message' && event.kind === 'notice')) queuedCauses.add(event)
+      void queue.run(() => {
+        queuedCauses.delete(event)
+        if (key === undefined || key === core?.key) emit(event)
+      })
       // The quarantine must be emitted before the notice that follows from it.
-      if (event.type !== 'accused' || accused.has(event.node)) return
+      if (!isFirstAccusation) return
       accused.add(event.node)
       void refresh()
     },
