@@ -188,7 +188,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       while (!isMajority(await dismissAt(targets.places, appointment), termsOf(appointment))) {
         await timers.sleep(appointment.lease, closed.signal)
       }
-      if (active === null) file.write(NONE)
+      // After `close`, the data directory may belong to the next agent, which repeats the dismissal.
+      if (active === null && !closed.signal.aborted) file.write(NONE)
     } catch (error) {
       if (!closed.signal.aborted)
         logger.warn({ error: errorText(error) }, 'a standby may not know that it was dismissed')
