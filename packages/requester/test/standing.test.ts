@@ -14,7 +14,7 @@ const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 const PROJECT = 'project' as NodeId
 
 /** A project whose private invitation has one place, which A has taken as an own machine with the personality `p`. */
-function createProject() {
+function createProject(greetings = new Map()) {
   const clock = new VirtualTime()
   const ports = { clock, timers: clock, logger: silentLogger }
   const trust = createTrustStore({ ...ports, database: openDatabase(':memory:', TRUST_MIGRATIONS) })
@@ -23,6 +23,7 @@ function createProject() {
       ...ports,
       identity: { id: PROJECT } as Identity,
       restrictions: trust,
+      greetingOf: (node) => greetings.get(node),
       verifyPersonality: (bytes) => [JSON.parse(fromUtf8(bytes)), undefined],
     },
     () => [],
@@ -184,9 +185,29 @@ describe('a restored personality', () => {
     expect([apply(A, { personality: 'p', since: 3 }), decide(A, null)]).toEqual(['blocked', 'quarantined'])
   })
 
+  it.each([
+    ['greet', 'apply'],
+    ['apply', 'greet'],
+  ] as const)('PER-7 moves to a node of 0.3.0 only after both steps: %s, %s', (first, second) => {
+    const greetings = new Map()
+    const { admission, status } = createProject(greetings)
+    const claim = { personality: 'p' as NodeId, node: B, since: 2 }
+    const steps = {
+      greet() {
+        admission.recordGreeting(claim, { ...claim, node: A, since: 1 })
+        greetings.set(B, claim)
+      },
+      apply: () => admission.apply(B, { v: 2, name: null, invitations: [], certificate: null }),
+    }
+    steps[first]()
+    expect([A, B].map(status)).toEqual(['admitted', 'invitation-needed'])
+    steps[second]()
+    expect([A, B].map(status)).toEqual(['retired', 'admitted'])
+  })
+
   it('PER-7 leaves a node whose clock was years ahead', () => {
     const { admission, apply, status } = createProject()
-    admission.bindPersonality({ personality: C, node: C, since: 1e13 })
+    admission.recordGreeting({ personality: C, node: B, since: 1 }, { personality: C, node: C, since: 1e13 })
     apply(B, { personality: C })
     expect(status(C)).toBe('retired')
   })

@@ -78,6 +78,8 @@ export interface PersonalityService extends Startable {
    * @throws AskeeError `codec/*`, `signature/*`, `personality/foreign`
    */
   verify(bytes: Uint8Array): [PersonalityAnnouncement, PersonalityAnnouncement | undefined]
+  /** The last announcement that a partner has made to this node. */
+  greetingOf(partner: NodeId): PersonalityAnnouncement | undefined
   readonly onPartnerMove: RelationshipStore['onMove']
   /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
@@ -314,6 +316,10 @@ export async function openPersonalityService(
         throw new AskeeError('personality/foreign', `the announcement is for ${announced.to}`)
       const previous = relationships.of(announced.personality)?.announcement
       return [announced, previous ? verifyAnnouncement(previous) : undefined]
+    },
+    greetingOf(partner) {
+      const bytes = relationships.get(partner)?.announcement
+      return bytes ? verifyAnnouncement(bytes) : undefined
     },
     onPartnerMove: relationships.onMove,
     traits: () => own.traits,

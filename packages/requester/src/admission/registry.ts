@@ -55,7 +55,13 @@ const HOST_NAME = /^[\w.-]+$/
 
 type Components = Pick<
   RequesterComponents,
-  'clock' | 'identity' | 'logger' | 'verifyFleetCertificate' | 'verifyPersonality' | 'restrictions'
+  | 'clock'
+  | 'identity'
+  | 'logger'
+  | 'verifyFleetCertificate'
+  | 'verifyPersonality'
+  | 'greetingOf'
+  | 'restrictions'
 >
 
 interface Applicant {
@@ -74,6 +80,8 @@ export class AdmissionRegistry implements Admission {
   readonly #components: Components
   readonly #runningModes: () => readonly AdmissionMode[]
   readonly #applicants = new BoundedMap<NodeId, Applicant>(MAX_APPLICANTS)
+  /** Applicants of version 0.3.0, which name their personality only in a greeting. */
+  readonly #legacyApplicants = new BoundedMap<NodeId, true>(MAX_APPLICANTS)
   readonly #listeners = new ListenerSet<[NodeId | undefined]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of admission changes failed'),
   )
@@ -211,6 +219,10 @@ export class AdmissionRegistry implements Admission {
       if (isStopped || stop?.instance === instance) stop = isStopped ? { instance, at: seen } : undefined
       // Before the invitations, so that a restored machine takes no second place.
       claim = personality === null ? undefined : this.#readPersonality(node, personality)
+    } else {
+      this.#legacyApplicants.set(node, true)
+      const greeting = this.#components.greetingOf?.(node)
+      if (greeting?.node === node) this.identify(greeting)
     }
     const isOfSite = invitations.some(({ key }) => store.invitations.get(key)?.site !== undefined)
     const applicant = { name: name ?? undefined, seen, refusal: undefined, isOfSite, stop }
@@ -264,8 +276,9 @@ export class AdmissionRegistry implements Admission {
     for (const { node } of [last, claim]) this.#listeners.emit(node)
   }
 
-  bindPersonality(claim: PersonalityClaim): void {
-    this.#bind(claim, this.#recordOf(claim.node))
+  recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void {
+    this.#bind(previous, this.#recordOf(previous.node))
+    if (this.#legacyApplicants.has(claim.node)) this.identify(claim, previous)
   }
 
   setMoveHandler(handler: MoveHandler): void {

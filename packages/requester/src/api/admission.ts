@@ -89,8 +89,11 @@ export interface Admission {
    * @param previous the last claim of that personality that is known from elsewhere
    */
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void
-  /** Records which node has a personality's standing, unless that is known. It moves nothing. */
-  bindPersonality(claim: PersonalityClaim): void
+  /**
+   * Records that a personality has greeted from a new node. A greeting needs no consent, so the standing stays with the previous
+   * node until the new one has applied.
+   */
+  recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void
   setMoveHandler(handler: MoveHandler): void
   /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void

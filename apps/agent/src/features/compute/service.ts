@@ -62,7 +62,7 @@ export interface ComputeComponents extends NodeExecutors, CredentialSources {
   /** Publishes reports on volunteers. */
   readonly reports: Pick<ReportExchange, 'news'>
   /** Records each interaction with another node. */
-  readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify'>
+  readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify' | 'greetingOf'>
   /** Records each node that makes a verified offer. */
   readonly knownPeers: Pick<KnownPeers, 'addVolunteer'>
 }
@@ -102,6 +102,7 @@ export function createComputeService(
       identity,
       verifyToken,
       verifyFleetCertificate,
+      greetingOf: (node) => personality.greetingOf(node),
       verifyPersonality: (announcement) => personality.verify(announcement),
       revocations,
       blocks,

@@ -23,8 +23,9 @@ export const volunteersFeature = defineFeature({
       return { tasks: trust.countFinished(to), taskTime: Math.round(roster.move(from, to)) }
     })
     requester.admission.onSiteNodeDeleted((node, site) => roster.move(node, site))
-    // A greeting needs no consent, so it moves no standing. It overwrites the partner's record of the node that has it.
-    personality.onPartnerMove((_, previous) => requester.admission.bindPersonality(previous))
+    personality.onPartnerMove((announced, previous) =>
+      requester.admission.recordGreeting(announced, previous),
+    )
     return { roster }
   },
   services: ({ roster }) => [roster],
