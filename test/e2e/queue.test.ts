@@ -80,7 +80,9 @@ campaign.cancel()`
   const { stderr } = await waitForCommandExit(
     spawn('python3', ['-Bc', code, modules.path('echo'), data()], { env }),
   )
-  expect(stderr).toMatch(/^Job \w+ stays held.*\r?\nJob \w+ goes on.*\r?\n$/)
+  expect(stderr).toMatch(
+    /^2 computers must agree.*\r?\n(?: {2}- .*\r?\n){3}Job \w+ stays held.*\r?\nJob \w+ goes on.*\r?\n$/,
+  )
   expect((await requester.client.campaigns())[0]).toMatchObject({ priority: 4, job: { name: 'notebook' } })
 })
 
