@@ -73,7 +73,8 @@ describe.skipIf(!isChromiumInstalled)(
     })
 
     it('DIS-4 shows the invitation whose link was passed to askee ui', async () => {
-      const { link } = await agent.client.createInvitation({
+      const project = await mesh.host('project')
+      const { link } = await project.client.createInvitation({
         purpose: 'Count owls.',
         kinds: ['data-processing'],
       })
