@@ -42,7 +42,7 @@ const DAMAGES: readonly Readonly<Record<string, Damage>>[] = [
     'start-at-login': { run: `install -d -o root ${HOME}/.config` },
     quit: { edits: [['agent.stop().catch(stopAgain)', 'Promise.resolve()']] },
     'idle-sensor': { edits: [['client.require(`screen-saver`', 'client.require(`missing`']] },
-    'load-sensors': { edits: [['`/proc/stat`', '`/proc/missing`']] },
+    'load-sensors': { edits: [['readKernelFile(`/proc/stat`)', 'readKernelFile(`/proc/missing`)']] },
     sandbox: { edits: [['imports=admitImports(module)', 'imports=[]']] },
     revoking: {
       edits: [
