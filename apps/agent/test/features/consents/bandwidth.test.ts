@@ -61,11 +61,18 @@ describe('a consent between two agents over TCP', () => {
     const consent = await grant(worker, requester, 0.1)
     const client = createControlClient(worker.socket)
     expect((await client.consent(consent)).storage).toEqual({ usedBytes: 0, allowedBytes: 1e8 })
-    // Returns one MiB of zeros for any input.
+    // Returns the same pseudorandom MiB for any input. The limit counts bytes after compression, so the data must not shrink.
     const module = await compileWatText(
       `(module (import "askee" "output_write" (func $write (param i32 i32)))
          (memory (export "memory") 17 17)
-         (func (export "run") (call $write (i32.const 0) (i32.const ${MIB}))))`,
+         (func (export "run") (local $offset i32) (local $state i64)
+           (loop $fill
+             (local.set $state
+               (i64.add (i64.mul (local.get $state) (i64.const 6364136223846793005)) (i64.const 1)))
+             (i64.store32 (local.get $offset) (i64.shr_u (local.get $state) (i64.const 32)))
+             (local.set $offset (i32.add (local.get $offset) (i32.const 4)))
+             (br_if $fill (i32.lt_u (local.get $offset) (i32.const ${MIB}))))
+           (call $write (i32.const 0) (i32.const ${MIB}))))`,
     )
     const begun = performance.now()
     const campaign = await requester.requester.submit({
@@ -73,7 +80,7 @@ describe('a consent between two agents over TCP', () => {
       kind: 'scientific-compute',
       module,
       inputs: [systemRandom.bytes(MIB), systemRandom.bytes(MIB)],
-      resources: { fuel: 10_000_000n as Fuel, memoryBytes: 17 * 65_536, outputBytes: MIB, wallTime: 60_000 },
+      resources: { fuel: 100_000_000n as Fuel, memoryBytes: 17 * 65_536, outputBytes: MIB, wallTime: 60_000 },
       f: 0,
       deadline: 600_000,
       minReputation: 0,
