@@ -185,23 +185,20 @@ describe('a restored personality', () => {
     expect([apply(A, { personality: 'p', since: 3 }), decide(A, null)]).toEqual(['blocked', 'quarantined'])
   })
 
-  it.each([
-    ['greet', 'apply'],
-    ['apply', 'greet'],
-  ] as const)('PER-7 moves to a node of 0.3.0 only after both steps: %s, %s', (first, second) => {
+  it('PER-7 moves to a node of 0.3.0 only when it applies after its greeting', () => {
     const greetings = new Map()
     const { admission, status } = createProject(greetings)
     const claim = { personality: 'p' as NodeId, node: B, since: 2 }
-    const steps = {
-      greet() {
-        admission.recordGreeting(claim, { ...claim, node: A, since: 1 })
-        greetings.set(B, claim)
-      },
-      apply: () => admission.apply(B, { v: 2, name: null, invitations: [], certificate: null }),
-    }
-    steps[first]()
+    const apply = () => admission.apply(B, { v: 2, name: null, invitations: [], certificate: null })
+    // The consent behind this application may be revoked before the greeting.
+    apply()
+    const changed: unknown[] = []
+    admission.onChange((node) => changed.push(node))
+    admission.recordGreeting(claim, { ...claim, node: A, since: 1 })
+    greetings.set(B, claim)
     expect([A, B].map(status)).toEqual(['admitted', 'invitation-needed'])
-    steps[second]()
+    expect(changed).toEqual([B])
+    apply()
     expect([A, B].map(status)).toEqual(['retired', 'admitted'])
   })
 

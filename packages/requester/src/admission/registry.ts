@@ -80,8 +80,6 @@ export class AdmissionRegistry implements Admission {
   readonly #components: Components
   readonly #runningModes: () => readonly AdmissionMode[]
   readonly #applicants = new BoundedMap<NodeId, Applicant>(MAX_APPLICANTS)
-  /** Applicants of version 0.3.0, which name their personality only in a greeting. */
-  readonly #legacyApplicants = new BoundedMap<NodeId, true>(MAX_APPLICANTS)
   readonly #listeners = new ListenerSet<[NodeId | undefined]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of admission changes failed'),
   )
@@ -220,7 +218,7 @@ export class AdmissionRegistry implements Admission {
       // Before the invitations, so that a restored machine takes no second place.
       claim = personality === null ? undefined : this.#readPersonality(node, personality)
     } else {
-      this.#legacyApplicants.set(node, true)
+      // An agent of version 0.3.0 names its personality only in a greeting.
       const greeting = this.#components.greetingOf?.(node)
       if (greeting?.node === node) this.identify(greeting)
     }
@@ -278,7 +276,8 @@ export class AdmissionRegistry implements Admission {
 
   recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void {
     this.#bind(previous, this.#recordOf(previous.node))
-    if (this.#legacyApplicants.has(claim.node)) this.identify(claim, previous)
+    // The node is asked to apply again, which it does only if it still has a consent.
+    this.#listeners.emit(claim.node)
   }
 
   setMoveHandler(handler: MoveHandler): void {
