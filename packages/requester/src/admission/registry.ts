@@ -15,7 +15,7 @@ import {
   type Timestamp,
   utf8,
 } from '@askee/core'
-import { DAY, HOUR } from '@askee/core/units'
+import { HOUR } from '@askee/core/units'
 import type { Database } from '@askee/store'
 import type {
   Admission,
@@ -30,24 +30,14 @@ import type {
   Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
-import {
-  applyDecision,
-  asApplicant,
-  imposedStatus,
-  type MemberRecord,
-  mergeMembers,
-  subtractTotals,
-} from './member.ts'
+import { applyDecision, asApplicant, imposedStatus, type MemberRecord } from './member.ts'
+import { StandingMover } from './standing-mover.ts'
 import { AdmissionStore } from './store.ts'
 
 /** Any peer can apply, so applicants are held only in memory. One that is evicted applies again. */
 const MAX_APPLICANTS = 10_000
 /** Limits the records that the holders of an invitation without a limit can create. */
 const MAX_MEMBERS = 100_000
-/** How many retired nodes one standing can leave behind. A move back adds none. */
-const MAX_MOVES = 32
-/** A claim from further in the future would keep a personality from ever moving again. */
-const MAX_CLOCK_SKEW = DAY
 /** How long a machine's report that it has stopped counts. The machine repeats it at least once an hour. */
 const STOP_REPORT_LIFETIME = 2 * HOUR
 /** Reports quote a host's name, so other text does not count as one. */
@@ -84,14 +74,19 @@ export class AdmissionRegistry implements Admission {
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of admission changes failed'),
   )
   readonly #deletions = new ListenerSet<[node: NodeId, site: NodeId]>()
+  readonly #mover: StandingMover
   #store: AdmissionStore | null = null
   #fleetRoot: Digest | null = null
-  #moveOthers: MoveHandler = () => ({ tasks: 0, taskTime: 0 })
 
   /** @param runningModes returns the mode of each running campaign */
   constructor(components: Components, runningModes: () => readonly AdmissionMode[]) {
     this.#components = components
     this.#runningModes = runningModes
+    this.#mover = new StandingMover({
+      clock: components.clock,
+      store: () => this.#opened(),
+      recordOf: (node) => this.#recordOf(node),
+    })
   }
 
   open(database: Database): void {
@@ -237,51 +232,25 @@ export class AdmissionRegistry implements Admission {
       if (record !== undefined && record.name !== applicant.name)
         store.write(['member', node, { ...record, name: applicant.name }])
     }
-    if (claim !== undefined) this.#bind(claim, store.members.get(node))
+    if (claim !== undefined) this.#mover.bind(claim, store.members.get(node))
     const status = this.#overallStatus(node, this.#modes())
     if (status === 'admitted' && name === null && stop === undefined) this.#applicants.delete(node)
     return status
   }
 
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void {
-    const store = this.#opened()
-    const last = this.#storedClaim(claim.personality) ?? previous
-    const latest = this.#components.clock.now() + MAX_CLOCK_SKEW
-    if (last === undefined || last.node === claim.node || claim.since > latest) return
-    // A claim that was stored under a wrong clock must not hold the standing for years.
-    if (claim.since <= last.since && last.since <= latest) return
-    const [from, to] = [this.#recordOf(last.node), this.#recordOf(claim.node)]
-    const isReturn = from.predecessors?.includes(claim.node) === true
-    if (from.successor !== undefined || (to.successor !== undefined && !isReturn)) return
-    const lineage = [...(to.predecessors ?? []), ...(from.predecessors ?? []), last.node]
-    const predecessors = lineage.filter((node) => node !== claim.node)
-    if (predecessors.length > MAX_MOVES) return
-    // This record is written last, so that a move that a crash interrupts is repeated.
-    const credit = String(store.creditOf(last.node) + BigInt(from.inherited?.credit ?? 0))
-    const totals = { ...this.#moveOthers(last.node, claim.node), credit }
-    const retired = {
-      created: from.created,
-      successor: claim.node,
-      earned: subtractTotals(totals, from.inherited),
-    }
-    store.writeMove(last.node, retired, claim.node, {
-      ...mergeMembers(from, to),
-      personality: { id: claim.personality, since: claim.since },
-      predecessors,
-      // Version 0.4.0 did not record what a retired node had earned.
-      inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
-    })
-    for (const { node } of [last, claim]) this.#listeners.emit(node)
+    const retired = this.#mover.move(claim, previous)
+    if (retired !== undefined) for (const node of [retired, claim.node]) this.#listeners.emit(node)
   }
 
   recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void {
-    this.#bind(previous, this.#recordOf(previous.node))
+    this.#mover.bind(previous, this.#recordOf(previous.node))
     // The node is asked to apply again, which it does only if it still has a consent.
     this.#listeners.emit(claim.node)
   }
 
   setMoveHandler(handler: MoveHandler): void {
-    this.#moveOthers = handler
+    this.#mover.moveOthers = handler
   }
 
   /** The nodes that had this node's standing before, and their totals. */
@@ -379,25 +348,6 @@ export class AdmissionRegistry implements Admission {
     if (claim?.node !== node) return undefined
     this.identify(claim, previous)
     return claim
-  }
-
-  #storedClaim(personality: NodeId): PersonalityClaim | undefined {
-    const node = this.#opened().personalities.get(personality)
-    const stored = node && this.#recordOf(node).personality
-    return node && stored?.id === personality ? { personality, node, since: stored.since } : undefined
-  }
-
-  /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */
-  #bind({ node, personality: id, since }: PersonalityClaim, record: MemberRecord | undefined): void {
-    if (
-      record === undefined ||
-      record.site ||
-      record.personality ||
-      record.successor ||
-      this.#storedClaim(id)
-    )
-      return
-    this.#opened().write(['member', node, { ...record, personality: { id, since } }])
   }
 
   /** The modes that matter now: those of the running campaigns, or else the project's. */
