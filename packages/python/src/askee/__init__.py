@@ -1,12 +1,12 @@
 """Runs a Python function or a program on the computers of volunteers, once for each input, and returns the agreed results."""
 
-from ._calls import Results
 from ._campaign import Campaign, Result
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
 from ._executor import Executor
 from ._files import File
 from ._guest_model import Model
 from ._map import map, starmap
+from ._results import Results
 
 __all__ = [
     "AskeeError",

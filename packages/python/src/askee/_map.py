@@ -6,12 +6,13 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, overload
 
-from ._calls import Item, Results
+from ._calls import Item
 from ._campaign import Campaign
 from ._errors import AskeeError
 from ._inputs import Input, listed, read_common, read_file, read_input, same_name_error
 from ._progress import Progress
 from ._request import COMPARE_SECONDS, Duration, Options, Submitter
+from ._results import Results
 
 
 @overload
