@@ -64,4 +64,4 @@ pub fn hello(engine: &Engine) -> Vec<u8> {
 }
 
 /// The wasmtime version. A test checks that it matches the one pinned in Cargo.toml.
-pub const WASMTIME: &str = "36.0.19";
+pub const WASMTIME: &str = "36.0.25";
