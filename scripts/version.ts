@@ -15,7 +15,7 @@ const COPIES: Readonly<Record<string, string>> = {
   'packages/python/pyproject.toml': '^version = "',
   'apps/agent/src/version.ts': "AGENT_VERSION = '",
   'packages/sandbox/src/native/shipped.ts': "NATIVE_VERSION = '",
-  '{README,docs/install,docs/researchers/typescript}.md': '/askee-',
+  '{README,docs/install,docs/researchers/jobs}.md': '/askee-',
 }
 
 for (const [pattern, prefix] of Object.entries(COPIES)) {
