@@ -1,4 +1,4 @@
-/** The ways in which a simulated node can misbehave, in real and virtual simulations. See docs/reference/cli/simulation.md. */
+/** The ways in which a simulated node can misbehave, in real and virtual simulations. See docs/reference/simulation.md. */
 export const FAULT_KINDS = [
   ...(['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const),
   ...(['turncoat', 'sneak', 'oscillator', 'conspirator', 'returner', 'coalition'] as const),
