@@ -1,11 +1,12 @@
 /**
  * Builds the `lib` folder of the npm package `askee`. It holds the bundled programs of `apps/…/bin`, the assets that
- * they reference as `new URL('…', import.meta.url)`, the dependencies that cannot be bundled, and this system's
- * native-sandbox binaries.
+ * they reference as `new URL('…', import.meta.url)`, the manual, the dependencies that cannot be bundled, and this
+ * system's native-sandbox binaries.
  */
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
 import { collectLicenseNotices, findOwningPackages } from '@askee/build-tools'
+import { pathOf, readSources } from '@askee/manual/files'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import { bundleWithPlugins, listProgramEntryFiles, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
@@ -26,7 +27,7 @@ const programs = listProgramEntryFiles().map((path) => [bundled(path).replace(/\
 const output = await bundleWithPlugins(Object.fromEntries(programs), [externalizeUnbundled(), relocatable()])
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
-for (const path of assets) copy(path)
+for (const path of [...assets, ...(await listManualFiles())]) copy(path)
 const dependencies = addTransitiveDependencies(
   UNBUNDLED_PACKAGES.filter((name) => !(name in PLATFORM_DEPENDENCIES)),
 )
@@ -69,6 +70,14 @@ function relocatable(): Plugin {
       return withAssets.replaceAll('import.meta.url', () => url)
     },
   }
+}
+
+/** The users' pages, and the pictures that they show. */
+async function listManualFiles(): Promise<string[]> {
+  return Object.entries(await readSources()).flatMap(([topic, markdown]) => [
+    pathOf(topic),
+    ...(markdown.match(/\bpictures\/[\w.-]+(?=\))/g) ?? []).map((picture) => `docs/${picture}`),
+  ])
 }
 
 /** A path relative to the checkout, with forward slashes on every system. */

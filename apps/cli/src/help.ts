@@ -1,5 +1,7 @@
+import { findTopics, listTopics } from '@askee/manual/files'
 import { Command, Option } from 'commander'
 import { withNpxPrefix } from './terminal/hints.ts'
+import { printNote } from './terminal/output.ts'
 
 /** The commands that most people need, in the order of use. */
 const OVERVIEW = `Usage: askee <command> [options]
@@ -26,21 +28,49 @@ To run your program on other computers:
   results JOB       fetch a job's results later
 
 askee help COMMAND shows a command's options, and askee help --all every command.
+askee help manual opens the manual. Other words search it: askee help only at night
 `
 
-/** Makes the overview the program's help, and returns the command `help`. */
+/**
+ * Makes the overview the program's help, and returns the command `help`. A command's name always means that command, so the help
+ * of a command ends with the full names of the pages that share its name.
+ */
 export function createHelpCommand(program: Command): Command {
   program.helpCommand(false).configureHelp({ formatHelp: () => withNpxPrefix(OVERVIEW) })
+  program.addHelpText('afterAll', ({ command }) => (command.parent === program ? listPages(command) : ''))
   return new Command('help')
-    .description('show how a command is used')
-    .argument('[name...]', 'a command, such as run, or keys root create')
+    .description('show how a command is used, or read and search the manual')
+    .argument(
+      '[name...]',
+      'a command, such as keys root create; a page, such as manual or researchers/trust; or words to search for',
+    )
     .option('--all', 'list every command')
     .allowUnknownOption()
-    .action((words: string[], { all }: { all?: boolean }) => {
+    .action(async (given: string[], { all }: { all?: boolean }) => {
       if (all) program.configureHelp({})
+      const words = given.filter((word) => !word.startsWith('-'))
       const command = words.reduce((outer, word) => findCommand(outer, word) ?? outer, program)
-      command.help({ error: command === program && words.some((word) => !word.startsWith('-')) })
+      const hasOtherWords = words.length > depthOf(command)
+      if (all || !hasOtherWords) command.help({ error: command === program && hasOtherWords })
+      const { showManual, showRelatedSections } = await import('./manual/show.ts')
+      if (command !== program) {
+        // The words may be a question that happens to contain a command's name.
+        command.outputHelp()
+        await showRelatedSections(words.join(' '))
+      } else if (!(await showManual(words.join(' ')))) {
+        printNote('askee: no command and nothing in the manual matches these words\n')
+        program.help({ error: true })
+      }
     })
+}
+
+function listPages(command: Command): string {
+  const lines = findTopics(command.name(), listTopics()).map((topic) => `\n  askee help ${topic}`)
+  return lines.length === 0 ? '' : withNpxPrefix(`\nIn the manual:${lines.join('')}`)
+}
+
+function depthOf({ parent }: Command): number {
+  return parent === null ? 0 : depthOf(parent) + 1
 }
 
 function findCommand(outer: Command, word: string): Command | undefined {

@@ -24,6 +24,7 @@ describe('completion', () => {
     ['inv', ['invite']],
     ['keys root cr', ['create']],
     ['help invite c', ['create']],
+    ['help researchers/tu', ['researchers/tutorial']],
     ['invite create --pur', ['--purpose']],
     ['invite create --purpose list --pn', ['--png']],
     ['agent --network ', ['local', 'public']],

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { JOB_OPTION_GROUPS } from '../src/commands/jobs/campaign-options.ts'
 import { createProgram } from '../src/program.ts'
 
-function help(...words: string[]): { text: string; exitCode: number } {
+async function help(...words: string[]): Promise<{ text: string; exitCode: number }> {
   let text = ''
   const write = (more: string): void => {
     text += more
@@ -13,7 +13,7 @@ function help(...words: string[]): { text: string; exitCode: number } {
     return command.configureOutput({ writeOut: write, writeErr: write })
   }
   try {
-    capture(createProgram()).parse(words, { from: 'user' })
+    await capture(createProgram()).parseAsync(words, { from: 'user' })
   } catch (error) {
     return { text, exitCode: (error as CommanderError).exitCode }
   }
@@ -24,29 +24,29 @@ const commandsIn = (text = ''): string[] =>
   [...text.matchAll(/^ {2}(\w[\w+-]*)/gm)].map(([, name = '']) => name)
 const names = createProgram().commands.map((command) => command.name())
 
-it('CLI-1 askee --help shows about a dozen commands, which all exist', () => {
-  const { text, exitCode } = help('--help')
+it('CLI-1 askee --help shows about a dozen commands, which all exist', async () => {
+  const { text, exitCode } = await help('--help')
   expect(exitCode).toBe(0)
   expect(commandsIn(text).length).toBeLessThanOrEqual(14)
   expect(names).toEqual(expect.arrayContaining(commandsIn(text)))
-  expect(help('help')).toEqual({ text, exitCode })
+  expect(await help('help')).toEqual({ text, exitCode })
 })
 
-it('CLI-1 askee help --all lists every command once, grouped by audience', () => {
-  const { text } = help('help', '--all')
+it('CLI-1 askee help --all lists every command once, grouped by audience', async () => {
+  const { text } = await help('help', '--all')
   expect([...commandsIn(text), 'compare-values', 'dial-stdio', 'tunnel'].sort()).toEqual(names.toSorted())
   expect(commandsIn(text.split('\n\n').find((group) => group.startsWith('For operators')))).toContain('fleet')
 })
 
-it('CLI-1 askee help accepts nested commands, and fails for an unknown one', () => {
-  expect(help('help', 'keys', 'root', 'create')).toEqual(help('keys', 'root', 'create', '--help'))
-  expect(help('help', 'nonsense').exitCode).toBe(1)
+it('CLI-1 askee help accepts nested commands, and fails for an unknown one', async () => {
+  expect(await help('help', 'keys', 'root', 'create')).toEqual(await help('keys', 'root', 'create', '--help'))
+  expect((await help('help', 'nonsense')).exitCode).toBe(1)
 })
 
 it.each(['run', 'submit'])(
   'CLI-1 the help of %s has the common options first and valid examples last',
-  (name) => {
-    const { text } = help(name, '--help')
+  async (name) => {
+    const { text } = await help(name, '--help')
     const headings = text.match(/^\S.*:$/gm) ?? []
     expect([headings[1], headings.at(-1)]).toEqual(['Common options:', 'Examples:'])
     const examples = text.split('Examples:')[1]?.match(/^ {2}askee .*/gm) ?? []

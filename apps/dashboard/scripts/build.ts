@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildIfChanged, listRecursively } from '@askee/build-tools'
-import type { Plugin } from 'rolldown'
+import type { OutputChunk, Plugin } from 'rolldown'
 import { LANGUAGES } from '../src/i18n/languages.ts'
 import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'
 import { buildPageStyles, buildWindowStyles } from './styles.ts'
@@ -41,7 +41,7 @@ async function bundle(
   input: string,
   format: 'esm' | 'iife',
   ...plugins: Plugin[]
-): Promise<{ code: string; sources: string[] }> {
+): Promise<{ code: string; chunks: OutputChunk[]; sources: string[] }> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
     input: `${root}src/${input}`,
@@ -51,10 +51,17 @@ async function bundle(
     logLevel: 'warn',
     plugins: [dropRouteSummaries, ...plugins],
   })
-  const { output } = await build.generate({ format, minify: true })
+  // The only code that loads on demand is the manual's parser and search.
+  const { output } = await build.generate({
+    format,
+    minify: true,
+    entryFileNames: 'app.js',
+    chunkFileNames: 'manual.js',
+  })
   const sources = await build.watchFiles
   await build.close()
-  return { code: output[0].code, sources }
+  const [{ code }, ...others] = output
+  return { code, chunks: others.filter((file) => file.type === 'chunk'), sources }
 }
 
 await buildIfChanged(`${root}build`, async () => {
@@ -67,6 +74,7 @@ await buildIfChanged(`${root}build`, async () => {
   mkdirSync(`${root}build/invitation`, { recursive: true })
   cpSync(`${root}page`, `${root}build`, { recursive: true })
   writeFileSync(`${root}build/app.js`, app.code)
+  for (const { fileName, code } of app.chunks) writeFileSync(`${root}build/${fileName}`, code)
   writeFileSync(`${root}build/style.css`, styles)
   cpSync(`${root}page/icon.svg`, `${root}build/invitation/askee.svg`)
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)

@@ -30,6 +30,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
     'volunteers/invitation.tsx',
   ],
   audit: ['screens/audit.tsx'],
+  help: ['help/*', 'screens/help.tsx'],
   prompt: ['prompt/*'],
 }
 

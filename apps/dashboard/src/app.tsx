@@ -17,6 +17,7 @@ import { ConsentScreen } from './screens/consent.tsx'
 import { ConsentsScreen } from './screens/consents.tsx'
 import { DiagnosticsScreen } from './screens/diagnostics.tsx'
 import { DisconnectedScreen, LoggedOutScreen, StoppedScreen } from './screens/disconnected.tsx'
+import { HelpScreen } from './screens/help.tsx'
 import { ImpactScreen } from './screens/impact.tsx'
 import { InviteScreen } from './screens/invite.tsx'
 import { JobScreen } from './screens/job.tsx'
@@ -35,7 +36,7 @@ import { VolunteersScreen } from './screens/volunteers.tsx'
 import { IdleReasonsScreen } from './screens/why.tsx'
 
 /** The menu of a volunteer. */
-const MENU = ['now', 'join', 'rules', 'simulation', 'diagnostics', 'settings'] as const
+const MENU = ['now', 'join', 'rules', 'simulation', 'diagnostics', 'settings', 'help'] as const
 const RESEARCHER_MENU = ['new-job', 'campaigns', 'volunteers', 'invite', 'project'] as const
 /** Screens that share a menu entry, which is the first of them. */
 const TABS = [
@@ -67,6 +68,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   audit: AuditScreen,
   diagnostics: DiagnosticsScreen,
   settings: SettingsScreen,
+  help: HelpScreen,
 }
 /** The navigation entry that each detail screen belongs to. */
 const PARENT_SCREENS: Readonly<Record<string, string>> = {
@@ -98,11 +100,14 @@ function Frame({ route }: { route: Route }): JSX.Element {
 
 function Screen({ route }: { route: Route }): JSX.Element {
   const connection = useConnection()
-  if (connection.kind === 'gone')
-    return <DisconnectedScreen since={connection.since} error={connection.error} />
-  if (connection.kind === 'stopped') return <StoppedScreen />
-  if (connection.kind === 'logged-out') return <LoggedOutScreen />
-  if (connection.kind === 'connecting') return <p role="status">{messages.loading}</p>
+  // The manual needs no login, and stays readable when the agent stops.
+  if (route.screen !== 'help') {
+    if (connection.kind === 'gone')
+      return <DisconnectedScreen since={connection.since} error={connection.error} />
+    if (connection.kind === 'stopped') return <StoppedScreen />
+    if (connection.kind === 'logged-out') return <LoggedOutScreen />
+    if (connection.kind === 'connecting') return <p role="status">{messages.loading}</p>
+  }
   const Shown = SCREENS[route.screen] ?? StatusScreen
   return (
     <div class="screen" data-screen={route.screen} key={`${route.screen}/${route.id}`}>

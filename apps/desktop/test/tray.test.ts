@@ -206,6 +206,7 @@ describe('the tray', () => {
         'Scan a code on the screen',
         'Open Askee',
         'Settings',
+        'Help',
         'Quit Askee',
       ])
     }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { AskeeError, errorText, type Startable } from '@askee/core'
+import { readPicture, readSources } from '@askee/manual/files'
 import { z } from 'zod'
 import type { SystemPorts } from '../runtime/context.ts'
 import { checkOrigin, createRefusal, type HttpRefusal, SECURITY_HEADERS } from './browser-guard.ts'
@@ -12,10 +13,11 @@ import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
 /** Where `npm run build` puts the page. */
 const DASHBOARD_BUILD_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
-/** The only files that are served, with the translations. */
+/** The only files that are served, with the translations and the manual. */
 const FILES = new Map([
   ['/', { name: 'index.html', type: 'text/html; charset=utf-8' }],
   ['/app.js', { name: 'app.js', type: 'text/javascript; charset=utf-8' }],
+  ['/manual.js', { name: 'manual.js', type: 'text/javascript; charset=utf-8' }],
   ['/style.css', { name: 'style.css', type: 'text/css; charset=utf-8' }],
   ['/icon.svg', { name: 'icon.svg', type: 'image/svg+xml' }],
 ])
@@ -77,12 +79,20 @@ export function createBrowserServer(
       if (given !== undefined) return send(response, 200, 'text/plain', given)
       return refuse(response, createRefusal(401, 'browser/login', 'this login is unknown, used or too old'))
     }
-    const isTranslation = TRANSLATION_PATH.test(path) && existsSync(`${page}${path}`)
-    const known = isTranslation ? { name: path.slice(1), type: 'application/json' } : FILES.get(path)
-    const file = method === 'GET' ? known : undefined
+    const file = method === 'GET' ? await readPublicFile(path) : undefined
     if (file === undefined)
       return refuse(response, createRefusal(404, 'browser/not-found', 'there is no such page'))
-    send(response, 200, file.type, await readFile(`${page}/${file.name}`))
+    send(response, 200, file.type, file.bytes)
+  }
+
+  /** Reads a file that is the same in every installation, and so needs no login. */
+  async function readPublicFile(path: string): Promise<{ type: string; bytes: Uint8Array } | undefined> {
+    if (path === '/manual.json')
+      return { type: 'application/json', bytes: Buffer.from(JSON.stringify(await readSources())) }
+    const isTranslation = TRANSLATION_PATH.test(path) && existsSync(`${page}${path}`)
+    const file = isTranslation ? { name: path.slice(1), type: 'application/json' } : FILES.get(path)
+    if (file === undefined) return readPicture(path.slice(1))
+    return { type: file.type, bytes: await readFile(`${page}/${file.name}`) }
   }
 
   async function loggedIn(path: string, text: string, request: IncomingMessage): Promise<string | undefined> {

@@ -153,6 +153,20 @@ describe('the browser server', () => {
     expect((await ask('/', framed)).status).toBe(403)
   })
 
+  it("OPS-8 serves the users' pages and their pictures without a login, and nothing else of docs", async () => {
+    const topics = Object.keys(JSON.parse((await ask('/manual.json')).text))
+    expect(topics).toContain('volunteers/volunteers')
+    expect(topics).not.toContain('internals/architecture')
+    expect((await ask('/docs/pictures/review.png')).headers['content-type']).toBe('image/png')
+    for (const path of [
+      '/docs/design.md',
+      '/docs/pictures/absent.png',
+      '/docs/pictures/../../installers/icon.png',
+    ])
+      expect([path, (await ask(path)).status]).toEqual([path, 404])
+    expect((await ask('/manual.json', { 'sec-fetch-site': 'cross-site' })).status).toBe(403)
+  })
+
   it('DSH-2 requires an open page to log in again with its resume secret after a restart', async () => {
     const token = await logIn()
     const [id = '', secret = ''] = (await ask('/resume-secret', {}, token)).text.split('.')

@@ -99,6 +99,7 @@ export function buildTrayModel(own: AgentStatus, context: TrayContext): TrayMode
     whileUp(tray.scanScreen, { type: 'scan' }),
     whileUp(tray.open, { type: 'open', screen: 'now' }),
     submenu(tray.settings, [...ruleItems(status, messages), ...settingItems(status, context)]),
+    whileUp(tray.help, { type: 'open', screen: 'help' }),
     item(tray.quit, { type: 'quit' }),
   ]
   if (isAlarmed) return { icon: 'problem', tip: `${alarm}\n${say}`, items }

@@ -1,3 +1,4 @@
+import { listTopics } from '@askee/manual/files'
 import { Argument, Command, Option } from 'commander'
 import { optionPlaceholder, pathKindOfPlaceholder } from '../../paths.ts'
 import { printToStdout } from '../../terminal/output.ts'
@@ -68,6 +69,8 @@ export function suggestCompletions(
     const candidates = help
       .visibleCommands(command)
       .map((inner) => ({ value: inner.name(), description: inner.description() }))
+    if (isHelp && command === program)
+      candidates.push(...listTopics().map((value) => ({ value, description: 'page of the manual' })))
     return matching({ fallback: 'nothing', candidates })
   }
   const last = command.registeredArguments.at(-1)

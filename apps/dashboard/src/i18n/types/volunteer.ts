@@ -4,6 +4,10 @@ import type { MessagesOf } from '../catalog.ts'
 import type english from '../en/volunteer.json'
 
 export type VolunteerMessages = MessagesOf<typeof english, {
+  help: {
+    found: (words: string | number) => string
+    nothing: (words: string | number) => string
+  }
   gone: {
     say: (since: number) => string
   }

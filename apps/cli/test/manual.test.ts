@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { parsePage } from '@askee/manual'
+import { expect, it } from 'vitest'
+import { formatSections } from '../src/manual/format.ts'
+
+const ASKEE = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
+
+const PAGE = `# Title
+
+Read [the rules](rules.md#hours) and then run \`askee why --json\` once.
+
+3. A numbered item that is longer than one line.
+
+| a | b |
+| - | - |
+| **short** | row |
+
+| option | meaning |
+| - | - |
+| one | a row that does not fit into forty columns |
+
+\`\`\`sh
+askee run program.wasm --each "inputs/*" --f 0
+\`\`\`
+`
+
+const LAID_OUT = `Title
+=====
+
+Read the rules
+(askee help volunteers/rules#hours) and
+then run \`askee why --json\` once.
+
+3. A numbered item that is longer than
+   one line.
+
+a      b
+─────  ───
+short  row
+
+- option: one
+  meaning: a row that does not fit
+    into forty columns
+
+    askee run program.wasm --each "inputs/*" --f 0`
+
+it('OPS-8 wraps a page to the terminal, but never within a command', () => {
+  const sections = parsePage('volunteers/volunteers', PAGE)
+  expect(formatSections('volunteers/volunteers', sections, { columns: 40, isStyled: false })).toBe(LAID_OUT)
+})
+
+it("OPS-8 a command's name means the command, whose help names the pages of the same name", () => {
+  const { stdout } = spawnSync(process.execPath, [ASKEE, 'help', 'volunteers'], { encoding: 'utf8' })
+  expect(stdout).toMatch(/^Usage: askee volunteers /)
+  expect(stdout).toMatch(/askee help researchers\/volunteers\n +askee help volunteers\/volunteers\n$/)
+})
+
+it("OPS-8 a question that contains a command's name also searches the manual", () => {
+  const words = ['help', 'run', 'only', 'at', 'night']
+  const { stdout, status } = spawnSync(process.execPath, [ASKEE, ...words], { encoding: 'utf8' })
+  expect(stdout).toMatch(/^Usage: askee run .*askee help volunteers\/rules#/s)
+  expect(status).toBe(0)
+})

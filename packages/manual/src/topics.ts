@@ -1,0 +1,30 @@
+/** The topic of `docs/README.md`. Every other topic is its page's path under `docs`, without `.md`. */
+export const INDEX_TOPIC = 'manual'
+
+/** The pages for contributors. All other pages under `docs` belong to the manual. */
+const FOR_CONTRIBUTORS = /^(?:internals\/.*|design|requirements|reference\/dependencies)$/
+
+/** The Markdown text of each topic. */
+export type Sources = Readonly<Record<string, string>>
+
+/** Returns the topic of a file, given by its path in the repository, or undefined if it is no page of the manual. */
+export function topicOf(path: string): string | undefined {
+  const name = /^docs\/(.+)\.md$/.exec(path)?.[1]
+  if (name === undefined || FOR_CONTRIBUTORS.test(name)) return undefined
+  return name === 'README' ? INDEX_TOPIC : name
+}
+
+/** Returns the path of a topic's page in the repository. */
+export function pathOf(topic: string): string {
+  return `docs/${topic === INDEX_TOPIC ? 'README' : topic}.md`
+}
+
+/**
+ * Returns the topics that a name may mean. The name is a topic, a page's path as older versions print it, or a topic without
+ * its folder. Pages in nested folders need their full name, so that a word such as "verification" does not open a wire format.
+ */
+export function findTopics(name: string, topics: readonly string[]): string[] {
+  const wanted = topicOf(name) ?? name.toLowerCase()
+  if (topics.includes(wanted)) return [wanted]
+  return topics.filter((topic) => topic.replace(/^[^/]+\/(?=[^/]+$)/, '') === wanted)
+}

@@ -1,0 +1,57 @@
+import { expect, it } from 'vitest'
+import { createSearch, findTopics, parsePage, selectSection, textOf } from '../src/index.ts'
+
+const bodyOf = (markdown: string) => parsePage('volunteers/rules', `# Title\n\n${markdown}`)[0]?.body ?? []
+
+it.each([
+  ['../researchers/trust.md#limits', 'researchers/trust#limits'],
+  ['#sleep', 'volunteers/rules#sleep'],
+  ['../README.md', 'manual'],
+  ['https://example.org/a.md', 'https://example.org/a.md'],
+])('OPS-8 resolves the link %s to %s', (href, target) => {
+  expect(bodyOf(`[text](${href})`)).toEqual([
+    { tag: 'p', children: [{ tag: 'a', children: ['text'], target }] },
+  ])
+})
+
+it.each([
+  ['../internals/benchmarks.md#lines', 'docs/internals/benchmarks.md'],
+  ['../../SECURITY.md', 'SECURITY.md'],
+])('OPS-8 replaces the link %s, whose file does not ship, with its path', (href, path) => {
+  expect(textOf(bodyOf(`[More](${href})`))).toBe(`More (${path} in Askee's source code)`)
+})
+
+it('OPS-8 drops comments, and keeps other HTML as text', () => {
+  expect(textOf(bodyOf('<!-- generated -->\n\nA <b>\\<name></b>'))).toBe('A <b><name></b>')
+})
+
+it('OPS-8 selects a section with its subsections, by the anchor that GitHub gives it', () => {
+  const page = parsePage('install', '# A\n## Why?\n## Why?\n### The `--f` option\n## Next')
+  expect(selectSection(page, 'why-1').map(({ anchor }) => anchor)).toEqual(['why-1', 'the---f-option'])
+  expect(selectSection(page, 'absent')).toEqual([])
+})
+
+it.each([
+  ['b/jobs', ['b/jobs']],
+  ['docs/b/jobs.md', ['b/jobs']],
+  ['Jobs', ['a/jobs', 'b/jobs']],
+  ['leases', []],
+])('OPS-8 the name %s means the topics %j', (name, topics) => {
+  expect(findTopics(name, ['a/jobs', 'b/jobs', 'reference/protocol/leases'])).toEqual(topics)
+})
+
+const PAGE = '# Title\n## Waiting\nFirst words. A job waits for volunteers.\n## Other\nNothing is waiting.'
+const search = createSearch({ 'reference/cli': PAGE, 'researchers/queue': PAGE })
+
+it('OPS-8 ranks headings before text, and guides before references', () => {
+  expect(search('it waits', 3).map(({ target }) => target)).toEqual([
+    'researchers/queue#waiting',
+    'reference/cli#waiting',
+    'researchers/queue#other',
+  ])
+})
+
+it('OPS-8 tolerates a typo, and quotes the sentence that matches', () => {
+  expect(search('volumteers', 1)).toMatchObject([{ excerpt: 'A job waits for volunteers.' }])
+  expect(search('giraffe', 1)).toEqual([])
+})
