@@ -1,5 +1,5 @@
 #!/bin/sh
-# Lends idle nodes of a Slurm cluster (docs/operators/clusters.md): sbatch --array=1-20 askee.sbatch TERMS
+# Lends idle nodes of a Slurm cluster (askee help operators/clusters): sbatch --array=1-20 askee.sbatch TERMS
 #SBATCH --job-name=askee
 #SBATCH --cpus-per-task=1
 #SBATCH --mem-per-cpu=2G

@@ -1,4 +1,4 @@
-# Lends spare capacity of a Kubernetes cluster (docs/operators/clusters.md). It has not run on one.
+# Lends spare capacity of a Kubernetes cluster (askee help operators/clusters). It has not run on one.
 apiVersion: batch/v1
 kind: Job
 metadata:

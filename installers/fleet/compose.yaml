@@ -1,4 +1,4 @@
-# An organization's fleet (docs/operators/operators.md). Before the first start, create the fleet's directory and the two
+# An organization's fleet (askee help operators/operators). Before the first start, create the fleet's directory and the two
 # secrets. They must belong to user 1000, as which Askee runs in the containers.
 name: askee
 

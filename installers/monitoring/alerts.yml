@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operators/behavior.md explains how to export the metrics.
+# Alert rules for Prometheus. To export the metrics, see askee help operators/server
 groups:
   - name: askee
     rules:

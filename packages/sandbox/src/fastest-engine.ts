@@ -15,7 +15,7 @@ const LONG_TASK: Milliseconds = 2000
 const SHORT_TIME_LIMIT: Milliseconds = 600_000
 
 const ON_V8 =
-  'large programs and long tasks run in V8, with the same containment except as listed in docs/security/containment.md'
+  'large programs and long tasks run in V8, with the same containment except as listed by askee help security/containment'
 
 /**
  * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime,

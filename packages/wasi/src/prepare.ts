@@ -126,5 +126,5 @@ const ADVICE: Readonly<Record<string, string>> = {
     'Languages that need the garbage collector of WebAssembly cannot be run. Use a compiler for wasm32-wasi.',
   'wasm/memory-limit': 'Give the task more memory: --memory-mb.',
   'wasm/missing-export':
-    'A task is a program for WASI preview 1 (it exports _start), or exports memory and either run or step (docs/reference/determinism.md).',
+    'A task is a program for WASI preview 1 (it exports _start), or exports memory and either run or step (askee help reference/determinism).',
 }

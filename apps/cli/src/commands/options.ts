@@ -83,7 +83,7 @@ export function createFaultToleranceOption(): Option {
 export function createEnginesOption(): Option {
   return new Option(
     '--engines <policy>',
-    'diverse: every result must come from nodes with at least two engines (docs/reference/protocol/verification.md)',
+    'diverse: every result must come from nodes with at least two engines (askee help reference/protocol/verification)',
   )
     .choices(['any', 'diverse'] satisfies EnginePolicy[])
     .default('any')
@@ -92,7 +92,7 @@ export function createEnginesOption(): Option {
 export function createAssuranceOption(byDefault: AssuranceMode = 'strict'): Option {
   return new Option(
     '--assurance <kind>',
-    'strict: 2f+1 volunteers compute each task; audited: f+1, with random audits; adaptive: f+1, or one that has proved right so far (docs/researchers/trust.md)',
+    'strict: 2f+1 volunteers compute each task; audited: f+1, with random audits; adaptive: f+1, or one that has proved right so far (askee help researchers/trust)',
   )
     .choices(['strict', 'audited', 'adaptive'] satisfies AssuranceMode[])
     .default(byDefault)

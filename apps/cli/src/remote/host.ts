@@ -35,7 +35,7 @@ export function addHostOptions(program: Command): void {
 function addHostOption(command: Command): void {
   command.commands.forEach(addHostOption)
   if (!command.options.some(({ long }) => long === '--control')) return
-  const help = 'use the agent at user@server, over ssh (also: ASKEE_HOST; docs/operators/server.md)'
+  const help = 'use the agent at user@server, over ssh (also: ASKEE_HOST; askee help operators/server)'
   command.addOption(new Option('--host <address>', help).conflicts(['data', 'control']))
   command.hook('preAction', () => {
     const { host, data, control } = command.opts()

@@ -114,7 +114,7 @@ export function addAgentOptions(command: Command): Command {
     .addOption(
       new Option(
         '--behavior <policy>',
-        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (docs/operators/behavior.md)",
+        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (askee help operators/behavior)",
       )
         .choices(['watch', 'enforce', 'off'])
         .default('watch'),
@@ -122,7 +122,7 @@ export function addAgentOptions(command: Command): Command {
     .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option(
       '--fleet-code-file <path>',
-      'file with a fleet code; the agent joins that fleet without asking (docs/operators/operators.md)',
+      'file with a fleet code; the agent joins that fleet without asking (askee help operators/operators)',
     )
     .addOption(
       new Option('--log-level <level>', 'lowest level logged (default: info, or warn on a terminal)').choices(

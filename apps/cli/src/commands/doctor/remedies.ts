@@ -19,7 +19,7 @@ const REMEDIES: readonly (readonly [string, string])[] = [
   ],
   [
     'cgroup-idle',
-    'give tasks a cgroup that is a sibling of your programs\' cgroup and does not contain the agent, and name it in ASKEE_CGROUP (docs/security/containment.md, "The foreground wins")',
+    "give tasks a cgroup that is a sibling of your programs' cgroup and does not contain the agent, and name it in ASKEE_CGROUP (askee help security/containment#the-foreground-wins)",
   ],
   ['cgroup-io', 'nothing to do: a task has no files, so it needs no disk limit'],
   [
@@ -58,7 +58,7 @@ export function missingLayerRemedy(layer: string, { warden, missing }: RemedyCon
   }
   const lacksNamespaces = missing.some((name) => name === 'user-namespace' || name.endsWith('-root'))
   if (warden !== null && lacksNamespaces && NAMESPACES.test(layer)) return userNamespaceRemedy(warden)
-  return REMEDIES.find(([start]) => layer.startsWith(start))?.[1] ?? 'see docs/security/containment.md'
+  return REMEDIES.find(([start]) => layer.startsWith(start))?.[1] ?? 'see askee help security/containment'
 }
 
 /** Returns the value of a kernel setting; null if this kernel does not have it. */

@@ -78,12 +78,12 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
   addRefereeOptions(command)
     .option(
       '--check <module>',
-      'your own checker: this computer runs it on each answer, and one volunteer computes each task (docs/researchers/checkers.md)',
+      'your own checker: this computer runs it on each answer, and one volunteer computes each task (askee help researchers/checkers)',
     )
     .addOption(
       new Option(
         '--prove <what>',
-        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes a few minutes (docs/researchers/checkers.md#proofs)',
+        'one volunteer computes each task and proves that it knows the answer, without showing it: factors of a number. A proof takes a few minutes (askee help researchers/checkers#proofs)',
       )
         .choices(['factors'])
         .conflicts('check'),
@@ -96,13 +96,13 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     )
     .option(
       '--min-reputation <number>',
-      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/researchers/trust.md)',
+      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (askee help researchers/trust)',
       createDecimalParser(0, 1),
       DEFAULT_RUN_OPTIONS.minReputation,
     )
     .option(
       '--attested',
-      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/reference/protocol/verification.md)',
+      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (askee help reference/protocol/verification)',
     )
     .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')

@@ -46,7 +46,7 @@ export function createSubmitCommand(): Command {
     .description('send a job: several volunteers run the module on each input')
     .argument(
       '<module>',
-      'WebAssembly module: a program for WASI preview 1, or a task as docs/reference/determinism.md says',
+      'WebAssembly module: a program for WASI preview 1, or a task with its own interface (askee help reference/determinism)',
     )
     .option(
       '--input <file...>',

@@ -330,7 +330,7 @@ export function describeMissingVolunteers(
   if (volunteers.own || (ready >= full && !lacksEngine)) return null
   const known = Object.keys(byEngine)[0]
   const proofs = isProven
-    ? ' To prove answers, a node also needs o1js and a consent of 1,024 MiB a task (docs/researchers/checkers.md#proofs); its log says what it lacks.'
+    ? ' To prove answers, a node also needs o1js and a consent of 1,024 MiB a task (askee help researchers/checkers#proofs); its log says what it lacks.'
     : ''
   const vote = f === 0 || assurance === 'checked' ? '' : ` (${f + 1} equal results decide)`
   const other =

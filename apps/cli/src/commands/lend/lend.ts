@@ -49,7 +49,7 @@ interface LendOptions extends Pick<AgentCommandOptions, 'network' | 'executor' |
 export function createLendCommand(): Command {
   return new Command('lend')
     .description(
-      'work for one project as a job of a cluster, and exit when idle (docs/operators/clusters.md)',
+      'work for one project as a job of a cluster, and exit when idle (askee help operators/clusters)',
     )
     .argument('<invitation>', 'a file with the link from askee invite create --site')
     .option('--accept-terms <hash>', 'SHA-256 of the terms, which this command prints without the option')

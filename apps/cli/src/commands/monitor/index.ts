@@ -26,7 +26,7 @@ function createMonitorWatchCommand(): Command {
     )
     .argument(
       '<folder>',
-      'folder with .json and .jsonl files; subfolders are read too (docs/operators/behavior.md)',
+      'folder with .json and .jsonl files; subfolders are read too (askee help operators/behavior)',
     )
     .option('--once', 'read what is new, report every source, and exit')
     .option('--state <file>', 'file for the baselines and read positions (default: a file for each folder)')

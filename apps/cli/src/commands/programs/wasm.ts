@@ -31,7 +31,7 @@ async function prepareAndCheck(
 
 export function createWasmCommand(): Command {
   const wasm = new Command('wasm').description(
-    'check and instrument WebAssembly modules (docs/reference/determinism.md)',
+    'check and instrument WebAssembly modules (askee help reference/determinism)',
   )
   addWasmOptions(wasm.command('check <file>'))
     .description('say whether nodes accept a module; if not, what is wrong and at which byte')

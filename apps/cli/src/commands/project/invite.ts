@@ -246,7 +246,7 @@ function reachWarning(
     ),
     '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
     makeCommandsPasteable('  Or enter that address in the window, under Settings: askee ui'),
-    '  For firewalls, port 443 and forwarded ports, see docs/operators/reaching-each-other.md.',
+    '  For firewalls, port 443 and forwarded ports, see askee help operators/reaching-each-other',
   ]
 }
 

@@ -15,7 +15,7 @@ export function createServeCommand(): Command {
     .description("run your project's server: requester, relay and invitation page on port 443")
     .option(
       '--domain <domain>',
-      "this machine's DNS name; without it, the stored settings apply (docs/operators/server.md)",
+      "this machine's DNS name; without it, the stored settings apply (askee help operators/server)",
     )
     .option('--agree-tos', "agree to the certificate authority's terms of service; a terminal asks")
     .option('--email <address>', 'contact address for the certificate authority; expect no mail about expiry')
