@@ -5,10 +5,10 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { BENCHMARK_PROGRAMS } from '../test/programs/benchmarks.ts'
-import { buildProgram } from '../test/programs/build.ts'
-import { selectPrograms } from '../test/programs/catalog.ts'
-import { runJobTimed, writeJobFiles } from '../test/programs/run.ts'
+import { BENCHMARK_PROGRAMS } from '../test/platform/programs/benchmarks.ts'
+import { buildProgram } from '../test/platform/programs/build.ts'
+import { selectPrograms } from '../test/platform/programs/catalog.ts'
+import { runJobTimed, writeJobFiles } from '../test/platform/programs/run.ts'
 
 const { values, positionals } = parseArgs({
   options: { scale: { type: 'string', default: '1' } },

@@ -1,6 +1,6 @@
 /**
  * Remakes docs/pictures from the screenshots of the tests that walk through those screens.
- * Needs Chromium and ImageMagick, and for the tray what `npm run test:desktop` needs.
+ * Needs Chromium and ImageMagick, and for the tray what `test/e2e/app` needs.
  * Usage: npm run pictures [-- NAME...]
  */
 import { execFileSync } from 'node:child_process'
@@ -20,12 +20,12 @@ interface Source {
 const MENU = '-crop 900x400+0+0 +repage -fill white -floodfill +899+399 black -trim'
 const SOURCES: readonly Source[] = [
   {
-    file: 'test/e2e/practice.heavy.test.ts',
+    file: 'test/e2e/simulation/practice.alone.test.ts',
     tests: 'five steps',
     pictures: { practice: ['practice-3-watch-desktop-light'] },
   },
   {
-    file: 'test/e2e/window-project.heavy.test.ts',
+    file: 'test/e2e/window/project.test.ts',
     tests: 'publish a profile|takes a newcomer|approve, label',
     pictures: {
       consent: ['consent-desktop-light'],
@@ -36,12 +36,12 @@ const SOURCES: readonly Source[] = [
     },
   },
   {
-    file: 'test/e2e/window-jobs.test.ts',
+    file: 'test/e2e/window/jobs.test.ts',
     tests: 'guides the researcher',
     pictures: { 'new-job': ['new-job'] },
   },
   {
-    file: 'test/e2e/tab-consent.heavy.test.ts',
+    file: 'test/e2e/tab/consent.test.ts',
     tests: 'first screen of a phone',
     pictures: {
       'invitation-page': ['tab-offer', '-crop x900+0+0'],
@@ -49,7 +49,7 @@ const SOURCES: readonly Source[] = [
     },
   },
   {
-    file: 'test/desktop/tray.heavy.test.ts',
+    file: 'test/e2e/app/tray.test.ts',
     tests: 'in two clicks|switches to Quiet|from the inbox',
     pictures: { tray: ['asking', MENU], 'tray-working': ['tray', MENU] },
   },
@@ -66,15 +66,7 @@ try {
   for (const { file, tests, pictures } of SOURCES) {
     const chosen = Object.entries(pictures).filter(([name]) => wanted.includes(name))
     if (chosen.length === 0) continue
-    run(
-      'vitest',
-      'run',
-      '--config',
-      `vitest${file.includes('.heavy.') ? '.heavy' : ''}.config.ts`,
-      file,
-      '-t',
-      tests,
-    )
+    run('vitest', 'run', file, '-t', tests)
     for (const [name, [screenshot, crop]] of chosen) {
       const options = [...(crop?.split(' ') ?? []), '+repage', '-strip']
       run('convert', join(folder, `${screenshot}.png`), ...options, `docs/pictures/${name}.png`)

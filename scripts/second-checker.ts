@@ -14,7 +14,6 @@ const PROGRAM = join(FOLDER, 'bin/tla')
 
 /** Builds the checker if necessary. Returns why it is unavailable, or null. */
 export async function prepareSecondModelChecker(): Promise<string | null> {
-  if (process.env.ASKEE_SECOND_CHECKER === 'skip') return 'ASKEE_SECOND_CHECKER=skip leaves it out'
   if (existsSync(PROGRAM)) return null
   const args = ['install', 'tla-checker', '--version', VERSION, '--locked', '--bin', 'tla', '--root', FOLDER]
   // Build time matters more here than run time.

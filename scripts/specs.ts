@@ -1,7 +1,7 @@
 /**
  * Checks the specifications in `specs/tla` (`npm run specs`) with two model checkers, TLC and tla-checker. Every model must
  * satisfy its properties and have the expected number of states. Every seeded mistake must violate the property that is meant
- * to catch it.
+ * to catch it. `--quick` leaves out the second checker, which takes minutes to build, and the two largest models.
  */
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -32,15 +32,20 @@ interface Mistake {
   readonly refutedBy: string
 }
 
+const MAX_QUICK_STATES = 50_000
+const isQuick = process.argv.includes('--quick')
 const models: readonly Model[] = JSON.parse(readFileSync(join(SPECS, 'models.json'), 'utf8'))
 const mistakes: readonly Mistake[] = JSON.parse(readFileSync(join(SPECS, 'mistakes.json'), 'utf8'))
 
 const missing = await prepareTlc()
 if (missing === null) {
   // Each checker uses one CPU, so they run concurrently.
-  const results = await Promise.all([runTlc(), runSecondChecker()])
+  const results = await Promise.all([runTlc(), isQuick || runSecondChecker()])
   process.exitCode = results.every((passed) => passed) ? 0 : 1
-} else console.log(`skipped: ${missing}`)
+} else {
+  console.error(`cannot check the specifications: ${missing}`)
+  process.exitCode = 1
+}
 
 async function runTlc(): Promise<boolean> {
   let passed = await checkModels('TLC', checkModel)
@@ -56,8 +61,8 @@ async function runTlc(): Promise<boolean> {
 async function runSecondChecker(): Promise<boolean> {
   const missing = await prepareSecondModelChecker()
   if (missing === null) return checkModels('tla-checker', runSecondModelChecker)
-  console.log(`no second checker: ${missing}`)
-  return true
+  console.error(`no second checker: ${missing}`)
+  return false
 }
 
 async function checkModels(
@@ -66,6 +71,7 @@ async function checkModels(
 ): Promise<boolean> {
   let passed = true
   for (const { config, module, states } of models) {
+    if (isQuick && states > MAX_QUICK_STATES) continue
     const start = performance.now()
     const verdict = await check(SPECS, module, config)
     const isExpected = verdict.holds && verdict.states === states

@@ -1,5 +1,5 @@
 /**
- * Attributes a task's cost over bare V8, by adding Askee's parts one at a time. docs/internals/optimizer.md explains the table.
+ * Attributes a task's cost over bare V8, by adding Askee's parts one at a time.
  * `node test/bench/attribution.ts [--rounds 3] [--scale 1] [PROGRAM...]`
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,10 +11,10 @@ import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { COMPILER_FLAGS } from '../../packages/sandbox/src/v8/flags.ts'
 import { instrumentWithout, lowerExceptionsAndExit } from '../../packages/wasm/bench/parts.ts'
-import { BENCHMARK_PROGRAMS } from '../programs/benchmarks.ts'
-import { type BuiltProgram, buildProgram } from '../programs/build.ts'
-import { selectPrograms } from '../programs/catalog.ts'
-import { runTimed, writeJobFiles } from '../programs/run.ts'
+import { BENCHMARK_PROGRAMS } from '../platform/programs/benchmarks.ts'
+import { type BuiltProgram, buildProgram } from '../platform/programs/build.ts'
+import { selectPrograms } from '../platform/programs/catalog.ts'
+import { runTimed, writeJobFiles } from '../platform/programs/run.ts'
 import { pinToOneCpu } from './affinity.ts'
 import { median } from './statistics.ts'
 

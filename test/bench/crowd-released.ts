@@ -1,6 +1,6 @@
 import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../e2e/released.ts'
-import { SimulatedInternet } from '../internet/internet.ts'
+import { SimulatedInternet } from '../fixtures/internet/internet.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../fixtures/released.ts'
 import { CrowdRun } from './crowd-run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -58,7 +58,6 @@ export async function measureCrowdCpu(log: ProgressLogger): Promise<BenchmarkRes
     }
   } finally {
     await Promise.all([current.stop(), reference.stop()])
-    released?.remove()
   }
 }
 

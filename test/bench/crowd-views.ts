@@ -11,7 +11,7 @@ import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
 import { createVolunteerRoster } from '../../apps/agent/src/features/volunteers/roster.ts'
-import { startAgentWithPretendCrowd } from '../e2e/pretend-crowd.ts'
+import { startAgentWithPretendCrowd } from '../fixtures/pretend-crowd.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const VOLUNTEERS = benchmarkSize(10_000, 100)

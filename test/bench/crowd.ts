@@ -1,6 +1,6 @@
 import { measureBareConnections } from '../../packages/network/test/bare-connections.ts'
-import type { CrowdSample } from '../crowd/crowd.ts'
-import { SimulatedInternet } from '../internet/internet.ts'
+import type { CrowdSample } from '../fixtures/crowd/crowd.ts'
+import { SimulatedInternet } from '../fixtures/internet/internet.ts'
 import { type CrowdMeasurement, CrowdRun, type CrowdRunInit, type ProcessCost } from './crowd-run.ts'
 import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 
@@ -212,9 +212,15 @@ function rate(
     better: aim > least ? 'higher' : 'lower',
     references,
     control: { what: limited, value: read(control, CONTROL_LIMIT) },
+    isInUserTable: true,
   })
   const busy = row('slots busy', '%', [90, 95], (one) => one.busy)
-  const withRestart = { ...busy, what: `${busy.what}, with a restart`, value: busyWithRestart ?? 0 }
+  const withRestart = {
+    ...busy,
+    what: `${busy.what}, with a restart`,
+    value: busyWithRestart ?? 0,
+    isInUserTable: false,
+  }
   return [
     row('working at once', '', [1000, 10_000], ({ atOnce }) => atOnce, [
       { what: 'HTCondor (literature)', value: 10_000 },

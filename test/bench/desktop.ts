@@ -5,12 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { benchmarkSize } from '@askee/core/testing'
 import { renderQrPng } from '@askee/discovery/pictures'
-import { submitLongCampaign } from '../desktop/campaign.ts'
-import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
-import { DesktopTestMachine } from '../desktop/machine.ts'
-import { TrayMenuDriver } from '../desktop/menu.ts'
-import { copyBuiltApp } from '../desktop/packages.ts'
-import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
+import { submitLongCampaign } from '../fixtures/desktop/campaign.ts'
+import { desktopTestSkipReason, obtainTestElectron } from '../fixtures/desktop/electron.ts'
+import { DesktopTestMachine } from '../fixtures/desktop/machine.ts'
+import { TrayMenuDriver } from '../fixtures/desktop/menu.ts'
+import { copyBuiltApp } from '../fixtures/desktop/packages.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../fixtures/mesh.ts'
 import { type AppUsage, ASKEE, BenchApp } from './desktop-app.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -99,13 +99,14 @@ export function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkResult[
         better: 'lower',
         references: [],
         control: { what: 'while it starts', value: startingPercent },
+        isInUserTable: true,
       },
     ]
   })
 }
 
 function memoryResults(when: string, usage: AppUsage, bare: AppUsage, leaking: AppUsage): BenchmarkResult[] {
-  const common = { id: 'M-13', unit: 'MB', better: 'lower' } as const
+  const common = { id: 'M-13', unit: 'MB', better: 'lower', isInUserTable: true } as const
   const control = `the agent leaves a process of ${LEAK_MIB} MB running`
   return [
     {

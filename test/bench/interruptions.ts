@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
-import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
-import { FASTTREE_PROGRAM, type ProgramJob } from '../programs/catalog.ts'
-import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
+import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../platform/programs/build.ts'
+import { FASTTREE_PROGRAM, type ProgramJob } from '../platform/programs/catalog.ts'
+import { runTimed, type TimedRun, writeJobFiles } from '../platform/programs/run.ts'
 import { LongTaskFixture } from './long-task.ts'
 import { estimateLostCpuTime } from './lost-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -66,7 +66,7 @@ export async function measureInterruptions(log: ProgressLogger, minutes: number)
   const revoked = await withTask(log, program, job, (task) => runRevoked(log, task))
   // A short task cannot lose five minutes, so its minimum is lowered until a restart from zero fails it.
   const killMinimum = Math.min(300, (0.9 * losses.atRisk) / 1000)
-  const common = { id: 'M-20', unit: 's', better: 'lower', references: [] } as const
+  const common = { id: 'M-20', unit: 's', better: 'lower', references: [], isInUserTable: true } as const
   return [
     {
       ...common,

@@ -5,15 +5,15 @@ import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { benchmarkSize } from '@askee/core/testing'
 import { MIB } from '@askee/core/units'
-import { askee } from '../e2e/askee.ts'
+import { askee } from '../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
   waitForCondition,
-} from '../e2e/mesh.ts'
-import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
+} from '../fixtures/mesh.ts'
+import { type CompiledTestModules, compileModules } from '../fixtures/modules.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { parseReceivedBytes, SOCKET_STATISTICS_COMMAND } from './tcp-bytes.ts'
 import { measureCampaign, measureMemoryOfReadingFiles, readResidentMiB } from './volunteer.ts'

@@ -1,14 +1,12 @@
 /** `npx node test/bench/large-released.ts`: the CPU time of tasks with 50 MB in and 10 MB out, side by side with 0.4.0. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
-import { symlinkSync } from 'node:fs'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
-import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
-import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
-import { AgentMeshFixture } from '../e2e/mesh.ts'
-import { buildReleasedVersion, RECENT_RELEASES } from '../e2e/released.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../fixtures/askee.ts'
+import { assertOutputs, buildFifths, writeInputs } from '../fixtures/fifths.ts'
+import { AgentMeshFixture } from '../fixtures/mesh.ts'
+import { buildReleasedVersion, RECENT_RELEASES, shareNativeSandbox } from '../fixtures/released.ts'
 import { CpuTimeMeter } from './cpu-time.ts'
 import { startAskee } from './peers-systems.ts'
 
@@ -41,12 +39,8 @@ async function measureInChild(main: string): Promise<number> {
 }
 
 async function compare(): Promise<void> {
-  const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'], ['packages/wasi/scripts/build.ts'])
-  // Both versions use the same native sandbox.
-  symlinkSync(
-    join(import.meta.dirname, '../../native-sandbox'),
-    join(released.main, '../../../../native-sandbox'),
-  )
+  const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'])
+  shareNativeSandbox(released)
   const stopRaising = raiseNestedSandboxPriority()
   try {
     for (let round = 0; round < ROUNDS; round++) {
@@ -60,7 +54,6 @@ async function compare(): Promise<void> {
     }
   } finally {
     stopRaising()
-    released.remove()
   }
 }
 

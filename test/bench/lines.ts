@@ -3,8 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { benchmarkSize } from '@askee/core/testing'
 import { isXvfbInstalled, openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
-import { type Household, withHousehold } from '../internet/lines/household.ts'
-import { DIRECTIONS, type Direction, Line, type LineSettings, PROFILES } from '../internet/lines/line.ts'
+import { type Household, withHousehold } from '../fixtures/internet/lines/household.ts'
+import {
+  DIRECTIONS,
+  type Direction,
+  Line,
+  type LineSettings,
+  PROFILES,
+} from '../fixtures/internet/lines/line.ts'
 import {
   CONSENT_MBPS,
   MAX_BYTES_RATIO,
@@ -12,7 +18,7 @@ import {
   PATHS,
   type Project,
   withProject,
-} from '../internet/lines/project.ts'
+} from '../fixtures/internet/lines/project.ts'
 import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 
 const SIZE = benchmarkSize(20 * MB, MB / 10)
@@ -71,7 +77,12 @@ export async function measureLines(
           const rows = await measureTransfer(trial)
           if (HOUSEHOLD_PROFILES.includes(profile)) rows.push(...(await measureHousehold(trial)))
           results.push(
-            ...rows.map(({ cells: _, ...row }) => ({ ...row, id: 'M-32', what: `${name}: ${row.what}` })),
+            ...rows.map(({ cells: _, ...row }) => ({
+              ...row,
+              id: 'M-32',
+              what: `${name}: ${row.what}`,
+              isInUserTable: true,
+            })),
           )
           const title = `${direction === 'down' ? 'input' : 'result'} (${profile}, ${path})`
           columns.set(title, Object.assign({}, ...rows.map(({ cells }) => cells)))

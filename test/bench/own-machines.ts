@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { benchmarkSize } from '@askee/core/testing'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { withOutcome } from '../../apps/cli/src/simulate/faults/executor.ts'
-import { askee } from '../e2e/askee.ts'
-import { writeJobProgram } from '../e2e/job-program.ts'
-import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
+import { askee } from '../fixtures/askee.ts'
+import { writeJobProgram } from '../fixtures/job-program.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../fixtures/mesh.ts'
 import type { BenchmarkReport, ProgressLogger } from './measure.ts'
 
 const TASKS = benchmarkSize(500, 4)
@@ -49,6 +49,7 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
         least: 1.1,
         aim: 1.03,
         control: { what: 'the same machines as ordinary volunteers', value: replicated.cost },
+        isInUserTable: true,
       },
       {
         ...common,

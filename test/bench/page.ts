@@ -2,9 +2,13 @@ import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import { benchmarkSize } from '@askee/core/testing'
 import type { Page } from 'playwright-core'
-import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
-import { DASHBOARD_SCREENS, openDashboardPage } from '../e2e/browser/window.ts'
-import { AgentMeshFixture } from '../e2e/mesh.ts'
+import {
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from '../fixtures/browser/chromium.ts'
+import { DASHBOARD_SCREENS, openDashboardPage } from '../fixtures/browser/window.ts'
+import { AgentMeshFixture } from '../fixtures/mesh.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** M-16: size of the window's script, and accessibility violations on its screens. */

@@ -1,6 +1,6 @@
 /** The memory that a volunteer needs to prepare the Python runtime, beside the sandbox that its consent limits. */
 import type { ControlClient } from '@askee/client'
-import { waitForCondition } from '../e2e/mesh.ts'
+import { waitForCondition } from '../fixtures/mesh.ts'
 import { listChildren, readPeakMb, readProcFile } from './cpu-time.ts'
 import type { BenchmarkResult } from './measure.ts'
 

@@ -5,8 +5,8 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ControlClient } from '@askee/client'
-import { ASKEE_BIN_PATH } from '../e2e/askee.ts'
-import { type AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
+import { ASKEE_BIN_PATH } from '../fixtures/askee.ts'
+import { type AgentMeshFixture, waitForCondition } from '../fixtures/mesh.ts'
 
 /** Runs of `fifths.c`, numbered from `first`. With `hasInputs`, each reads `in/NUMBER`. Outputs go to `out`. */
 export interface ProgramRuns {

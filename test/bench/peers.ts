@@ -6,12 +6,18 @@ import { createInterface } from 'node:readline'
 import { benchmarkSize } from '@askee/core/testing'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { toolchainCachePath } from '../../packages/toolchain/src/cache.ts'
-import { askee, waitForCommandExit } from '../e2e/askee.ts'
-import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
-import { AgentMeshFixture } from '../e2e/mesh.ts'
-import { PythonEnvironment } from '../python/environment.ts'
+import { askee, waitForCommandExit } from '../fixtures/askee.ts'
+import { assertOutputs, buildFifths, writeInputs } from '../fixtures/fifths.ts'
+import { AgentMeshFixture } from '../fixtures/mesh.ts'
+import { PythonEnvironment } from '../platform/python/environment.ts'
 import { CpuTimeMeter } from './cpu-time.ts'
-import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
+import {
+  type BenchmarkReport,
+  type BenchmarkResult,
+  formatFigure,
+  type ProgressLogger,
+  type Table,
+} from './measure.ts'
 import { measureCryptographicFloor } from './peers-floor.ts'
 import { PreparationMemory, waitForRestart } from './peers-memory.ts'
 import {
@@ -42,6 +48,14 @@ type Costs = Map<string, Cost>
 
 const PYTHON_RUNS = ['first', 'warm', 'optimizer', 'memory']
 const RUNS = ['trivial', 'large', ...PYTHON_RUNS, 'volunteer']
+/** The comparisons that users see, with the title of each one's row. */
+const USER_ROWS: Readonly<Record<string, string>> = {
+  'a trivial task': 'a trivial task among 1,000',
+  'a large task': 'a task with 50 MB in and 10 MB out',
+  'the first scikit-learn result': 'the first scikit-learn result on a new worker',
+  'a warm call': 'one Python call on a worker that is ready',
+  differential_evolution: "SciPy's `differential_evolution`",
+}
 
 /**
  * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run. The run `volunteer` compares with 0.4.0.
@@ -50,14 +64,26 @@ const RUNS = ['trivial', 'large', ...PYTHON_RUNS, 'volunteer']
 export async function measurePeers(
   log: ProgressLogger,
   runs: readonly string[] = benchmarkSize(RUNS, ['trivial', 'large']),
-): Promise<BenchmarkResult[]> {
+): Promise<BenchmarkReport> {
   const unknown = runs.find((run) => !RUNS.includes(run))
   if (unknown !== undefined) throw new Error(`expected any of ${RUNS.join(', ')}, received ${unknown}`)
-  const results = runs.some((run) => run !== 'volunteer') ? await compareSchedulers(log, runs) : []
-  return runs.includes('volunteer') ? [...results, ...(await measurePythonVolunteer(log))] : results
+  const report = runs.some((run) => run !== 'volunteer')
+    ? await compareSchedulers(log, runs)
+    : { results: [] }
+  const volunteer = runs.includes('volunteer') ? await measurePythonVolunteer(log) : []
+  return { ...report, results: [...report.results, ...volunteer] }
 }
 
-async function compareSchedulers(log: ProgressLogger, runs: readonly string[]): Promise<BenchmarkResult[]> {
+function tabulate(comparisons: ReadonlyMap<string, Costs>): Table {
+  const names = ['Askee', 'Dask', 'GNU parallel']
+  const format = (cost?: Cost): string => (cost === undefined ? '' : `${formatFigure(cost.cpu)} s`)
+  const rows = [...comparisons]
+    .filter(([what]) => what in USER_ROWS)
+    .map(([what, costs]) => [USER_ROWS[what] ?? what, ...names.map((name) => format(costs.get(name)))])
+  return [['work', ...names], ...rows]
+}
+
+async function compareSchedulers(log: ProgressLogger, runs: readonly string[]): Promise<BenchmarkReport> {
   if (!isInstalled('parallel')) throw new Error('M-31 needs GNU parallel')
   const hasPython = runs.some((run) => PYTHON_RUNS.includes(run))
   const mesh = new AgentMeshFixture()
@@ -73,15 +99,16 @@ async function compareSchedulers(log: ProgressLogger, runs: readonly string[]): 
     const results: BenchmarkResult[] = []
     if (runs.includes('trivial')) results.push(await measureTrivialTasks(lab, schedulers))
     if (runs.includes('large')) results.push(await measureLargeTasks(lab, schedulers))
-    if (!hasPython) return results
+    const report = (): BenchmarkReport => ({ results, userTable: tabulate(lab.comparisons) })
+    if (!hasPython) return report()
     using memory = new PreparationMemory(own.daemons[1] ?? 0)
     await logFunctionCosts(lab, schedulers.slice(0, 2), runs)
-    if (!runs.includes('memory')) return results
+    if (!runs.includes('memory')) return report()
     results.push(memory.report('short Python tasks'))
     using _client = lab.start([...(own.python ?? []), 'spin'])
     await waitForRestart(own.researcher)
     results.push(memory.report('a Python task that gets checkpoints'))
-    return results
+    return report()
   } finally {
     stopRaising()
     for (const scheduler of schedulers) await scheduler.stop()
@@ -160,12 +187,15 @@ function rate(
     better: 'lower',
     references: peers.map((name) => ({ what: name, value: ratioOf(name) })),
     control: { what: control, value: bad.cpu / dask.cpu },
+    isInUserTable: true,
   }
 }
 
 /** The folder in which all schedulers work, with the program, a Python environment, and empty caches. */
 class Lab {
   readonly python: string
+  /** The costs that `compare` has measured, by their description. */
+  readonly comparisons = new Map<string, Costs>()
   readonly #folder: string
   readonly log: ProgressLogger
   readonly #env: NodeJS.ProcessEnv
@@ -207,6 +237,7 @@ class Lab {
       const times = `${formatFigure(1000 * cpu)} ms of CPU time, ${formatFigure(1000 * wall)} ms elapsed`
       this.log(`M-31: ${what} with ${scheduler.name}: ${times}`)
     }
+    this.comparisons.set(what, costs)
     return costs
   }
 

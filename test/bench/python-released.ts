@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { symlinkSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
-import { ASKEE_BIN_PATH } from '../e2e/askee.ts'
-import { AgentMeshFixture } from '../e2e/mesh.ts'
-import { buildReleasedVersion, RECENT_RELEASES } from '../e2e/released.ts'
+import { ASKEE_BIN_PATH } from '../fixtures/askee.ts'
+import { AgentMeshFixture } from '../fixtures/mesh.ts'
+import { buildReleasedVersion, RECENT_RELEASES, shareNativeSandbox } from '../fixtures/released.ts'
 import { CpuTimeMeter, listChildren, watchSandbox } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { startAskee } from './peers-systems.ts'
@@ -39,9 +39,8 @@ export async function measurePythonVolunteer(log: ProgressLogger): Promise<Bench
   using cleanup = new DisposableStack()
   cleanup.defer(raiseNestedSandboxPriority())
   const now = await measureCost('this version', ASKEE_BIN_PATH, log)
-  const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'], ['packages/wasi/scripts/build.ts'])
-  cleanup.defer(released.remove)
-  symlinkSync(join(rootOf(ASKEE_BIN_PATH), 'native-sandbox'), join(rootOf(released.main), 'native-sandbox'))
+  const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'])
+  shareNativeSandbox(released)
   const before = await measureCost('0.4.0', released.main, log)
   const common = { id: 'M-31', least: Number.POSITIVE_INFINITY, better: 'lower' } as const
   return [

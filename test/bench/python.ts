@@ -1,8 +1,8 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
-import { PythonEnvironment } from '../python/environment.ts'
+import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../fixtures/mesh.ts'
+import { PythonEnvironment } from '../platform/python/environment.ts'
 import { readPeakMb, readProcessCpuTime, watchSandbox } from './cpu-time.ts'
 import { type BenchmarkReport, type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
@@ -142,6 +142,7 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkReport
       aim: 2,
       references: [{ what: 'joblib with one BLAS thread', value: 1 }],
       control: { what: control, value: job.first.cpu / job.native.cpu },
+      isInUserTable: true,
     },
     latency('a call through a warm Executor, from submit to result', trivial, 1, 0.2),
     latency('the same for a call that imports scikit-learn', learn, 2, 0.5),

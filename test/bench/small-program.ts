@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
-import type { BuiltProgram } from '../programs/build.ts'
+import type { BuiltProgram } from '../platform/programs/build.ts'
 
 /** Builds a program of adjustable length. A smoke run uses it instead of the third-party ones, which take minutes to build. */
 export function buildSmallProgram(): BuiltProgram {

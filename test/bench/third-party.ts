@@ -10,10 +10,10 @@ import { chooseExecutor, createPortableExecutor, type Executor } from '@askee/sa
 import { decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
-import { BENCHMARK_PROGRAMS, HELD_OUT_PROGRAMS } from '../programs/benchmarks.ts'
-import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
-import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
-import { assertSameResult, runJobTimed, type TimedResult } from '../programs/run.ts'
+import { BENCHMARK_PROGRAMS, HELD_OUT_PROGRAMS } from '../platform/programs/benchmarks.ts'
+import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../platform/programs/build.ts'
+import { type ProgramJob, selectPrograms } from '../platform/programs/catalog.ts'
+import { assertSameResult, runJobTimed, type TimedResult } from '../platform/programs/run.ts'
 import { pinToOneCpu } from './affinity.ts'
 import type { BenchmarkReport, BenchmarkResult, ProgressLogger, Table } from './measure.ts'
 import { buildSmallProgram } from './small-program.ts'
@@ -47,7 +47,7 @@ export interface ThirdPartyOptions {
   readonly rounds: number
   /** Size factor of the inputs. At 1, a native build takes a few seconds of CPU time. */
   readonly scale: number
-  /** Names from test/programs/benchmarks.ts; empty for all. */
+  /** Names from test/platform/programs/benchmarks.ts; empty for all. */
   readonly programs: readonly string[]
 }
 
@@ -93,9 +93,10 @@ export async function measureThirdPartyPrograms(
   }
   const heldOut = rows.filter((row) => HELD_OUT_PROGRAMS.some(({ name }) => name === row.name))
   const means = (group: readonly Row[], noun: string): BenchmarkResult[] =>
-    (['native', 'bare V8'] as const).map((base) =>
-      summarize(group, base, `geometric mean of ${group.length} ${noun}`, geometricMean),
-    )
+    (['native', 'bare V8'] as const).map((base) => ({
+      ...summarize(group, base, `geometric mean of ${group.length} ${noun}`, geometricMean),
+      isInUserTable: group === rows && base === 'native',
+    }))
   const results = [
     ...means(rows, 'programs'),
     ...(heldOut.length > 0 ? means(heldOut, 'held-out programs') : []),

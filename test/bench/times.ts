@@ -9,16 +9,16 @@ import { join } from 'node:path'
 import { formatFigure } from './measure.ts'
 import { type RecordedFigure, TIME_LIMITS } from './record-figure.ts'
 
-const heavy = (file: string): string[] => ['test:heavy', '--', file, '-t']
+const e2e = (file: string): string[] => ['test:e2e', '--', file, '-t']
 
 /** The npm script that records each figure. A last argument `-t` is followed by the figure's id, which selects the test. */
 const SCRIPTS: Readonly<Record<RecordedFigure['id'], readonly string[]>> = {
-  'DSK-3': ['test:suite', '--', 'tab', 'visit', '-t'],
-  'M-29': heavy('desktop/tray'),
-  'GOV-6': heavy('e2e/interference'),
-  'NET-4': heavy('internet/internet'),
-  'NET-5': heavy('internet/internet'),
-  'GOV-2': ['test:suite', '--', 'windows', 'app'],
+  'DSK-3': ['test:platform', '--', 'tab', 'visit', '-t'],
+  'M-29': e2e('app/tray'),
+  'GOV-6': e2e('idle/interference'),
+  'NET-4': e2e('network/internet'),
+  'NET-5': e2e('network/internet'),
+  'GOV-2': ['test:platform', '--', 'windows', 'app'],
 }
 
 const known = Object.keys(SCRIPTS) as RecordedFigure['id'][]

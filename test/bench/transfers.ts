@@ -7,8 +7,13 @@ import { promisify } from 'node:util'
 import type { CampaignSubmission } from '@askee/client'
 import { benchmarkSize } from '@askee/core/testing'
 import { assembleSharedData } from '@askee/sandbox'
-import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
-import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+} from '../fixtures/mesh.ts'
+import { type CompiledTestModules, compileModules } from '../fixtures/modules.ts'
 import { readProcessCpuTime } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { parseReceivedBytes, SOCKET_STATISTICS_COMMAND } from './tcp-bytes.ts'

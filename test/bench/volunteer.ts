@@ -2,9 +2,14 @@ import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { askee, waitForCommandExit } from '../e2e/askee.ts'
-import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
-import { compileModules } from '../e2e/modules.ts'
+import { askee, waitForCommandExit } from '../fixtures/askee.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+} from '../fixtures/mesh.ts'
+import { compileModules } from '../fixtures/modules.ts'
 import { formatCpuTimePerTask, readProcessCpuTime } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 

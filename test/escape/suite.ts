@@ -1,7 +1,7 @@
 /** Runs the escape suite: 50 attempts, some of which need an operating system other than Linux. */
 import { createPortableExecutor } from '@askee/sandbox'
 import { testComponents } from '../../packages/sandbox/test/quiet-logger.ts'
-import { removeKillTestFiles } from '../chaos/kill.ts'
+import { removeKillTestFiles } from '../e2e/sandbox/kill/kill.ts'
 import {
   type EscapeAttempt,
   type EscapeAttemptContext,

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { matchesGlob } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { APPARMOR_PARSER_PATH, APPARMOR_PROFILE_PATH } from '../cgroup/apparmor.ts'
+import { APPARMOR_PARSER_PATH, APPARMOR_PROFILE_PATH } from '../platform/cgroup/apparmor.ts'
 
 const isMissing = !existsSync(APPARMOR_PARSER_PATH)
 if (isMissing)

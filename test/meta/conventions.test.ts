@@ -80,7 +80,7 @@ describe('the codebase', () => {
     expect([...folders].filter((folder) => !list.includes(`\`${folder.split('/')[1]}\``))).toEqual([])
   })
 
-  it('has a test script in every package with tests, for npm run test:changed', () => {
+  it('has a test script in every package with tests, for npm run check', () => {
     const folders = new Set(
       files.flatMap((file) => /^(packages|apps)\/[\w-]+(?=\/test\/.*\.test\.ts$)/.exec(file)?.[0] ?? []),
     )

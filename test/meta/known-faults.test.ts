@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { MISTAKES } from '../e2e/specs/mistakes.ts'
 import { KNOWN_FAULTS } from '../fuzz/known-faults.ts'
-import { MISTAKES } from '../specs/mistakes.ts'
 
 // Finding the faults takes too long for CI, so an outdated edit would otherwise go unnoticed.
 it('SIM-3 every known fault of the fuzzer can be put back into the current code', () => {

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config'
 import type { TestSpecification } from 'vitest/node'
-import { LongestFirst, ROOT } from '../tiers/tiers.ts'
+import { LongestFirst, ROOT } from '../runner/durations.ts'
 
 class ShortestFirst extends LongestFirst {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -16,9 +16,8 @@ export default defineConfig({
       'packages/{requester,consent}/test/**/*.test.ts',
       'packages/compute/test/{admission,admitted-work,cancel,campaign,checkpoints,claims,provisional,sites}*.test.ts',
     ],
-    exclude: ['**/*.heavy.test.ts'],
-    globalSetup: 'test/memory-disk.ts',
-    setupFiles: ['test/seed.ts', 'test/mutation/setup.ts'],
+    globalSetup: 'test/runner/memory-disk.ts',
+    setupFiles: ['test/runner/setup.ts', 'test/mutation/setup.ts'],
     sequence: { sequencer: ShortestFirst },
     experimental: { viteModuleRunner: false },
     isolate: false,

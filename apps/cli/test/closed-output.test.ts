@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ASKEE_BIN_PATH, waitForCommandExit } from '../../../test/e2e/askee.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../../../test/fixtures/askee.ts'
 import { writeFileArgument } from '../src/commands/files.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-closed-output-'))

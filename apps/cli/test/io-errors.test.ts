@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ASKEE_BIN_PATH, askee, waitForCommandExit } from '../../../test/e2e/askee.ts'
+import { ASKEE_BIN_PATH, askee, waitForCommandExit } from '../../../test/fixtures/askee.ts'
 import { createClient } from '../src/commands/client.ts'
 import { writeNewPrivateFile } from '../src/commands/keys/shares.ts'
 import { withNpxPrefix } from '../src/terminal/hints.ts'
@@ -17,7 +17,7 @@ writeFileSync(file, 'text\n', { mode: 0o600 })
 const missing = join(folder, 'missing', 'file')
 const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--log-level', 'silent']
 
-// A full disk for a whole agent, and another user: io-errors.heavy.test.ts
+// A full disk for a whole agent, and another user: test/e2e/storage/io-errors.test.ts
 describe('a command that hits an I/O error', () => {
   it.for<[string, string[], RegExp]>([
     ['a file in place of the data directory', ['agent', '--data', file], /a file where a folder is needed/],

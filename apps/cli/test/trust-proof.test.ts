@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { controlAddress } from '@askee/client'
 import { expect, it } from 'vitest'
-import { askee } from '../../../test/e2e/askee.ts'
+import { askee } from '../../../test/fixtures/askee.ts'
 
 /** A fraud proof written by version 0.1.0, against a node that reported a result that it did not compute. */
 const PROOF = readFileSync(new URL('fixtures/liar.proof', import.meta.url))

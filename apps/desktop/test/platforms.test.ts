@@ -1,4 +1,4 @@
-/** The whole app against a stand-in for Electron on each system. The agent is a stub; test/desktop uses real ones. */
+/** The whole app against a stand-in for Electron on each system. The agent is a stub; test/fixtures/desktop uses real ones. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

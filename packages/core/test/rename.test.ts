@@ -13,7 +13,7 @@ const SCANNER = `
   const file = openSync(workerData, 0x10000000)
   parentPort.once('message', () => setTimeout(closeSync, 300, file))
   parentPort.postMessage('locked')`
-/** Only Windows locks open files. `npm run test:windows` runs these tests under Wine. */
+/** Only Windows locks open files. `npm run test:platform -- windows` runs these tests under Wine. */
 const itOnWindows = it.runIf(process.platform === 'win32')
 
 let folder: string

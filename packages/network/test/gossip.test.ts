@@ -160,7 +160,7 @@ describe('gossip against hostile peers', () => {
   })
 })
 
-// gossip.heavy.test.ts covers peers that use other message ids.
+// gossip-interop.test.ts covers peers that use other message ids.
 describe('gossip bursts', () => {
   it('NET-3 delivers a burst of 1,000 messages through an intermediate node without penalizing either peer', async () => {
     const topics = new Map([[TOPIC, rules({ maxBytes: 2000 })]])

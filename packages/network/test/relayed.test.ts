@@ -103,6 +103,22 @@ describe('relayed connections', () => {
     expect(new Set(connections().map(isDirect))).toEqual(new Set([false]))
   })
 
+  it('NET-5 a connection can be aborted while its peer keeps it half closed', async () => {
+    const [relay, dialer, dialed] = [await started(RELAY), await started(), await started()]
+    await listenAt(dialed, relay)
+    await dialOver(relay, dialer, dialed)
+    await eventually(() => dialed.getConnections(dialer.peerId).length > 0)
+    const [connection] = dialed.getConnections(dialer.peerId)
+    await dialed.services.ping.ping(dialer.peerId)
+    await eventually(() => connection?.streams.every(({ protocol }) => !protocol.includes('/ipfs/')))
+    // A stream closes only when its peer has read everything.
+    circuitOf(dialed).close = () => new Promise(() => {})
+    await circuitOf(dialer).close()
+    await eventually(() => connection?.status === 'closing')
+    connection?.abort(new Error('evicted'))
+    expect(connection?.status).toBe('aborted')
+  })
+
   it('NET-8 a dial that the relay refuses leaves no WebRTC connection open', async ({ skip }) => {
     const traffic = new WebRTCTrafficCounter()
     const transport = await webRTCTransport(() => [], traffic, silentLogger)

@@ -1,9 +1,20 @@
-import { expect, it } from 'vitest'
+import { once } from 'node:events'
+import { silentLogger } from '@askee/core'
+import { chooseCaseCount } from '@askee/core/testing'
+import type { Stream } from '@libp2p/interface'
+import fc from 'fast-check'
+import { type DataChannel, PeerConnection } from 'node-datachannel'
+import { RTCDataChannel } from 'node-datachannel/polyfill'
+import { expect, it, onTestFinished } from 'vitest'
+import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
+import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
+import { webRTCTransport } from '../src/reach/webrtc.ts'
 import { joinLengthPrefixes } from '../src/patches/webrtc-messages.ts'
 import { quietLogger } from '../src/quiet-logger.ts'
 
-it('NET-8 a WebRTC stream sends a request as one message', async () => {
-  const { createStream } = await import(new URL('stream.js', import.meta.resolve('@libp2p/webrtc')).href)
+const { createStream } = await import(new URL('stream.js', import.meta.resolve('@libp2p/webrtc')).href)
+
+it('NET-8 a WebRTC stream sends a request as one message', () => {
   const sent: Uint8Array[] = []
   const channel = {
     id: 1,
@@ -18,4 +29,52 @@ it('NET-8 a WebRTC stream sends a request as one message', async () => {
   stream.send(Uint8Array.of(1, 2, 3))
   expect(separate).toHaveLength(2)
   expect(sent.map((bytes) => Buffer.from(bytes))).toEqual([Buffer.concat(separate)])
+})
+
+/** Connects a peer connection of the transport to a bare one on loopback. */
+async function connectPair(): Promise<{ victim: PeerConnection; attacker: PeerConnection }> {
+  const create = await webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
+  const transport = create?.({ logger: quietLogger(), upgrader: {} } as never) as unknown as {
+    init: { rtcConfiguration(): Promise<{ peerConnection: PeerConnection }> }
+  }
+  const victim = (await transport.init.rtcConfiguration()).peerConnection
+  const attacker = new PeerConnection('attacker', { iceServers: [], bindAddress: '127.0.0.1' })
+  onTestFinished(() => {
+    for (const end of [victim, attacker]) end.close()
+  })
+  victim.onLocalDescription((sdp, type) => attacker.setRemoteDescription(sdp, type))
+  attacker.onLocalDescription((sdp, type) => victim.setRemoteDescription(sdp, type))
+  // The transport's own method would drop a candidate on loopback.
+  attacker.onLocalCandidate((...found) => PeerConnection.prototype.addRemoteCandidate.apply(victim, found))
+  await new Promise<void>((resolve) => attacker.createDataChannel('init').onOpen(resolve))
+  return { victim, attacker }
+}
+
+/** Opens a data channel, and returns its end at `from` and its end at `to`. */
+async function openChannel(from: PeerConnection, to: PeerConnection): Promise<[DataChannel, DataChannel]> {
+  const accepted = new Promise<DataChannel>((resolve) =>
+    to.onDataChannel((channel) => channel.getLabel() === 'test' && resolve(channel)),
+  )
+  const opened = from.createDataChannel('test')
+  await new Promise<void>((resolve) => opened.onOpen(resolve))
+  return [opened, await accepted]
+}
+
+it.for(['inbound', 'outbound'])('NET-5 an %s WebRTC stream survives any message', async (direction) => {
+  const { victim, attacker } = await connectPair()
+  const frames = mutationsOf(Uint8Array.of(3, 18, 1, 7), ...[0, 1, 2, 3].map((flag) => Uint8Array.of(2, 8, flag)))
+  const texts = fc.oneof(fc.string(), fc.integer({ min: -9, max: 9 }).map(String))
+  await expectToSurvive(fc.oneof(frames, texts), chooseCaseCount(40, 400), async (message) => {
+    const isInbound = direction === 'inbound'
+    const ends = await (isInbound ? openChannel(attacker, victim) : openChannel(victim, attacker))
+    const [remote, local] = (isInbound ? ends : ends.toReversed()) as typeof ends
+    const channel = new RTCDataChannel(local)
+    const stream: Stream = createStream({ channel, direction, log: quietLogger().forComponent('test') })
+    const isText = typeof message === 'string'
+    const received = isText ? once(stream as never, 'message') : once(channel, 'message')
+    if (isText) remote.sendMessage(message)
+    remote.sendMessageBinary(isText || message.length === 0 ? Uint8Array.of(3, 18, 1, 7) : message)
+    await received
+    stream.abort(new Error('done'))
+  })
 })

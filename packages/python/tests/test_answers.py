@@ -1,4 +1,4 @@
-"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:python`."""
+"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:platform -- python`."""
 
 import array
 import collections

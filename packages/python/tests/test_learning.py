@@ -1,4 +1,4 @@
-"""CMP-23 in the real sandbox, for `npm run test:python`. The tests need the `askee` command, the extra `science` and Pillow."""
+"""CMP-23 in the real sandbox, for `npm run test:platform -- python`. The tests need the `askee` command, the extra `science` and Pillow."""
 
 import importlib.metadata
 import json
@@ -44,9 +44,11 @@ class Learning(unittest.TestCase):
         pins = dict(re.findall(r"^(\w+)==([\d.]+)", "\n".join(importlib.metadata.requires("askee")).replace("-", "_"), re.MULTILINE))
         self.assertEqual(pins, {name: VERSIONS[name] for name in ("numpy", "scipy", "pandas", "scikit_learn")})
 
-    def test_a_newer_scikit_learn_is_refused_with_the_remedy(self):
-        with mock.patch.object(sklearn, "__version__", "1.100.0"), joblib.parallel_config(backend="askee", **LOCAL):
-            self.assertRaisesRegex(askee.AskeeError, f"Nothing was sent.*pip install scikit-learn=={VERSIONS['scikit_learn']}", search)
+    def test_a_newer_scikit_learn_can_search_with_a_warning(self):
+        native, remedy = search(), f"pip install scikit-learn=={VERSIONS['scikit_learn']}"
+        newer = mock.patch.object(sklearn, "__version__", "1.100.0")
+        with newer, joblib.parallel_config(backend="askee", **LOCAL), self.assertWarnsRegex(UserWarning, remedy):
+            self.assertEqual(search(), native)
 
     def test_an_older_scikit_learn_can_search(self):
         native = search()
@@ -97,9 +99,10 @@ class Learning(unittest.TestCase):
                 path.write_text("a\n1\n")
             for path in paths[1:5]:
                 Image.new("RGB", (2, 2)).save(path, compression="tiff_lzw")
-            with self.assertWarnsRegex(UserWarning, "cannot read 'i.jpg'"):
+            with self.assertWarnsRegex(UserWarning, "decodes 'i.jpg'"):
                 table, image, *others = askee.map(read, [path.name for path in paths], files=paths, **LOCAL)
-            self.assertRaisesRegex(askee.AskeeError, "Use PNG.*Nothing was sent", askee.map, read, [askee.File(paths[2])], **LOCAL)
+            with self.assertWarnsRegex(UserWarning, "Use PNG"):
+                self.assertEqual(askee.map(lambda path: Image.open(path).size, [askee.File(paths[2])], **LOCAL).values(), [(2, 2)])
         self.assertEqual((table.value, image.value), (1, 12))
         for result in others:
             self.assertIn("The runtime cannot", result.error)

@@ -17,7 +17,7 @@ import {
 
 const folder = createTestFolder()
 const work = join(folder, 'work')
-/** How many byte positions are corrupted per file. hostile-disk.heavy.test.ts uses hundreds. */
+/** How many byte positions are corrupted per file. bit-flips.test.ts uses more. */
 const SAMPLES = 2
 /** The seed that selects which byte positions are corrupted. */
 const SEED = 26

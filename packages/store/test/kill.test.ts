@@ -13,7 +13,7 @@ beforeAll(async () => {
   program = await bundleProgramInto(folder, KILL_CHILD_PATH)
 })
 
-// kill.heavy.test.ts and test/e2e/killed-writers.heavy.test.ts run hundreds of rounds.
+// kill-encryption.test.ts and test/e2e/storage/killed-writers.test.ts run more rounds.
 describe('kill -9', { timeout: 600_000 }, () => {
   it('STO-2 loses no acknowledged write when a writing process is killed 8 times', async () => {
     const { acknowledged, lost } = await runWriterKillRounds(folder, program, 8, Math.random)

@@ -12,7 +12,7 @@ import {
 import { FRAME_TYPES } from '../../../packages/sandbox/src/frames.ts'
 import { buildCountdownTask } from '../../../packages/sandbox/src/testing/acceptance-stepwise.ts'
 import { encodeFrame } from '../../../packages/sandbox/test/support/frames.ts'
-import { type ProcessToKill, runKillRound } from '../../chaos/kill.ts'
+import { type ProcessToKill, runKillRound } from '../../e2e/sandbox/kill/kill.ts'
 import {
   createRunOutcome,
   type EscapeAttempt,

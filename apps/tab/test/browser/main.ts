@@ -1,4 +1,4 @@
-/** A Web Worker that runs the ports' acceptance suites on the browser adapters. test/tab starts it. */
+/** A Web Worker that runs the ports' acceptance suites on the browser adapters. test/platform/tab starts it. */
 import { type Mesh, silentLogger } from '@askee/core'
 import { defineMeshAcceptanceTests, eventually, type MeshTestNetwork } from '@askee/core/testing'
 import { GIB } from '@askee/core/units'

@@ -1,4 +1,4 @@
-/** Chooses how many cases a test runs: returns `quick` in `npm test`, and `thorough` with `--heavy`. */
+/** Chooses how many cases a test runs: `quick` by default and in CI, and `thorough` in `npm run test:soak`. */
 export function chooseCaseCount<T>(quick: T, thorough: T): T {
   return process.env.ASKEE_CASES === 'thorough' ? thorough : quick
 }

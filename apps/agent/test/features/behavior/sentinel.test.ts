@@ -11,7 +11,7 @@ import {
   SHOP_TRAFFIC,
   toJsonLines,
 } from '../../../../../packages/behavior/test/events.ts'
-import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { createVolunteerFixture } from '../../support/volunteering.ts'
 
 const { folder, agents, started } = createVolunteerFixture()

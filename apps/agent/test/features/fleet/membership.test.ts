@@ -23,7 +23,7 @@ import {
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
-import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { type RunningFleetServer, serveFleet } from '../../../src/features/fleet/index.ts'
 import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'

@@ -3,7 +3,7 @@ import { createControlClient } from '@askee/client'
 import { deliverInvitation, listReadinessSignals, verifyReadinessCode } from '@askee/discovery'
 import { expect, it } from 'vitest'
 import { mergeDomainLookupResults } from '../../../../../packages/discovery/src/domains/findings.ts'
-import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { createVolunteerFixture } from '../../support/volunteering.ts'
 
 const { folder, started } = createVolunteerFixture()

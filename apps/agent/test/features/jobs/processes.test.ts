@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { listDescendants } from '../../../../../packages/sandbox/bench/processes.ts'
-import { AgentMeshFixture, TEST_CONSENT_PURPOSE } from '../../../../../test/e2e/mesh.ts'
-import { compileModules } from '../../../../../test/e2e/modules.ts'
+import { AgentMeshFixture, TEST_CONSENT_PURPOSE } from '../../../../../test/fixtures/mesh.ts'
+import { compileModules } from '../../../../../test/fixtures/modules.ts'
 
 it.skipIf(process.platform !== 'linux')('DSH-1 a job from the window starts no Node process', async () => {
   const mesh = new AgentMeshFixture()

@@ -17,7 +17,7 @@ import type { JobFileRole } from '@askee/client'
 import { RunRecord } from '@askee/jobs/record'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ensureCachedFolder } from '../../../../../packages/toolchain/src/cache.ts'
-import { compileModules } from '../../../../../test/e2e/modules.ts'
+import { compileModules } from '../../../../../test/fixtures/modules.ts'
 import { JobFolder } from '../../../src/features/jobs/folder.ts'
 import { runJob } from '../../../src/features/jobs/run.ts'
 

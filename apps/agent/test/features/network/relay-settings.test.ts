@@ -1,7 +1,7 @@
 import { digestOfConsentText, digestWithoutRecovery, resolveAcceptedTextDigest } from '@askee/consent'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { toFifthConsentText } from '../../../../../packages/consent/src/life/earlier-text.ts'
-import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../../../../test/e2e/mesh.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../../../../test/fixtures/mesh.ts'
 
 const STUN = '127.0.0.1:3478'
 const mesh = new AgentMeshFixture()

@@ -1,7 +1,7 @@
 import { type ControlClient, createControlClient } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { waitForCondition } from '../../../../../test/e2e/mesh.ts'
+import { waitForCondition } from '../../../../../test/fixtures/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
 import { createVolunteerFixture } from '../../support/volunteering.ts'
 
@@ -15,7 +15,7 @@ async function start(
   return Object.assign(agent, { client: createControlClient(agent.socket) })
 }
 
-// Fragments are tested in personality.heavy.test.ts.
+// Fragments are tested in fragments.test.ts.
 describe('the personality of an agent', () => {
   it('PER-1 is announced to the mesh and survives a restart', async () => {
     const one = await start('one')

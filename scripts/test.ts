@@ -1,0 +1,97 @@
+/**
+ * Builds what the tests need, and runs them. CONTRIBUTING.md describes the commands.
+ * - No argument (`npm test`): the linter, the types, unused code, and the tests of `packages`, `apps` and `test/meta`.
+ * - `e2e [ARGUMENT…]`: the tests of `test/e2e`. The arguments are those of vitest, such as a part of a path.
+ * - `platform NAME [ARGUMENT…]`: the folder `test/platform/NAME`.
+ * - `soak [--restart]`: the first two at full size. It resumes an unfinished run on the same sources.
+ *
+ * `--record` updates the recorded durations.
+ */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { listPassedFiles, locateProgressFile } from '../test/runner/progress.ts'
+
+/** Receives what the tests and their programs write to standard error. It is printed only after a failure. */
+const LOG = 'test.log'
+const isCi = process.env.CI === 'true'
+const isRecording = process.argv.includes('--record')
+const [command, ...args] = process.argv.slice(2).filter((arg) => arg !== '--record')
+
+if (command === undefined) {
+  await Promise.all([build(), checkSources()])
+  await runTests('tests', ['--project=unit*'], isCi ? undefined : LOG)
+} else if (command === 'e2e') {
+  await build()
+  await runTests('end-to-end tests', ['--project=e2e*', ...args])
+} else if (command === 'platform') await testPlatform(args)
+// Releases up to 0.5.0 had the two options.
+else if (['soak', '--long', '--heavy'].includes(command)) await soak()
+else fail(`npm test takes no ${command}. To run single files, use: npx vitest run PATH`, 2)
+
+async function build(): Promise<void> {
+  await run('build', [process.execPath, 'scripts/build.ts', '--all', '--quiet'])
+  // Only CI requires Rust. Elsewhere, the tests that need these programs are skipped without it.
+  if (!isCi && (process.env.ASKEE_NATIVE === 'skip' || !existsSync('native-sandbox/target/release'))) return
+  const flags = ['--escape', '--quiet', ...(isCi ? [] : ['--optional'])]
+  await run('native sandbox and its attackers', [process.execPath, 'scripts/build-native.ts', ...flags])
+}
+
+async function checkSources(): Promise<void> {
+  const tasks = ['lint', 'typecheck', 'unused', 'unused:production', '--filter=//']
+  await run('lint, types and unused code', [process.execPath, 'scripts/turbo.ts', ...tasks])
+  await run('requirements page', [process.execPath, 'scripts/requirements.ts'])
+}
+
+async function soak(): Promise<void> {
+  const progress = locateProgressFile()
+  if (args.includes('--restart')) rmSync(progress, { force: true })
+  process.env.ASKEE_CASES ??= 'thorough'
+  process.env.ASKEE_TEST_PROGRESS = progress
+  const resumed = listPassedFiles().length
+  if (resumed > 0)
+    console.log(`Resuming: ${resumed} test files have passed already. --restart runs them again.`)
+  await Promise.all([build(), checkSources()])
+  await runTests('all tests at full size', [
+    '--reporter=./test/runner/progress.reporter.ts',
+    '--passWithNoTests',
+  ])
+  rmSync(progress, { force: true })
+}
+
+/** Runs the platform's own program, or else its test files. */
+async function testPlatform([name = '', ...rest]: readonly string[]): Promise<void> {
+  const names = readdirSync('test/platform').filter((entry) => !entry.includes('.'))
+  if (!names.includes(name)) fail(`Usage: npm run test:platform -- ${names.join('|')} [ARGUMENT…]`, 2)
+  const folder = `test/platform/${name}/`
+  await build()
+  if (existsSync(`${folder}main.ts`)) await run(name, [process.execPath, `${folder}main.ts`, ...rest])
+  else if (existsSync(`${folder}main.sh`)) await run(name, ['sh', `${folder}main.sh`, ...rest])
+  else await runTests(name, ['--config=test/platform/vitest.config.ts', `--dir=${folder}`, ...rest])
+}
+
+function runTests(name: string, options: readonly string[], log?: string): Promise<void> {
+  const reporters = [
+    log === undefined ? 'default' : 'minimal',
+    ...(isRecording ? ['./test/runner/durations.reporter.ts'] : []),
+    './test/runner/summary.reporter.ts',
+  ].map((reporter) => `--reporter=${reporter}`)
+  return run(name, [process.execPath, 'node_modules/vitest/vitest.mjs', 'run', ...reporters, ...options], log)
+}
+
+/** Runs a step, and ends this script if the step fails. */
+async function run(name: string, [program = '', ...words]: readonly string[], log?: string): Promise<void> {
+  const begun = performance.now()
+  console.log(`── ${name}${log === undefined ? '' : ` (diagnostics in ${log})`}`)
+  const errors = log === undefined ? 'inherit' : openSync(log, 'w')
+  const [status] = await once(spawn(program, words, { stdio: ['ignore', 'inherit', errors] }), 'close')
+  const seconds = ((performance.now() - begun) / 1000).toFixed(1)
+  if (status === 0) return console.log(`   ${name}: ok in ${seconds} s`)
+  if (log !== undefined) process.stderr.write(readFileSync(log))
+  fail(`   ${name}: FAILED in ${seconds} s`, 1)
+}
+
+function fail(message: string, code: number): never {
+  console.error(message)
+  process.exit(code)
+}

@@ -1,0 +1,73 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
+import { measureTaskRoundTrip, SimulatedInternetAgents } from '../../fixtures/internet/agents.ts'
+import { SimulatedInternet } from '../../fixtures/internet/internet.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+  waitForCondition,
+} from '../../fixtures/mesh.ts'
+import { type CompiledTestModules, compileModules } from '../../fixtures/modules.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+
+let modules: CompiledTestModules
+beforeAll(async () => {
+  modules = await compileModules(['echo'])
+})
+afterAll(() => modules.remove())
+
+const invite = ({ client }: RunningAgent) =>
+  client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'], private: {} })
+const computeOneTask = (requester: RunningAgent) =>
+  measureTaskRoundTrip(requester, readFileSync(modules.path('echo')), TEST_CONSENT_PURPOSE, 240)
+
+it.skipIf(SimulatedInternet.skipReason() !== undefined)(
+  'CMP-16 a machine that reaches a project only over a relay joins with a private code, works and is removed',
+  async () => {
+    // Symmetric NAT allows no direct connection.
+    const internet = new SimulatedInternetAgents({ routers: 'symmetric' })
+    onTestFinished(() => internet.remove())
+    const relay = await internet.relay()
+    const [lab, { node, client }] = await Promise.all([
+      internet.home('home1', relay),
+      internet.start('home2', []),
+    ])
+    await waitForCondition('a reservation', async () =>
+      (await lab.client.status()).addresses.some((address) => address.includes('/p2p-circuit')),
+    )
+    const { id } = await client.join((await invite(lab)).code)
+    await client.agree(id, (await client.review(id, {})).textDigest)
+    await computeOneTask(lab)
+    await lab.client.changeVolunteer(node, { decision: 'removed' })
+    await expect.poll(async () => (await client.participation()).projects[0]?.status).toBe('removed')
+  },
+)
+
+it.skipIf(releasedVersionSkipReason() !== undefined)(
+  'CMP-16 release 0.2.0 shows why it gets nothing from a closed project, and works once the project is open',
+  async () => {
+    const released = buildReleasedVersion(RECENT_RELEASES['0.2.0'])
+    const mesh = new AgentMeshFixture()
+    onTestFinished(() => mesh.stop())
+    const lab = await mesh.start('lab')
+    const old = await mesh.start('old', lab.addresses, [], released.main)
+    const askee = (...args: string[]) =>
+      waitForCommandExit(startAskee([...args, '--data', join(mesh.directory, 'old')], released.main))
+    const { link, code } = await invite(lab)
+    for (const text of [link, code])
+      expect((await askee('join', text, '--json')).stdout).toContain('Install the newest version')
+
+    await grantTestConsent(old, lab)
+    const computed = computeOneTask(lab)
+    await waitForCondition('the reason', async () =>
+      (await askee('why')).stdout.includes('is for another purpose'),
+    )
+    expect((await old.client.status()).worker.completed).toBe(0)
+    await lab.client.setAdmission({ mode: 'anyone' })
+    await computed
+  },
+)

@@ -1,0 +1,31 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { AgentMeshFixture, waitForCondition } from '../../fixtures/mesh.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+
+it.skipIf(releasedVersionSkipReason() !== undefined).for(Object.entries(RECENT_RELEASES))(
+  "NET-9 %s and an agent with a STUN server accept each other's links and codes",
+  async ([, commit]) => {
+    const released = buildReleasedVersion(commit)
+    const mesh = new AgentMeshFixture()
+    onTestFinished(() => mesh.stop())
+    const older = await mesh.start('older', [], [], released.main)
+    const newer = await mesh.start('newer', [], ['--stun', '127.0.0.1:3478'])
+    for (const [researcher, { client }] of [
+      [newer, older],
+      [older, newer],
+    ] as const) {
+      for (const form of ['link', 'code'] as const) {
+        const invitation = await researcher.client.createInvitation({
+          purpose: form,
+          kinds: ['scientific-compute'],
+        })
+        expect(invitation.link.includes('stun=')).toBe(researcher === newer)
+        const { id } = await client.join(invitation[form])
+        expect(await client.agree(id, (await client.review(id, {})).textDigest)).toMatchObject({ live: true })
+        await waitForCondition('a connection', async () =>
+          (await client.status()).peers.includes(researcher.node),
+        )
+      }
+    }
+  },
+)

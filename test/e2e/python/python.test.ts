@@ -1,0 +1,113 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { compileNativeAndWasi, runNative } from '../../../packages/wasi/test/programs/compile.ts'
+import {
+  PYTHON_PACKAGE_PATH,
+  PythonProjectFixture,
+  pythonTestSkipReason,
+} from '../../fixtures/python-folder.ts'
+
+const folder = new PythonProjectFixture()
+const at = (name: string): string => folder.at(name)
+const python = (code: string) => folder.python(code)
+const reason = pythonTestSkipReason()
+
+describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${reason}`}`, () => {
+  beforeAll(() => folder.start(), 600_000)
+  afterAll(() => folder.stop())
+
+  it('CMP-9 the Python example of the README runs verbatim with only the askee package installed', async () => {
+    const readme = readFileSync(join(PYTHON_PACKAGE_PATH, 'README.md'), 'utf8')
+    const { stdout } = await python(/```python\n(.*?)```/s.exec(readme)?.[1] ?? '')
+    expect(stdout.trimEnd().split('\n').sort()).toEqual([
+      '0 2 numbers, mean 2.000000, deviation 0.500000',
+      '1 4 numbers, mean 4.500000, deviation 1.118034',
+      '2 4 numbers, mean 5.937500, deviation 2.906754',
+    ])
+  })
+
+  it('CMP-9 the Python API passes arguments and files to a program, and returns its output and errors', async () => {
+    const programs = compileNativeAndWasi('words.c')!
+    writeFileSync(at('words.wasm'), programs.wasi)
+    const text = 'To be, or not to be: größer\n'.repeat(4000)
+    writeFileSync(at('größe.txt'), text)
+    const { stdout } = await python(`
+import askee, json, pathlib
+program = pathlib.Path("words.wasm")
+text = pathlib.Path("größe.txt")
+first, = askee.map(program, [text], args=["{}"], files=["my-task/numbers.txt"], deadline_minutes=5)
+beside, = askee.map(program, [b"not this"], args=["größe.txt"], files=["my-task/numbers.txt", text])
+assert beside.text == first.text
+failed, = askee.map(program.read_bytes(), [b""], args=["no such file"])
+try:
+    failed.text
+except askee.TaskFailed as error:
+    print(json.dumps([first.text, {k: v.decode() for k, v in first.files.items()}, str(error)]))
+`)
+    const files = [{ path: 'größe.txt', bytes: Buffer.from(text) }]
+    const native = runNative(programs.native, { args: ['größe.txt'], stdin: Buffer.from(''), files, env: {} })
+    programs.remove()
+    expect(JSON.parse(stdout)).toEqual([
+      native.stdout.toString(),
+      { 'made/count.txt': native.files[0]?.bytes.toString() },
+      'input 0: the program ended with exit code 3: no such file: No such file or directory',
+    ])
+  })
+
+  it('CMP-9 the Python API can resume an interrupted loop over results, and can cancel a campaign', async () => {
+    const { stdout, stderr } = await python(`
+import askee, logging, signal, threading
+results = askee.map("my-task/task.wasm", [f"{i} {i}" for i in range(6)])
+for first in results:
+    break
+print(sorted([first.index, *(result.index for result in results)]), list(results))
+waiting = askee.map("my-task/task.wasm", ["1"], purpose="nobody agreed to this")
+show = logging.lastResort.handle
+def interrupt(told):
+    logging.lastResort.handle = show
+    show(told)
+    signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+logging.lastResort.handle = interrupt
+try:
+    next(waiting)
+except KeyboardInterrupt:
+    waiting.cancel()
+print(*(result.error for result in waiting))
+`)
+    expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 2 are needed.")
+    expect(stderr).toMatch(/Job (\w+) goes on.*\nJob \1 was cancelled/)
+    expect(stdout.split('\n')).toEqual([
+      '[0, 1, 2, 3, 4, 5] []',
+      'no result: cancelled by its requester: cancelled in Python',
+      '',
+    ])
+  })
+
+  it('CLI-1 the Python API raises exceptions with readable messages', async () => {
+    writeFileSync(at('component.wasm'), Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0))
+    const { stdout } = await python(`
+import askee
+def tried(*given, **options):
+    try:
+        askee.map(*given, **options)
+    except askee.AskeeError as error:
+        print(error.code, error)
+tried("my-task/task.wasm", ["1"], data="nowhere")
+tried("nothing.wasm", ["1"])
+tried("component.wasm", ["1"])
+tried("my-task/task.wasm", [])
+tried("my-task/task.wasm", ["1"], kind="ml-training")
+`)
+    const lines = stdout.trim().split('\n')
+    expect(lines.map((line) => line.split(' ')[0])).toEqual([
+      'client/unreachable',
+      'askee/cannot-read',
+      'wasm/malformed',
+      'askee/no-inputs',
+      'askee/which-kind',
+    ])
+    expect(lines[0]).toContain('Start it with: askee agent')
+    expect(lines[2]).toContain('clang --target=wasm32-wasi')
+  })
+})

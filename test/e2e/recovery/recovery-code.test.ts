@@ -1,0 +1,151 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { digestWithoutRecovery } from '@askee/consent'
+import { systemRandom } from '@askee/core'
+import { DAY } from '@askee/core/units'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { LOST_RULES, Neighborhood } from '../../../apps/cli/src/simulate/design/lost-computer.ts'
+import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
+import { agentPaths, openSecrets } from '../../../packages/data-directory/src/index.ts'
+
+type Computer = Awaited<ReturnType<Neighborhood['start']>>
+
+describe('a volunteer who reaches only its project, without a DHT', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
+  const computers = new Neighborhood(folder)
+  let project: Computer
+  let old: Computer
+  let fresh: Computer
+  let code = ''
+  const members = () => project.requester.admission.members([old.node]).map(({ node }) => node)
+  const countHeld = async ({ client }: Computer) => (await client.lastingFragment()).others.count
+
+  beforeAll(async () => {
+    project = await computers.start('project', { network: 'public' })
+    old = await computers.start('old', { network: 'public' })
+    fresh = await computers.start('new', { network: 'public' })
+    await computers.join(old, 'project', { ramMbMax: 256 })
+    const { id } = await project.client.submit({
+      purpose: 'A survey',
+      kind: 'scientific-compute',
+      module: await project.client.putBlock(NO_OPERATION),
+      inputs: [{ base64: '' }],
+      resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
+      f: 0,
+      deadlineMs: DAY,
+      minReputation: 0,
+    })
+    await project.requester.wait(id as never)
+    await old.client.setRules({ rules: LOST_RULES })
+  })
+  afterAll(async () => {
+    await computers.stop()
+    rmSync(folder, { recursive: true, force: true })
+  })
+
+  it('PER-8 checks a code and shares without a change', async () => {
+    await expect.poll(async () => (await project.client.partners())[0]?.personality).toBeTruthy()
+    code = (await old.client.recoveryCode()).code
+    const shares = [...(await old.client.splitPersonality({ total: 2, threshold: 2 }))]
+    const read = () =>
+      Promise.all([fresh.client.personality(), fresh.client.rules(), fresh.client.consents('all')])
+    const before = await read()
+    for (const secret of [{ code }, { shares }])
+      expect(await fresh.client.checkRecovery(secret)).toMatchObject({
+        own: false,
+        fragment: { holders: 1, partners: 1 },
+      })
+    expect(await read()).toEqual(before)
+  })
+
+  it('PER-8 restores after 30 days, and neither moves the standing nor replaces the fragment', async () => {
+    await computers.stop(['old'])
+    computers.skip(30 * DAY)
+    await fresh.client.restoreComputer({ code })
+    expect((await fresh.client.rules()).rules).toEqual(LOST_RULES)
+    expect(await fresh.client.partners()).toMatchObject([{ node: project.node }])
+    // The project has been greeted.
+    await expect.poll(() => project.client.partners()).toMatchObject([{ node: fresh.node }])
+    expect((await fresh.client.recoveryCode()).holders).toEqual([])
+    await fresh.client.withdrawLastingFragment()
+    expect([members(), await countHeld(project)]).toEqual([[old.node], 1])
+  })
+
+  it('PER-8 moves the standing at a consent, which keeps the earlier limits', async () => {
+    const [{ id } = { id: '' }] = await fresh.client.consents('all')
+    const { text } = await fresh.client.review(id, {})
+    expect(await fresh.client.agree(id, digestWithoutRecovery(text))).toMatchObject({
+      limits: { ramMbMax: 256 },
+    })
+    await expect.poll(members).toEqual([fresh.node])
+  })
+
+  it('PER-8 keeps the new computer’s fragment when the old one publishes or withdraws', async () => {
+    await fresh.client.recoveryCode()
+    old = await computers.start('old', { network: 'public' })
+    await old.mesh.dial(project.mesh.addresses()[0] as string)
+    await old.client.withdrawLastingFragment()
+    expect([await countHeld(project), (await old.client.recoveryCode()).holders]).toEqual([1, []])
+  })
+
+  it('PER-7 moves the standing back at a consent on the old computer', async () => {
+    computers.skip(2000)
+    await computers.join(old, 'project')
+    await expect.poll(members).toEqual([old.node])
+  })
+
+  it('PER-8 is held on disk only under terms that say so, until they are revoked', async () => {
+    await old.mesh.dial(fresh.mesh.addresses()[0] as string)
+    expect((await old.client.recoveryCode()).holders).toEqual([project.node])
+    await fresh.client.withdrawLastingFragment()
+    await computers.join(fresh, 'project')
+    await old.client.recoveryCode()
+    expect(await countHeld(fresh)).toBe(1)
+    await fresh.client.revokeAll('enough')
+    await expect.poll(() => countHeld(fresh)).toBe(0)
+  })
+})
+
+function createNeighborhood() {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
+  const computers = new Neighborhood(folder)
+  onTestFinished(async () => {
+    await computers.stop()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  return { folder, computers }
+}
+
+it('PER-8 a repair that finds no consents does not withdraw the fragment', async () => {
+  const { folder, computers } = createNeighborhood()
+  await computers.start('project')
+  const volunteer = await computers.start('volunteer')
+  await computers.join(volunteer, 'project')
+  const { code } = await volunteer.client.recoveryCode()
+  await computers.stop(['volunteer'])
+  for (const file of ['consents.db', 'repair-requested']) writeFileSync(join(folder, 'volunteer', file), '')
+  const { client } = await computers.start('volunteer')
+  // The check connects to the holder, and showing the code publishes at once.
+  await client.checkRecovery({ code })
+  await client.recoveryCode()
+  expect((await client.checkRecovery({ code })).fragment?.projects).toHaveLength(1)
+})
+
+it('PER-8 a project that has invited only in version 0.4.0 keeps no fragment until its next invitation', async () => {
+  const { folder, computers } = createNeighborhood()
+  await computers.start('project')
+  const volunteer = await computers.start('volunteer')
+  await computers.join(volunteer, 'project')
+  await computers.stop(['project'])
+  const paths = agentPaths(join(folder, 'project'))
+  const { sealing } = await openSecrets({ provider: 'software' }, paths, systemRandom)
+  sealing.generations.recordStateDigest('recovery-terms', undefined)
+  for (const end of ['', '.copy'])
+    rmSync(join(paths.remembered, `recovery-terms.sealed${end}`), { force: true })
+  const project = await computers.start('project')
+  await volunteer.mesh.dial(project.mesh.addresses()[0] as string)
+  expect((await volunteer.client.recoveryCode()).holders).toEqual([])
+  await project.client.createInvitation({ purpose: 'A survey', kinds: ['scientific-compute'] })
+  expect((await volunteer.client.recoveryCode()).holders).toEqual([project.node])
+})

@@ -1,0 +1,63 @@
+/** Runs the Rust tests of the native workspace. */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const WORKSPACE = fileURLToPath(new URL('../../../native-sandbox/', import.meta.url))
+const RUNNER = `target/release/askee-runner${process.platform === 'win32' ? '.exe' : ''}`
+const WARDEN = RUNNER.replace('runner', 'warden')
+const cargo = ['cargo', join(homedir(), '.cargo/bin/cargo')].find(answers)
+
+/** Cargo settings that save a quarter of the build time: minimal debug information and no incremental builds. */
+const QUICK_BUILD = { CARGO_PROFILE_DEV_DEBUG: 'line-tables-only', CARGO_INCREMENTAL: '0' }
+
+/** Returns why `cargo test` cannot run here, or null if it can. */
+export function cargoTestSkipReason(): string | null {
+  if (cargo === undefined) return 'cargo is not installed'
+  return existsSync(join(WORKSPACE, RUNNER)) ? null : 'not built: node scripts/build-native.ts'
+}
+
+/** Like {@link cargoTestSkipReason}, for tests that need a warden at the tier `contained`. */
+export function wardenTestSkipReason(): string | null {
+  const missing = cargoTestSkipReason()
+  if (missing !== null) return missing
+  const { stdout } = spawnSync(join(WORKSPACE, WARDEN), ['--probe'], { encoding: 'utf8' })
+  return stdout.startsWith('{"tier":"contained"')
+    ? null
+    : `the tier contained cannot be had here: ${stdout.slice(0, 400)}`
+}
+
+export interface CargoTestResult {
+  readonly status: number | null
+  readonly passed: number
+  /** The complete output, including any failures. */
+  readonly text: string
+}
+
+/**
+ * Runs `cargo test` in the unoptimized profile, without building wasmtime. A Rust test with a missing prerequisite
+ * fails instead of being skipped.
+ */
+export async function runCargoTest(...args: readonly string[]): Promise<CargoTestResult> {
+  const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {
+    cwd: WORKSPACE,
+    env: { ...process.env, ...QUICK_BUILD, ASKEE_TEST_EVERYTHING: '1' },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
+  let text = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding('utf8').on('data', (part: string) => {
+      text += part
+    })
+  }
+  const [status] = (await once(child, 'close')) as [number | null]
+  const counts = [...text.matchAll(/^test result: \w+\. (\d+) passed/gm)].map(([, count]) => Number(count))
+  return { status, passed: counts.reduce((sum, count) => sum + count, 0), text }
+}
+
+function answers(path: string): boolean {
+  return spawnSync(path, ['--version'], { cwd: WORKSPACE, stdio: 'ignore' }).status === 0
+}

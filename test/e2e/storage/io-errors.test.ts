@@ -1,0 +1,60 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { ASKEE_BIN_PATH, askee } from '../../fixtures/askee.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--log-level', 'silent']
+
+/** An unprivileged user that the tests switch to when they run as root. */
+const NOBODY = 65_534
+const mayBeNobody =
+  process.geteuid?.() === 0 &&
+  spawnSync(process.execPath, [ASKEE_BIN_PATH, '--version'], { uid: NOBODY, gid: NOBODY, cwd: '/' })
+    .status === 0
+
+describe('a command that hits an I/O error', () => {
+  it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(
+    'CLI-1 names the data directory when its disk is full (needs root on Linux to mount a small disk)',
+    async () => {
+      const disk = join(folder, 'small')
+      mkdirSync(disk)
+      for (const size of ['100k', '300k', '600k']) {
+        execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${size}`, 'tmpfs', disk])
+        try {
+          const { stderr } = await askee(['agent', '--data', join(disk, 'data'), ...AGENT])
+          expect({ size, stderr }).toEqual({
+            size,
+            stderr: expect.stringContaining(`file/disk-full: ${disk}`),
+          })
+        } finally {
+          execFileSync('umount', ['--lazy', disk])
+        }
+      }
+    },
+  )
+
+  it.skipIf(!mayBeNobody)(
+    'CLI-1 reports the path when permission is denied (needs root to switch users)',
+    () => {
+      const closed = join(folder, 'closed')
+      mkdirSync(closed, { mode: 0o700 })
+      chmodSync(folder, 0o755)
+      const run = (...args: string[]): string => {
+        const options = { uid: NOBODY, gid: NOBODY, cwd: '/', encoding: 'utf8' } as const
+        return spawnSync(process.execPath, [ASKEE_BIN_PATH, ...args], options).stderr
+      }
+      expect(run('agent', '--data', join(closed, 'data'))).toMatch(
+        /closed\/data: this user has no permission/,
+      )
+      expect(run('agent', '--data', closed)).toMatch(/closed belongs to another user/)
+      expect(run('status', '--data', closed)).toMatch(/closed\/control\.sock.*no permission/)
+      expect(run('wasm', 'check', join(closed, 'task.wasm'))).toMatch(
+        /closed\/task\.wasm: this user has no permission/,
+      )
+    },
+  )
+})

@@ -1,0 +1,92 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { listProjectFiles } from '../../scripts/test-names.ts'
+import { ROOT } from '../runner/durations.ts'
+import { listPassedFiles, locateProgressFile } from '../runner/progress.ts'
+
+const VITEST = join(ROOT, 'node_modules/vitest/vitest.mjs')
+
+function createFolder(files: Record<string, string>): string {
+  const folder = realpathSync.native(mkdtempSync(join(tmpdir(), 'askee-runner-')))
+  onTestFinished(() => rmSync(folder, { recursive: true, maxRetries: 5 }))
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  return folder
+}
+
+describe('a skipped test', () => {
+  const run = (test: string, CI: string) => {
+    const cwd = createFolder({ 'a.test.js': `it('a', () => {}); ${test}` })
+    const args = ['run', '--globals', `--reporter=${join(ROOT, 'test/runner/summary.reporter.ts')}`]
+    const options = { cwd, env: { ...process.env, CI }, encoding: 'utf8' } as const
+    return spawnSync(process.execPath, [VITEST, ...args], options)
+  }
+
+  it.each([
+    "it.skipIf(true)('b', () => {})",
+    "describe.runIf(false)('b', () => it('c', () => {}))",
+    "it('b', ({ skip }) => skip('no compiler here'))",
+    "it.todo('b')",
+  ])('OPS-7 fails a run in CI: %s', (test) => {
+    expect(run(test, 'true')).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining('CI must run every test'),
+    })
+  })
+
+  it.each([
+    ['only for Windows', 'true'],
+    ['the kernel lacks autogroups', 'true'],
+    ['no compiler here', ''],
+  ])('OPS-7 is printed with the reason "%s" if CI is "%s"', (reason, CI) => {
+    const { status, stdout } = run(`it('b', ({ skip }) => skip('${reason}'))`, CI)
+    expect(stdout).toContain(`a.test.js > b (${reason})\nTests: 1 passed, 0 failed, 1 skipped`)
+    expect(status).toBe(0)
+  })
+})
+
+it('OPS-7 CI runs every test file outside test/platform', () => {
+  const { stdout } = spawnSync(
+    process.execPath,
+    [VITEST, 'list', '--filesOnly', '--project=unit*', '--project=e2e*'],
+    { encoding: 'utf8' },
+  )
+  const selected = stdout
+    .trim()
+    .split('\n')
+    .map((line) => line.replace(/^\[.*?\] /, ''))
+  const existing = listProjectFiles().filter((file) => /\.test\.tsx?$/.test(file) && existsSync(file))
+  expect(selected.sort()).toEqual(existing.filter((file) => !file.startsWith('test/platform/')).sort())
+})
+
+describe('the progress of a long run', () => {
+  const record = (files: Record<string, string>): string[] => {
+    const cwd = createFolder(files)
+    const args = ['run', '--globals', `--reporter=${join(ROOT, 'test/runner/progress.reporter.ts')}`]
+    const env = { ...process.env, ASKEE_TEST_PROGRESS: join(cwd, 'progress') }
+    writeFileSync(env.ASKEE_TEST_PROGRESS, 'earlier\n')
+    spawnSync(process.execPath, [VITEST, ...args], { cwd, env })
+    return listPassedFiles(env.ASKEE_TEST_PROGRESS).map((file) => basename(file))
+  }
+
+  it('gains only the files that pass', () => {
+    const files = { 'a.test.js': "it('a', () => {})", 'b.test.js': "it('b', () => expect.fail())" }
+    expect(record(files)).toEqual(['earlier', 'a.test.js'])
+  })
+
+  it('gains nothing from a run with an unhandled error', () => {
+    const test = "it('a', () => { Promise.reject(new Error()); return new Promise(setImmediate) })"
+    expect(record({ 'a.test.js': test })).toEqual(['earlier'])
+  })
+
+  it('is valid until a source file changes', () => {
+    const cwd = createFolder({ 'a.ts': '1' })
+    execFileSync('git', ['init', '--quiet'], { cwd })
+    const before = locateProgressFile(cwd)
+    expect(locateProgressFile(cwd)).toBe(before)
+    writeFileSync(join(cwd, 'a.ts'), '2')
+    expect(locateProgressFile(cwd)).not.toBe(before)
+  })
+})

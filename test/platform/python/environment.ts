@@ -1,0 +1,53 @@
+import { execFileSync, spawn } from 'node:child_process'
+import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
+
+export const PYTHON_PACKAGE_DIRECTORY = fileURLToPath(new URL('../../../packages/python', import.meta.url))
+
+/** A clean virtual environment with the `askee` package, whose default agent is the mesh's `requester`. */
+export class PythonEnvironment {
+  readonly #directory: string
+
+  /**
+   * @param packages installed from PyPI
+   * @param extra an extra of the `askee` package
+   */
+  constructor(directory: string, packages: readonly string[], extra?: string) {
+    this.#directory = directory
+    const at = (name: string): string => join(directory, name)
+    // Building leaves files next to the sources.
+    cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
+    execFileSync('python3', ['-m', 'venv', at('venv')])
+    const own = at(extra === undefined ? 'package' : `package[${extra}]`)
+    execFileSync(at('venv/bin/pip'), ['install', '--quiet', '--no-compile', own, ...packages], {
+      stdio: 'pipe',
+    })
+    mkdirSync(at('home'))
+    symlinkSync(at('requester'), at('home/askee'))
+  }
+
+  /** The environment variables of its processes, which have one BLAS thread. */
+  get variables(): NodeJS.ProcessEnv {
+    return {
+      ...process.env,
+      PYTHONDONTWRITEBYTECODE: undefined,
+      ASKEE_COMMAND: ASKEE_BIN_PATH,
+      XDG_DATA_HOME: join(this.#directory, 'home'),
+      OPENBLAS_NUM_THREADS: '1',
+    }
+  }
+
+  start(...args: readonly string[]) {
+    const env = this.variables
+    return spawn(join(this.#directory, 'venv/bin/python'), args, { cwd: this.#directory, env })
+  }
+
+  /** Runs Python and returns its standard output. Throws if it fails. */
+  async run(...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await waitForCommandExit(this.start(...args))
+    if (code !== 0) throw new Error(`Python ended with ${code}: ${stderr}`)
+    return stdout
+  }
+}

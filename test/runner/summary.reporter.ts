@@ -1,0 +1,53 @@
+import type { Reporter, TestCase, TestModule, TestSpecification } from 'vitest/node'
+import { toProjectPath } from './durations.ts'
+
+/** The only reasons for which CI lets a test skip itself, as in `skip(isLinux, 'only for Windows')`. */
+const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)|the kernel lacks .+)$/
+const MAX_REPEATED_FAILURES = 10
+
+/** Shows progress, lists the skipped tests and counts all. In CI, a skipped test without an exemption fails the run. */
+export default class SummaryReporter implements Reporter {
+  #files = 0
+  #finished = 0
+
+  onTestRunStart(files: readonly TestSpecification[]): void {
+    this.#files = files.length
+  }
+
+  onTestModuleEnd(): void {
+    if (++this.#finished % 50 === 0) print(`${this.#finished} of ${this.#files} test files have run`)
+  }
+
+  onTestRunEnd(modules: readonly TestModule[]): void {
+    const select = (state: 'passed' | 'failed' | 'skipped'): TestCase[] =>
+      modules.flatMap((module) => [...module.children.allTests(state)])
+    const [passed, failed, skipped] = [select('passed'), select('failed'), select('skipped')]
+
+    const unexplained = skipped.filter((test) => !EXEMPT.test(reasonOf(test) ?? ''))
+    for (const test of skipped) print(`skipped: ${nameOf(test)} (${reasonOf(test) ?? 'see its condition'})`)
+    // Readers and some CI systems see only the end of a long log.
+    for (const test of failed.slice(0, MAX_REPEATED_FAILURES)) {
+      const message = test.result().errors?.[0]?.message ?? ''
+      print(`failed: ${nameOf(test)}: ${message.replace(/\s+/g, ' ').slice(0, 200)}`)
+    }
+    if (process.env.CI === 'true' && unexplained.length > 0) {
+      const files = new Set(unexplained.map((test) => toProjectPath(test.module.moduleId)))
+      print(`CI must run every test, but these files skipped some: ${[...files].join(', ')}`)
+      process.exitCode = 1
+    }
+    print(`Tests: ${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
+  }
+}
+
+function reasonOf(test: TestCase): string | undefined {
+  const result = test.result()
+  return result.state === 'skipped' ? result.note : undefined
+}
+
+function nameOf(test: TestCase): string {
+  return `${toProjectPath(test.module.moduleId)} > ${test.fullName}`
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`)
+}
