@@ -1,4 +1,4 @@
-/** Prints how often the anomaly monitor demotes honest nodes and attacked ones (docs/operators/behavior.md#false-alarms). */
+/** Prints how often the anomaly monitor demotes honest nodes and attacked ones. */
 import { type BehavioralEvent, createBehaviorMonitor } from '@askee/behavior/monitor'
 import { errorCode, getOrInsert } from '@askee/core'
 import { DAY, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'

@@ -1,4 +1,4 @@
-/** Prints the tables of docs/researchers/zones.md. Usage: node test/bench/zones.ts [spread|second-project] */
+/** Prints how fast liars are quarantined, and what following a project saves. Usage: node test/bench/zones.ts [spread|second-project] */
 import type { Milliseconds, NodeId } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import { TRUST_ZONES } from '@askee/trust'

@@ -13,7 +13,7 @@ import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
 import { DEFAULT_LIMIT_OPTIONS } from './limits.ts'
 
-/** From this many tasks a volunteer, most are computed after it has become trusted. docs/researchers/trust.md has the figures. */
+/** From this many tasks a volunteer, most are computed after it has become trusted. */
 const TASKS_TO_PROFIT = 100
 /** A new project does not know its volunteers yet. */
 const MIN_ASSUMED_VOLUNTEERS = 5

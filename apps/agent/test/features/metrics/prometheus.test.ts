@@ -127,7 +127,7 @@ describe.skipIf(isMissing)('a real Prometheus (Debian package prometheus)', () =
         ({ metric }) => metric.__name__,
       )
     await expect.poll(async () => (await names()).length, { timeout: 60_000 }).toBeGreaterThan(25)
-    const docs = readFileSync(resolve('docs/operators/behavior.md'), 'utf8')
+    const docs = readFileSync(resolve('docs/operators/server.md'), 'utf8')
     expect((await names()).filter((name) => !docs.includes(`\`${name}\``))).toEqual([])
   })
 
