@@ -22,7 +22,7 @@ import { measureEnvelopeCost, measureSessionVerification, measureTokenVerificati
 import { measureDataFlow } from './data-flow.ts'
 import { measureDesktopApp, measureDesktopStart } from './desktop.ts'
 import { measureDishonesty } from './dishonesty.ts'
-import { describeSetup, formatMarkdownTable, writeTables } from './documentation.ts'
+import { describeSetup, formatMarkdownTable, writeFigures } from './documentation.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
@@ -198,8 +198,7 @@ for (const [id, benchmarks] of Object.entries(BENCHMARKS)) {
   }
   if (!values.write || reports.length < benchmarks.length) continue
   try {
-    const command = ['npm run bench --', id, ...options, '--write'].join(' ')
-    writeTables(id, reports, `\`${command}\` wrote this table. ${setup}`)
+    writeFigures(id, reports, options.length > 0 ? `${setup}, options \`${options.join(' ')}\`` : setup)
     log(`${id}: written to the documentation`)
   } catch (error) {
     recordError(id, error)

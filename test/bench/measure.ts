@@ -25,6 +25,8 @@ export interface BenchmarkResult {
   readonly references: readonly ReferenceValue[]
   /** A deliberately bad run. It must be worse than the worst acceptable value, which shows that the benchmark can fail. */
   readonly control: { readonly what: string; readonly value: number }
+  /** Whether docs/researchers/speed.md shows this figure. If so, docs/internals/benchmarks.md does not repeat it. */
+  readonly isInUserTable?: boolean
 }
 
 /** Rows of cells. The first row holds the columns' titles. */
@@ -33,7 +35,7 @@ export type Table = readonly (readonly string[])[]
 export interface BenchmarkReport {
   /** Empty if the benchmark cannot run on this machine. */
   readonly results: readonly BenchmarkResult[]
-  /** The table for docs/reference/measurements.md. Default: each result's description and figure. */
+  /** The table for docs/researchers/speed.md. Default: the description and figure of each result with `isInUserTable`. */
   readonly userTable?: Table
 }
 

@@ -5,7 +5,7 @@ import { formatFigure, type ProgressLogger } from './measure.ts'
 const PIECE = randomBytes(64 * 1024)
 const MEASURED_PIECES = 2000
 
-/** How often a task's input and its output pass through each primitive. docs/reference/jobs/overhead.md lists the passes. */
+/** How often a task's input and its output pass through each primitive. */
 const PASSES = {
   sha256: { input: 3, output: 3 },
   'aes-256-gcm': { input: 3, output: 4 },

@@ -1,4 +1,7 @@
-/** Prints how much of Python's library a new volunteer downloads for some scripts: `npx node test/bench/python-library.ts`. */
+/**
+ * `npx node test/bench/python-library.ts [--write]`: prints how much of Python's library a new volunteer downloads for some
+ * scripts. `--write` also puts the table into the documentation.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +9,7 @@ import { zstdCompressSync } from 'node:zlib'
 import { MIB } from '@askee/core/units'
 import { DEFAULT_RUN_OPTIONS, planJob } from '@askee/jobs'
 import type { SharedImageReader } from '@askee/sandbox'
+import { describeSetup, formatMarkdownTable, writeUserTable } from './documentation.ts'
 
 /** Compresses each chunk as the block protocol does. */
 async function compressedSize(image: SharedImageReader | undefined): Promise<string> {
@@ -15,6 +19,7 @@ async function compressedSize(image: SharedImageReader | undefined): Promise<str
   return `${(bytes / 1e6).toFixed(1)} MB`
 }
 
+const table = [['the script imports', 'download']]
 const root = mkdtempSync(join(tmpdir(), 'askee-library-'))
 try {
   for (const name of ['json', 'numpy', 'pandas', 'sklearn', 'pickle']) {
@@ -25,8 +30,10 @@ try {
       usesStdio: false,
     })
     const sent = (await job.trimShared?.()) ?? job.shared
-    console.log(`import ${name}: ${await compressedSize(sent)} of ${await compressedSize(job.shared)}`)
+    table.push([`\`${name}\``, await compressedSize(sent)])
   }
 } finally {
   rmSync(root, { recursive: true })
 }
+console.log(formatMarkdownTable(table))
+if (process.argv.includes('--write')) writeUserTable('python-library', table, describeSetup())

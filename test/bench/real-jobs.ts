@@ -69,6 +69,7 @@ export async function measureRealJobs(log: ProgressLogger): Promise<BenchmarkRep
         },
       ],
       control: { what: 'three replicas', value: control[ratio] },
+      isInUserTable: ratio === 'work',
     }
   })
   const work = [...runs, ...small].map((run) => run.work)

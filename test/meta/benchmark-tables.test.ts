@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { AGENT_VERSION } from '../../apps/agent/src/version.ts'
-import { CONTRIBUTORS_PAGE, describeSetup, USERS_PAGE, writeTables } from '../bench/documentation.ts'
+import { CONTRIBUTORS_PAGE, describeSetup, USERS_PAGE, writeFigures } from '../bench/documentation.ts'
 import type { BenchmarkResult } from '../bench/measure.ts'
 
 const PAGES = [USERS_PAGE, CONTRIBUTORS_PAGE]
-const PAGE = `# Title
+const USERS = `# Title
 <!-- bench M-19 -->
 before
 <!-- /bench -->
@@ -18,6 +18,15 @@ OLD
 unclosed
 <!-- bench M-3 -->
 after
+<!-- /bench -->
+`
+const OLD_ROWS = '| M-1 | first | 1 | 1 | 1 | Old |\n| M-1 | second | 1 | 1 | 1 |  |\n'
+const CONTRIBUTORS = `# Title
+<!-- bench all -->
+| measure | what | limit | aim | figure | measured with |
+| --- | --- | --- | --- | --- | --- |
+${OLD_ROWS}| M-19 | first | 1 | 1 | 1 | Old |
+| M-19 | second | 1 | 1 | 1 |  |
 <!-- /bench -->
 `
 const RESULT: BenchmarkResult = {
@@ -31,43 +40,52 @@ const RESULT: BenchmarkResult = {
   references: [],
   control: { what: 'slow', value: 9 },
 }
+const USER_RESULT: BenchmarkResult = { ...RESULT, what: 'wait', value: 0.5, isInUserTable: true }
 
-describe('the tables that npm run bench writes', () => {
+describe('the figures that npm run bench writes', () => {
   let root: string
   const read = (page: string): string => readFileSync(join(root, page), 'utf8')
+  const write = (page: string, text: string): void => writeFileSync(join(root, page), text)
 
   beforeEach(() => {
     root = mkdtempSync(join(tmpdir(), 'askee-tables-'))
-    for (const page of PAGES) {
-      mkdirSync(dirname(join(root, page)), { recursive: true })
-      writeFileSync(join(root, page), PAGE)
-    }
+    for (const page of PAGES) mkdirSync(dirname(join(root, page)), { recursive: true })
+    write(USERS_PAGE, USERS)
+    write(CONTRIBUTORS_PAGE, CONTRIBUTORS)
     return () => rmSync(root, { recursive: true })
   })
 
-  it('replace the figures and caption of one measure on both pages, and nothing else', () => {
-    writeTables('M-1', [{ results: [{ ...RESULT, value: 0.5 }] }], 'First.', root)
-    writeTables('M-1', [{ results: [RESULT] }], 'Second.', root)
-    const tables = [
-      '| what | measured |\n| --- | --- |\n| start | 1.23 s |',
-      '| measure | limit | aim | figure |\n| --- | --- | --- | --- |\n| start | 2 s | 1 s | 1.23 s |',
-    ]
-    expect(PAGES.map(read)).toEqual(tables.map((table) => PAGE.replace('OLD', `${table}\n\nSecond.`)))
+  it('replace those of their measure, each on one page', () => {
+    writeFigures('M-1', [{ results: [USER_RESULT, RESULT] }], 'New', root)
+    expect(PAGES.map(read)).toEqual([
+      USERS.replace(
+        'OLD',
+        '| what | measured |\n| --- | --- |\n| wait | 0.5 s |\n\nBenchmark M-1, with New.',
+      ),
+      CONTRIBUTORS.replace(OLD_ROWS, '| M-1 | start | 2 s | 1 s | 1.23 s | New |\n'),
+    ])
   })
 
-  it("show users the benchmark's own table, if it has one", () => {
-    writeTables(
-      'M-1',
-      [{ results: [RESULT] }, { results: [RESULT], userTable: [['worst'], ['$&']] }],
-      '',
-      root,
-    )
+  it('are inserted in the order of the ids if their measure is new', () => {
+    writeFigures('M-4', [{ results: [RESULT] }], 'New', root)
+    expect(PAGES.map(read)).toEqual([
+      USERS,
+      CONTRIBUTORS.replace(OLD_ROWS, `${OLD_ROWS}| M-4 | start | 2 s | 1 s | 1.23 s | New |\n`),
+    ])
+  })
+
+  it("appear to users in the benchmark's own table, if it has one", () => {
+    const reports = [{ results: [RESULT] }, { results: [USER_RESULT], userTable: [['worst'], ['$&']] }]
+    writeFigures('M-1', reports, '', root)
     expect(read(USERS_PAGE)).toContain('-->\n| worst |\n| --- |\n| $& |\n')
   })
 
-  it('mark a figure that misses its limit', () => {
-    writeTables('M-1', [{ results: [{ ...RESULT, value: 3 }] }], '', root)
-    expect(read(CONTRIBUTORS_PAGE)).toContain('| 3 s, **missed** |')
+  it("are marked on the contributors' page if they miss their limit", () => {
+    writeFigures('M-1', [{ results: [RESULT, USER_RESULT].map((one) => ({ ...one, value: 3 })) }], '', root)
+    expect(read(CONTRIBUTORS_PAGE)).toContain('| start | 2 s | 1 s | 3 s, **missed** |')
+    expect(read(CONTRIBUTORS_PAGE)).toContain(
+      '| wait | 2 s | 1 s | [see Speed](../researchers/speed.md), **missed** |',
+    )
   })
 
   it.each([
@@ -75,13 +93,20 @@ describe('the tables that npm run bench writes', () => {
     ['a figure is missing', 'M-1', [{ ...RESULT, value: Number.NaN }]],
     ['a control meets the limit', 'M-1', [{ ...RESULT, control: { what: 'slow', value: 2 } }]],
     ['the closing marker is missing', 'M-2', [RESULT]],
-    ['the measure has no table', 'M-4', [RESULT]],
-  ])('stay unchanged if %s', (_, id, results) => {
-    expect(() => writeTables(id, [{ results: [RESULT] }, { results }], '', root)).toThrow('not written')
-    expect(PAGES.map(read)).toEqual([PAGE, PAGE])
+    ["the users' page has no block for them", 'M-4', [RESULT]],
+  ])('are not written if %s', (_, id, results) => {
+    expect(() => writeFigures(id, [{ results: [USER_RESULT] }, { results }], '', root)).toThrow('not written')
+    expect(PAGES.map(read)).toEqual([USERS, CONTRIBUTORS])
+  })
+
+  it('leave the other rows of the real table unchanged', () => {
+    const page = readFileSync(CONTRIBUTORS_PAGE, 'utf8')
+    write(CONTRIBUTORS_PAGE, page)
+    writeFigures('M-0', [{ results: [RESULT] }], 'New', root)
+    expect(read(CONTRIBUTORS_PAGE).replace(/^\| M-0 .*\n/m, '')).toBe(page)
   })
 
   it('name the version and the hardware', () => {
-    expect(describeSetup()).toMatch(new RegExp(`Askee ${AGENT_VERSION} \\(commit \\w+\\) on \\d+ CPUs`))
+    expect(describeSetup()).toMatch(new RegExp(`Askee ${AGENT_VERSION} \\(\\w+\\) on \\d+ CPUs`))
   })
 })
