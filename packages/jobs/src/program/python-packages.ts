@@ -1,5 +1,5 @@
 /**
- * Which of the default runtime's large packages a job needs: docs/internals/python-snapshots.md, "Omitted packages".
+ * Which of the default runtime's large packages a job needs: docs/internals/execution.md, "Omitted packages".
  * The Python package reads this table from `askee runtime --json`.
  */
 import { OMITTED_PACKAGE_EXIT_CODE } from './python-archive.ts'

@@ -1,4 +1,4 @@
-"""Makes and caches snapshots of the interpreter's memory with a job's imports: docs/internals/python-snapshots.md."""
+"""Makes and caches snapshots of the interpreter's memory with a job's imports: docs/internals/execution.md."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Chooses the packages and the initial memory of the default runtime for a job: docs/internals/python-snapshots.md."""
+"""Chooses the packages and the initial memory of the default runtime for a job: docs/internals/execution.md."""
 
 from __future__ import annotations
 

@@ -21,7 +21,7 @@ import { type FaultKind, isNextResultALie, SLOW_NODE_DELAY } from '../shared/fau
 import type { SeededRandom } from '../shared/random.ts'
 import type { RunTampering, SimulatedRun } from './sandbox.ts'
 
-/** The ways to cheat beyond those that `askee simulate --faults` names. docs/internals/simulator.md describes them. */
+/** The ways to cheat beyond those that `askee simulate --faults` names. docs/internals/testing.md describes them. */
 export const CLAIM_CHEATS = [
   ...(['false-failure', 'patient-failure', 'false-cpu-time', 'false-slots', 'false-start'] as const),
   ...(['refuser', 'withholder', 'plotter', 'poisoner', 'renamer'] as const),

@@ -1,4 +1,4 @@
-/** Lets a runner reuse an instance for its next task: docs/internals/python-snapshots.md, "Reusing the instance". */
+/** Lets a runner reuse an instance for its next task: docs/internals/execution.md, "Reusing the instance". */
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections, replaceSection } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'

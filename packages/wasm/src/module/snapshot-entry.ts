@@ -1,4 +1,4 @@
-/** Lets the default Python runtime save its memory and start from it: docs/internals/python-snapshots.md. */
+/** Lets the default Python runtime save its memory and start from it: docs/internals/execution.md. */
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'

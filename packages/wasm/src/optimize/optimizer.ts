@@ -34,7 +34,7 @@ const MAX_CODE_BYTES = 1024 * 1024
 const MAX_STEP_WORK = 2 ** 20
 const MAX_MODULE_WORK = 2 ** 25
 
-/** Collects faster bodies for the functions of a resumable task. docs/internals/optimizer.md describes the design. */
+/** Collects faster bodies for the functions of a resumable task. docs/internals/execution.md describes the design. */
 export class Optimizer {
   readonly #context: ModuleContext & OptimizerSettings
   /** The new bodies by function index. */

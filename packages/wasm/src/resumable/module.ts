@@ -34,7 +34,7 @@ interface ConversionOptions {
 
 /**
  * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
- * state that an executor can read. docs/internals/checkpoints.md describes the design.
+ * state that an executor can read. docs/internals/execution.md describes the design.
  * @throws AskeeError `wasm/*` when the module is invalid, or cannot be converted within the limits
  */
 export function makeResumable(
