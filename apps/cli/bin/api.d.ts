@@ -38,7 +38,7 @@ export interface Agent {
   volunteers(options?: CallOptions): Promise<Volunteer[]>
 }
 
-/** Options without a comment are those of `askee run`. An unknown option or a wrong value throws `cli/usage`. */
+/** Options without a comment are those of `askee run`. A misspelled option or a wrong value throws `cli/usage`. Other fields cause a warning. */
 export interface JobOptions {
   /** The program's arguments, with placeholders such as `{}` and `{seed}`. */
   readonly args?: readonly (string | number)[]

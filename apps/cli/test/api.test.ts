@@ -30,10 +30,11 @@ describe('the TypeScript API', { timeout: 120_000 }, () => {
   it.each<[object, string]>([
     [{ dryRun: true }, 'there is no option dryRun'],
     [{ outputdir: 'out' }, 'Did you mean outputDir?'],
-    [{ isStaging: true }, 'there is no option'],
+    [{ arg: ['x'] }, 'Did you mean args?'],
+    [{ time: 5000 }, 'Did you mean timeMs?'],
     [{ local: 'yes' }, 'local: expected true or false'],
-    [{ memoryMb: 1.5 }, 'memoryMb: expected a whole number from 1 to 4096, received 1.5'],
-    [{ timeMs: 5 }, 'timeMs: expected a whole number from 1000'],
+    [{ memoryMb: 5000 }, 'memoryMb: expected a whole number from 1 to 4096, received 5000'],
+    [{ timeMs: 0 }, 'timeMs: expected a whole number from 1 '],
     [{ each: 'a.in' }, 'each: expected a list'],
     [{ each: [] }, 'at least one path'],
     [{ sweep: { n: [] } }, 'at least one value'],
@@ -58,7 +59,27 @@ describe('the TypeScript API', { timeout: 120_000 }, () => {
 
   it('CLI-2 refuses a misspelled option of connect', async () => {
     const { at } = await createResearcherFixture()
-    await expect(connect({ data: at(''), ...{ socket: 'x' } })).rejects.toThrow('socket')
+    await expect(connect({ data: at(''), ...{ contrl: 'x' } })).rejects.toThrow('Did you mean control?')
+  })
+
+  it("OPS-7 ignores the caller's own fields in connect", async () => {
+    const { at } = await createResearcherFixture()
+    await expect(connect({ data: at(''), ...{ date: 'today' } })).resolves.toHaveProperty('run')
+  })
+
+  it.each<[object, string[]]>([
+    [{ timeMs: 500 }, ['short-time']],
+    [{ comment: 'mine' }, ['unknown-option']],
+    [{ sigma: 1, cmd: 'x', output: 'x' }, Array(3).fill('unknown-option')],
+    [{ task: 'fit', dryRun: false, isStaging: true }, Array(3).fill('unknown-option')],
+    [{ name: 'one', names: ['one'] }, ['unknown-option']],
+    [{ memoryMb: 100.5, signal: null, env: { 'MY-NAME': 'x' } }, []],
+    [{ sweep: { 'step size': [Number.NaN] }, args: ['{step size}'] }, []],
+  ])('OPS-7 runs a job with %o, as 0.4.0 did', async (options, warnings) => {
+    const { start } = await createFixture({ a: '1' })
+    const events = await Array.fromAsync(start({ each: ['a'], ...options }))
+    expect(events.flatMap((event) => (event.type === 'warning' ? event.code : []))).toEqual(warnings)
+    expect(events).toContainEqual(expect.objectContaining({ type: 'result', failure: null }))
   })
 
   it('CLI-2 runs every task locally, under the names that it has on volunteers', async () => {

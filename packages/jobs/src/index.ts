@@ -43,9 +43,11 @@ export {
   formatNotice,
   type JobContext,
   type JobEvent,
+  type JobNotice,
   type JobProgress,
   type NoticeCode,
   type ResultEvent,
+  warning,
 } from './events.ts'
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'
@@ -56,8 +58,9 @@ export {
   DEFAULT_RUN_OPTIONS,
   type RunOptions,
 } from './options.ts'
+export { isMisspelling } from './parameters/spelling.ts'
 export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
-export { OPTION_RANGES, type ParsedRunOptions, parseRunOptions } from './parse-options.ts'
+export { OPTION_RANGES, type ParsedRunOptions, parseRunOptions, RUN_OPTION_NAMES } from './parse-options.ts'
 export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'

@@ -8,7 +8,6 @@ import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from './campaig
 import { usageError } from './errors.ts'
 import { DEFAULT_RUN_OPTIONS, type RunOptions } from './options.ts'
 import { isMisspelling } from './parameters/spelling.ts'
-import { PARAMETER_NAME } from './parameters/template.ts'
 import { option, phrase } from './phrase.ts'
 
 export interface ParsedRunOptions extends Omit<RunOptions, 'isStaging'> {
@@ -28,7 +27,7 @@ export const OPTION_RANGES = {
   outputKb: [0, MAX_OUTPUT_KB],
   priority: [-MAX_CAMPAIGN_PRIORITY, MAX_CAMPAIGN_PRIORITY],
   provisional: [0, 100_000],
-  time: [1000, MAX_TASK_TIME],
+  time: [1, MAX_TASK_TIME],
   wallSeconds: [1, MAX_TASK_TIME / 1000],
 } as const
 
@@ -58,7 +57,7 @@ const OTHER_SCHEMAS: Record<Exclude<Name, keyof typeof OPTION_RANGES>, z.ZodType
   deepStack: flag,
   each: inputs,
   engines: oneOf('any', 'diverse'),
-  env: z.record(z.string().regex(/^[A-Za-z_][\w.]*$/), text).describe('names of variables, each with a text'),
+  env: z.record(z.string().regex(/^[^=\0]+$/), text).describe('names of variables, each with a text'),
   executor: oneOf('best', 'native', 'v8', 'portable'),
   files: paths,
   followLinks: flag,
@@ -84,7 +83,7 @@ const OTHER_SCHEMAS: Record<Exclude<Name, keyof typeof OPTION_RANGES>, z.ZodType
   return: paths,
   runtime: path,
   sweep: z
-    .array(z.looseObject({ name: z.string().regex(PARAMETER_NAME), values: z.array(text).min(1) }))
+    .array(z.looseObject({ name: z.string().regex(/^[^/\\\0]+$/), values: z.array(text).min(1) }))
     .describe('names such as seed, each with a list of at least one value'),
   task: text,
 }
@@ -95,6 +94,8 @@ for (const [name, [min, max]] of Object.entries(OPTION_RANGES))
     name,
     between(min, max).refine(Number.isInteger).describe(`a whole number from ${min} to ${max}`),
   )
+
+export const RUN_OPTION_NAMES: readonly string[] = [...SCHEMAS.keys()]
 
 const CONFLICTS = [
   ['time', 'wallSeconds'],

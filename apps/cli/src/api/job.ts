@@ -27,7 +27,7 @@ export async function* runJob(
   root: string,
   socket?: string,
 ): ReturnType<api.Agent['run']> {
-  const { args, options, signal } = parseJob(program, given, socket !== undefined)
+  const { args, options, signal, warnings } = parseJob(program, given, socket !== undefined)
   signal?.throwIfAborted()
   const run = new JobRun(options.local ? undefined : socket)
   using _listener = signal && addAbortListener(signal, () => void run.stop())
@@ -39,6 +39,7 @@ export async function* runJob(
       if (!(await run.stop()) && !signal?.aborted) throw new AskeeError('client/unreachable', NOT_CANCELLED)
     },
   }
+  yield* warnings
   yield* run.events()
   if (!(await run.stop())) yield { type: 'warning', code: 'not-cancelled', message: NOT_CANCELLED }
   signal?.throwIfAborted()

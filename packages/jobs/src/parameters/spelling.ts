@@ -4,9 +4,9 @@ const MAX_TYPOS = 2
 const CHARACTERS_PER_TYPO = 3
 
 /** Whether a few wrong, missing, extra or swapped characters turn the text into the name. */
-export function isMisspelling(text: string, name: string): boolean {
+export function isMisspelling(text: string, name: string, maxTypos = MAX_TYPOS): boolean {
   const [a, b] = [normalizeColumnName(text), normalizeColumnName(name)]
-  return isWithinEdits(a, b, Math.min(MAX_TYPOS, Math.floor(b.length / CHARACTERS_PER_TYPO)))
+  return isWithinEdits(a, b, Math.min(maxTypos, Math.floor(b.length / CHARACTERS_PER_TYPO)))
 }
 
 function isWithinEdits(a: string, b: string, edits: number): boolean {
