@@ -135,13 +135,28 @@ it('CMP-9 an edited result among the inputs is not overwritten', async () => {
 
 it.each<[string, Partial<RunOptions>]>([
   ['', { results: '{group}/{n}.txt' }],
-  ['/elsewhere', { results: '{group}/{n}.txt' }],
+  ['..', { results: './{group}/{n}.txt' }],
+  ['../../..', { results: '{n}/sums/{group}/x.txt' }],
   ['..', { results: 'sums/{group}/{n}.txt' }],
   ['../sums2', { results: 'sums/{group}/{n}.txt' }],
   ['..', { return: ['fits/{group}/{n}.txt'] }],
 ])('CMP-9 the cell "%s" cannot lead out of %o', async (cell, options) => {
   const { plan } = await createJobFixture(`n,group\n1,${cell}\n`)
   await expect(plan(['{n}'], { params: 't.csv', ...options })).rejects.toThrow(/is outside the folder/)
+})
+
+it.each([
+  ['{out}', (folder: string) => `${folder}/1.txt`],
+  ['{out}/{n}.txt', () => '../sums'],
+])('OPS-7 --results %s leads wherever its first value says, with a warning', async (results, cellFor) => {
+  const { at, write } = await createResearcherFixture()
+  write('job/t.csv', `n,out\n1,${cellFor(at('sums'))}\n`)
+  const emit = vi.fn()
+  const options = { ...DEFAULT_RUN_OPTIONS, params: 't.csv', results }
+  const job = await planJob(at('p.wasm'), ['{n}'], options, { emit, root: at('job'), usesStdio: false })
+  await runJobOnMesh(job, createControlClient(at('control.sock')))
+  expect(existsSync(at('sums/1.txt'))).toBe(true)
+  expect(emit).toHaveBeenCalledWith(expect.objectContaining({ type: 'warning', code: 'outside-folder' }))
 })
 
 it('CMP-9 --results writes beside an input that is outside the working directory', async () => {

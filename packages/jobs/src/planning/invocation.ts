@@ -59,6 +59,8 @@ interface Destination {
   readonly path: string
   /** The folder that the pattern names, and that no value may lead out of. */
   readonly folder: string
+  /** The folder that a parameter at the start of the pattern chooses instead. */
+  readonly chosenFolder?: string
   /** The created file that it receives. Default: standard output. */
   readonly file?: string
 }
@@ -161,14 +163,12 @@ export class TaskCommandBuilder {
       (source === 'input' || job.cells[Number(source)]?.file !== undefined)
     const outputs = this.#results.map((template, i) => {
       const [first = '', ...rest] = template.filter((part, at) => part !== '' && (at > 0 || part !== './'))
-      // A pattern that starts with an input's path names the place of that input, wherever it is.
-      const start =
-        (typeof first !== 'string' && isInputPath(first) && fillTemplate([first], values)) || first
-      return {
-        pattern: results[i] ?? '',
-        path: fillTemplate(template, values),
-        folder: fixedFolderOf([start, ...rest]),
-      }
+      const destination = { pattern: results[i] ?? '', path: fillTemplate(template, values) }
+      // A pattern that starts with a placeholder names the place of that value, wherever it is. An empty value names none.
+      const folder = fixedFolderOf([fillTemplate([first], values) || first, ...rest])
+      if (typeof first === 'string' || isInputPath(first)) return { ...destination, folder }
+      const isConfined = template[0] === './'
+      return { ...destination, folder: '.', ...(!isConfined && { chosenFolder: folder }) }
     })
     const files = this.commandOf(job).returns.map((path, i) => ({
       pattern: returns[i] ?? '',

@@ -116,7 +116,14 @@ export async function planJob(
   const job = { ...whole, trimShared: createTrimmer(whole, started) }
   if (options.results === undefined && options.return === undefined) return job
   const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
-  const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root, copies)
+  const destinations = new ResultDestinations(
+    invocation,
+    jobs,
+    sources.flat(),
+    context.root,
+    copies,
+    context.emit,
+  )
   const emit: Emit = (event) => {
     if (event.type === 'result' && !event.isUnsaved) destinations.update(event, context.emit)
     if (event.type !== 'output' || event.stream !== 'stdout' || options.results === undefined)

@@ -32,6 +32,7 @@ export class ResultDestinations {
     sources: string[],
     root: string,
     record: CopyRecord,
+    emit: Emit,
   ) {
     this.#record = record
     this.#invocation = invocation
@@ -39,7 +40,10 @@ export class ResultDestinations {
     this.#root = root
     const read = new Set(sources.map(tryRealPath).filter(Boolean))
     const taken = new Set<string>()
-    for (const { path, pattern, folder } of jobs.flatMap((job) => invocation.destinationsOf(job))) {
+    const destinations = jobs.flatMap((job) => invocation.destinationsOf(job))
+    const isInside = (path: string, folder: string): boolean =>
+      resolve(root, path).startsWith(join(resolve(root, folder), sep))
+    for (const { path, pattern, folder, chosenFolder = folder } of destinations) {
       const target = resolve(root, path)
       const problem =
         (taken.has(foldCase(target)) &&
@@ -48,11 +52,16 @@ export class ResultDestinations {
           'is an input of the job, and would be overwritten. If it is an earlier result, move or delete it') ||
         ((/[/\\]$/.test(path) || tryStat(target)?.isFile() === false) &&
           'must name a file, as in out/{/.}.txt') ||
-        (!target.startsWith(join(resolve(root, folder), sep)) &&
+        (!isInside(path, folder) &&
+          !isInside(path, chosenFolder) &&
           `is outside the folder that ${escapeTerminalText(pattern)} names: a value is empty, absolute or contains ".."`)
       if (problem) throw usageError(`${escapeTerminalText(path)} ${problem}`)
       taken.add(foldCase(target))
     }
+    const outside = destinations.find(({ path, folder }) => !isInside(path, folder))
+    if (outside === undefined) return
+    const text = `${outside.pattern} leads outside the working directory, as to ${outside.path}. To refuse such values, write ./${outside.pattern}`
+    emit(warning('outside-folder', escapeTerminalText(text)))
   }
 
   /** Makes the written files survive a power cut. Tools such as make take their existence for success. */
