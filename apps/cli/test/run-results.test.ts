@@ -111,6 +111,28 @@ describe('askee run with an existing output folder', () => {
     expect([(await run(['a', 'b', 'c'])).code, results(), agent.requests.length]).toEqual([0, whole, 1])
   })
 
+  it('OPS-7 extends a job after a returned file was moved, and restores that file once NAME.out is deleted', async () => {
+    const { run, at, results, agent } = await createResearcherFixture({ a: '1', b: '2' })
+    agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), encodeProgramOutput(stdin)) })
+    await run(['a'])
+    rmSync(at('out/a.files/f'))
+    const notes = expect.stringMatching(/a\.files\/f that cannot be read.*2 of 2 results/s)
+    expect([await run(['a', 'b']), results()['a.files/f']]).toEqual([{ code: 0, notes }, undefined])
+    rmSync(at('out/a.out'))
+    expect([(await run(['a', 'b'])).code, results()['a.files/f']]).toEqual([0, 'F'])
+  })
+
+  it('CMP-23 repeats the advice on formats if a task fails to decode one', async () => {
+    const { run, agent } = await createResearcherFixture({ a: '1' })
+    agent.answer = () => ({
+      output: concat(
+        encodeOutputRecord(2, utf8('OSError: decoder jpeg not available')),
+        encodeProgramOutput('', 1),
+      ),
+    })
+    expect((await run(['a'])).notes).toContain('Use PNG')
+  })
+
   it('CMP-9 recomputes a result when the assurance level changes', async () => {
     const { run, agent } = await createResearcherFixture({ a: '1' })
     await run(['a'], '--f', '0')
@@ -289,13 +311,13 @@ describe('results after a power cut', () => {
   })
 
   it.each([{ 'a.files/f': '12' }, { 'a.files/f': '', 'a.files/notes': 'mine' }])(
-    'STO-3 fail the run, and stay, if the user may have written them: %j',
+    'STO-3 cause a warning, and stay, if the user may have written them: %j',
     async (files) => {
       const { run, write, results } = await finished()
       for (const [name, text] of Object.entries(files)) write(`out/${name}`, text)
       expect(await run(['a'])).toEqual({
-        code: 1,
-        notes: expect.stringContaining('a.files/f that was changed'),
+        code: 0,
+        notes: expect.stringMatching(/a\.files\/f that was changed.*\n.*delete NAME\.out.*1 of 1 result/s),
       })
       expect(results()).toMatchObject(files)
     },

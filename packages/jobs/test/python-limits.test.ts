@@ -51,8 +51,8 @@ const CASES: readonly (readonly [string, RegExp])[] = [
   ['joblib.dump(model, "m")', /Never load/],
   ['import torch', /compiled.*NumPy.*Nothing was sent/],
   ['from xgboost import train', /HistGradientBoosting.*Nothing was sent/],
-  ['pd.read_parquet(path)', /to_csv.*Nothing was sent/],
-  ['pd.read_parquet(path) if wanted else None', /^(?!.*Nothing was sent)/],
+  ['import pyarrow', /to_csv.*Nothing was sent/],
+  ['table.to_parquet(path)', /needs pyarrow.*to_csv(?!.*Nothing was sent)/],
 ]
 
 function checkScript(code: string, ...inputs: string[]): string {
@@ -141,8 +141,11 @@ it('CMP-23 advises pip only for a package that may be pure Python', () => {
   expect(names.filter((name) => checkScript(`import ${name}`).includes('pip install'))).toEqual(['simpy'])
 })
 
-it('CMP-23 refuses a JPEG input only for a script that imports Pillow', () => {
-  expect(checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(/b\.JPG.*Use PNG.*Nothing was sent/)
+it('OPS-7 warns about a JPEG or Parquet input only if the script imports its reader', () => {
+  expect(checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(
+    /^a task fails if PIL .*b\.JPG.*Use PNG/,
+  )
+  expect(checkScript('import pandas', 'a.parquet')).toMatch(/^a task fails if pandas .*Use CSV/)
   expect(checkScript('print(1)', 'b.JPG')).toBe('')
 })
 

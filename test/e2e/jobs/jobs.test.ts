@@ -274,7 +274,8 @@ it('OPS-4 a job waits at the storage limit until fetched results are deleted', a
 
 it('OPS-4 a job waits on a full disk, and continues when there is space', async ({ skip }) => {
   mkdirSync(at('small'))
-  if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=24m,mode=700', 'none', at('small')]).status !== 0) skip()
+  if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=24m,mode=700', 'none', at('small')]).status !== 0)
+    skip('only root can mount a small disk')
   onTestFinished(() => void spawnSync('umount', ['-l', at('small')]))
   const small = await mesh.host('small', volunteer.addresses, { executor: 'portable' })
   onTestFinished(small.stop)
@@ -315,5 +316,5 @@ it('STO-3 askee results still prints its JSON if a result was changed, and leave
   )
   expect(JSON.parse(stdout).tasks).toMatchObject([{ name: 'w=a' }])
   expect(stderr).toContain('w=a.out was changed')
-  expect([code, read('changed/w=a.out')]).toEqual([1, 'mine'])
+  expect([code, read('changed/w=a.out')]).toEqual([0, 'mine'])
 })

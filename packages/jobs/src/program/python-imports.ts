@@ -20,7 +20,7 @@ const IMPORT = /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+import\b|impor
 interface Import {
   /** The top-level module. */
   readonly name: string
-  /** Whether the import is inside a function, `if` or `try`, and so may never run. */
+  /** Whether the import is inside a function, `if` or `try`, or is only implied by a method's name, and so may never run. */
   readonly isConditional: boolean
 }
 
@@ -33,18 +33,15 @@ function importsOf(source: string, { methods }: PythonLimits): Import[] {
       return name === undefined ? [] : [{ name, isConditional }]
     }),
   )
-  const implied = code.split('\n').flatMap((line) =>
-    Object.entries(methods)
-      .filter(([method]) => line.includes(`.${method}(`))
-      .map(([, name]) => ({ name, isConditional: /^\s|\b(if|else|try|def|lambda|and|or)\b/.test(line) })),
-  )
-  return [...stated, ...implied]
+  const called = Object.entries(methods).filter(([method]) => code.includes(`.${method}(`))
+  const implied = new Set(called.map(([, name]) => name))
+  return [...stated, ...implied.values().map((name) => ({ name, isConditional: true }))]
 }
 
 /**
  * Returns the script and the Python files in its folder that it imports, directly or transitively.
  * @param available the top-level modules that the runtime provides; null if unknown
- * @throws AskeeError `cli/usage` for an import or an input that would fail in a task
+ * @throws AskeeError `cli/usage` for an import that would fail in every task
  */
 export function findScriptAndImports(
   script: string,
@@ -90,21 +87,18 @@ export function findScriptAndImports(
       if (file === script) emit(warning('missing-import', alternative || problem))
     }
   }
-  assertReadable(
-    inputs,
-    limits.formats.filter(({ reader }) => seen.has(reader)),
-  )
+  const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
+  warnAboutFormats([...inputs], formats, emit)
   if (wantsAdvice && !hasExactIntegers(sources, libraries)) emit(note('integer-width', INTEGER_NOTICE))
   return [...files.keys()]
 }
 
-function assertReadable(inputs: Iterable<string>, formats: PythonLimits['formats']): void {
-  for (const path of inputs) {
-    const format = formats.find(({ name }) => path.toLowerCase().match(name))
-    if (format === undefined) continue
-    throw usageError(
-      `${format.reader} cannot read ${escapeTerminalText(path)} in a task. ${format.advice}. Nothing was sent.`,
-    )
+/** A script may well need no decoder: it can read a photo's size and EXIF data, or copy a table. */
+function warnAboutFormats(inputs: readonly string[], formats: PythonLimits['formats'], emit: Emit): void {
+  for (const { reader, name, advice } of formats) {
+    const path = inputs.find((one) => one.toLowerCase().match(name))
+    if (path !== undefined)
+      emit(warning('advice', `a task fails if ${reader} decodes ${escapeTerminalText(path)}. ${advice}`))
   }
 }
 

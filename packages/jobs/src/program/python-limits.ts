@@ -37,7 +37,7 @@ export interface PythonLimits {
   readonly exactIntegers: { readonly modules: readonly string[]; readonly unless: string }
   /** Well-known packages that have compiled code, each with an alternative. */
   readonly compiled: Readonly<Record<string, string>>
-  /** The package that each of these methods imports. */
+  /** The package that each of these methods of pandas imports. Other classes may use the same names, so they cause only a warning. */
   readonly methods: Readonly<Record<string, string>>
   /** Formats that the module `reader` cannot read: patterns for their file names, and for the errors that they cause. */
   readonly formats: readonly {
@@ -115,6 +115,12 @@ const LIMITS: PythonLimits = {
 /** @param isDefault whether the runtime is the default one. Which formats another can read is unknown */
 export function pythonLimits(isDefault: boolean): PythonLimits {
   return isDefault ? LIMITS : { ...LIMITS, formats: [] }
+}
+
+/** Returns advice if the end of a failed task's standard error shows that it met a format which the runtime cannot read. */
+export function adviseOnFormats(stderr: Uint8Array): string | undefined {
+  const end = Buffer.from(stderr.subarray(-4096)).toString()
+  return LIMITS.formats.find(({ error }) => end.match(error))?.advice
 }
 
 /** @param libraries the top-level modules that the sources import, except for each other */

@@ -11,7 +11,7 @@ import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
 import { decodeOutcome, existingResultPaths, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
-import { detectResultChange, isResultLost } from './verify.ts'
+import { detectFileChange, detectResultChange, isResultLost, warnAboutChanges } from './verify.ts'
 
 /** One campaign of a job. */
 export interface JobPart {
@@ -91,7 +91,7 @@ export async function withOutcome<T>(
 /**
  * Writes a job's results as `askee run` does, until the job has ended. The folder may be the one of that command.
  * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names
- * @returns the folder's record, and a description of each result in the folder that differs from it
+ * @returns the folder's record, and a description of each result in the folder that differs from it. Those cause a warning
  */
 export async function fetchJobResults(
   client: ControlClient,
@@ -102,7 +102,7 @@ export async function fetchJobResults(
   const record = new RunRecord(outputDir)
   const own = new Set(parts.map(({ campaign }) => campaign.id))
   const due: [string, RunRecordEntry][] = []
-  const changed: string[] = []
+  const changes = new Map<string, string>()
   const named = parts.map((part) => ({ ...part, names: namesInFolder(part, record) }))
   for (const {
     campaign: { id },
@@ -118,8 +118,10 @@ export async function fetchJobResults(
       else if (isResultLost(outputDir, name, entry.written))
         due.push([name, { ...entry, failure: undefined }])
       else if (entry.failure === null) {
-        const change = detectResultChange(outputDir, name, entry.written)
-        if (change !== undefined) changed.push(`${escapeTerminalText(name)}.out ${change}`)
+        const change =
+          detectResultChange(outputDir, name, entry.written) ??
+          detectFileChange(outputDir, name, entry.written)
+        if (change !== undefined) changes.set(name, change)
       }
     }
   }
@@ -132,8 +134,12 @@ export async function fetchJobResults(
       names,
     )
   }
-  if (changed.length === 0) await confirmFetched(client, record)
-  return { record, changed }
+  warnAboutChanges(changes, emit)
+  await confirmFetched(client, record)
+  return {
+    record,
+    changed: [...changes].map(([name, change]) => `${escapeTerminalText(name)}.out ${change}`),
+  }
 }
 
 /** The folder of an earlier version's `askee run` has the names that the agent lacks. */

@@ -4,11 +4,14 @@ import { closeSync, existsSync, fstatSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileErrorReason, orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
+import { type Emit, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 import { hasOutput, readPieces, type TaskOutcome } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 
 type Written = RunRecordEntry['written']
+
+const MAX_LISTED = 10
 
 /** Returns the digests that the record stores for an outcome. */
 export function describeWritten({ output: { stdout, stderr, files }, staged }: TaskOutcome): Written {
@@ -47,7 +50,7 @@ export function isResultLost(directory: string, name: string, written: Written):
   )
 }
 
-/** Describes how a result's files differ from what `askee run` wrote. Returns undefined if they are unchanged. */
+/** Describes how `NAME.out` differs from what `askee run` wrote, or that `NAME.files` is gone. Returns undefined if neither applies. */
 export function detectResultChange(directory: string, name: string, written: Written): string | undefined {
   if (written === undefined) return undefined
   const path = join(directory, name)
@@ -55,11 +58,29 @@ export function detectResultChange(directory: string, name: string, written: Wri
   if (change !== undefined) return change
   if (written.hasFiles && !existsSync(`${path}.files`))
     return `has lost its folder ${escapeTerminalText(name)}.files`
-  for (const [file, digest] of written.files ?? []) {
-    const problem = compareFile(join(`${path}.files`, file), digest)
+  return undefined
+}
+
+/** Describes the first file in `NAME.files` that differs from what `askee run` wrote. Users may well edit, move or compress those. */
+export function detectFileChange(directory: string, name: string, written: Written): string | undefined {
+  for (const [file, digest] of written?.files ?? []) {
+    const problem = compareFile(join(directory, `${name}.files`, file), digest)
     if (problem !== undefined) return escapeTerminalText(`has a file ${name}.files/${file} that ${problem}`)
   }
   return undefined
+}
+
+/** @param changes a description of each change, by result name */
+export function warnAboutChanges(changes: ReadonlyMap<string, string>, emit: Emit): void {
+  if (changes.size === 0) return
+  const lines = [...changes]
+    .slice(0, MAX_LISTED)
+    .map(([name, change]) => `${escapeTerminalText(name)}.out ${change}`)
+  if (changes.size > MAX_LISTED) lines.push(`… and ${changes.size - MAX_LISTED} more that were changed`)
+  lines.push(
+    'if you did not intend that, delete NAME.out, and the same command restores the result with its files',
+  )
+  for (const line of lines) emit(warning('changed-result', line))
 }
 
 function compareFile(path: string, digest: string): string | undefined {

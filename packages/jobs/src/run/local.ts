@@ -24,6 +24,7 @@ import {
   reserveResultNames,
 } from '../planning/tasks.ts'
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
+import { adviseOnFormats } from '../program/python-limits.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
 import {
@@ -204,7 +205,8 @@ function report(
   if (!isSuccess && isOutOfMemoryFailure(ending))
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory({ limits })}`))
   const paths = isSuccess ? undefined : adviseOnAbsolutePaths(ending.output, task.module, absoluteFiles)
-  if (paths !== undefined) emit(note('advice', paths))
+  const formats = isSuccess ? undefined : adviseOnFormats(ending.output.stderr)
+  for (const line of [paths, formats]) if (line !== undefined) emit(note('advice', line))
   if (skipped > 0)
     emit(
       note(

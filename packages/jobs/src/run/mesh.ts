@@ -33,7 +33,7 @@ import { confirmFetched } from '../results/fetch.ts'
 import { createFileSaver, emitOutput, ignoreAcceptedExitCode } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
-import { detectResultChange } from '../results/verify.ts'
+import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
@@ -119,6 +119,8 @@ class MeshRun {
   #pending: Batch[] = []
   /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
   readonly changed = new Map<string, string>()
+  /** The same for results that only have a modified file in `NAME.files`. They count as results. */
+  readonly #changedFiles = new Map<string, string>()
   /** The tasks that failed at the volunteers without returning anything, and why. */
   readonly aborted = new Map<string, string>()
 
@@ -154,7 +156,7 @@ class MeshRun {
     const { outputDir = '', okExit } = this.#plan.options
     const failure = this.entryOf(task)?.failure
     const error = ignoreAcceptedExitCode(failure, okExit)
-    if (error === undefined || this.changed.has(name)) return
+    if (error === undefined || this.changed.has(name) || this.#changedFiles.has(name)) return
     if (error !== null) return void this.#plan.nativeCheck.offerFailure(job, name, error)
     this.#plan.nativeCheck.offer(
       job,
@@ -179,10 +181,11 @@ class MeshRun {
       for (const task of this.#tasks) {
         const { failure, written } = this.entryOf(task) ?? {}
         if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
-        const change =
-          ignoreAcceptedExitCode(failure, okExit) === null &&
-          detectResultChange(outputDir, task.name, written)
+        if (ignoreAcceptedExitCode(failure, okExit) !== null) continue
+        const change = detectResultChange(outputDir, task.name, written)
+        const fileChange = change ? undefined : detectFileChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
+        if (fileChange) this.#changedFiles.set(task.name, fileChange)
       }
     }
     let listed = await this.withdrawDoubted()
@@ -430,6 +433,7 @@ class MeshRun {
     }))
     const run = { ended, changed: this.changed, aborted: this.aborted }
     reportProblems(run, this.#plan, this.#collector, this.#emit)
+    warnAboutChanges(this.#changedFiles, this.#emit)
     const isAcceptable = await this.#plan.nativeCheck.conclude()
     if (confidence !== undefined) this.#emit(note('confidence', confidence))
     this.#emit(note('summary', formatSummary(run, options.outputDir)))

@@ -7,6 +7,7 @@ import type { CampaignPlan } from '../campaign/send.ts'
 import { type Emit, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import { phrase } from '../phrase.ts'
+import { adviseOnFormats } from '../program/python-limits.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import type { ResultCollector } from '../results/collector.ts'
 import { suggestOkExitOption } from '../results/outputs.ts'
@@ -42,7 +43,8 @@ export function reportProblems(
   if (lackedMemory)
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
   const paths = firstFailure && adviseOnAbsolutePaths(firstFailure, plan.task.module, options.absoluteFiles)
-  if (paths !== undefined) emit(note('advice', paths))
+  const formats = firstFailure && adviseOnFormats(firstFailure.stderr)
+  for (const line of [paths, formats]) if (line !== undefined) emit(note('advice', line))
   for (const line of suggestOkExitOption(failures, options.okExit)) emit(note('advice', line))
   const { outputDir } = options
   if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)

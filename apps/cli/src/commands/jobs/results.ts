@@ -101,9 +101,9 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
     const folder = outputDir === undefined ? undefined : await OutputFolder.open(outputDir, id)
     return showResults(client, awaited, options, notice, folder)
   }
-  const { record, changed } = outputDir
+  const { record } = outputDir
     ? await reporting(fetchJobResults(client, parts, outputDir, createTerminalContext().emit))
-    : { record: undefined, changed: [] }
+    : { record: undefined }
   const ended = await reporting(
     Array.fromAsync(parts, (part) =>
       record ? readFetchedPart(client, part, record) : waitForPart(client, part),
@@ -122,10 +122,7 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))
-  for (const change of changed.slice(0, 10)) printNote(change)
-  if (changed.length > 0)
-    printNote(`${changed.length} changed (delete NAME.out, and the same command restores it)`)
-  if (isPartial || changed.length > 0 || listTasks(ended).some(({ status }) => status !== 'ok'))
+  if (isPartial || listTasks(ended).some(({ status }) => status !== 'ok'))
     process.exitCode = EXIT_CODES.failure
 }
 
