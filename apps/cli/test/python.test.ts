@@ -45,6 +45,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ["caches a snapshot of a job's imports", 'test_snapshot'],
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
     ['CMP-23 sends files, models and packages', 'test_travel'],
+    ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)

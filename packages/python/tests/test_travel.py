@@ -72,3 +72,19 @@ class Travel(unittest.TestCase):
         packages = {"optional": "try: from . import _fast\nexcept ImportError: pass", "outer": "import inner", "inner": "def f(): from . import _fast"}
         files = {f"site-packages/{name}/__init__": text for name, text in packages.items()}
         self.assertEqual(run(script, **files), ["['optional']", "outer needs inner True"])
+
+    def test_a_package_is_sent_if_only_a_submodule_needs_compiled_code(self):
+        script = """
+            import pathlib, warnings, outer.plots
+            root = pathlib.Path("site-packages")
+            for name in ("inner", "outer"):
+                (root / f"{name}-1.dist-info").mkdir()
+                (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,")
+                (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
+            (root / "inner/_fast.so").touch()
+            with warnings.catch_warnings(record=True) as seen:
+                print(askee.map(lambda name: __import__(name).VALUE, ["outer"], modules=["outer"], local=True, compare="off").values())
+            print("imports outer.plots" in str(seen[0].message))
+        """
+        modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": "def f(): from . import _fast"}
+        self.assertEqual(run(script, **{f"site-packages/{name}": text for name, text in modules.items()}), ["[5]", "True"])

@@ -145,7 +145,7 @@ class Calls:
         self._names = {name for batch in batches for name in batch.parcel.names}
         arguments = [_arguments(item) for item in items]
         modules.check_types([*variables, *arguments[0]])
-        modules.check_files(map(str, self._shipment.item_files), self._files)
+        modules.check_files([*map(str, self._shipment.item_files), *self._files])
         modules.check_integers(self._names)
         is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
         sampled = job.comparison.select(items[0].call[0], self._history, is_new, arguments, self._runtime.sampling)

@@ -2,50 +2,55 @@
 
 from __future__ import annotations
 
-import functools
 import inspect
 import re
 import sys
-import warnings
+from pathlib import Path
 from typing import Any
 
+from . import _remake
 from ._codec import is_a
 from ._errors import AskeeError
+from ._limits import warn_without_raising
+from ._modules import Modules
 
 #: The oldest Python that can install the default runtime's scikit-learn.
 _MIN_PYTHON = (3, 11)
 
 
-def reduce_sklearn(value: Any, there: str | None) -> Any:
+def reduce_sklearn(value: Any, modules: Modules) -> Any:
     """
     Returns how to pickle an object of scikit-learn, or `NotImplemented` for the default way.
 
-    :param there: the runtime's version
-    :raises AskeeError: `askee/version` or `askee/cannot-send`, if the object would fail in a task
+    :raises AskeeError: `askee/cannot-send`, if the object would fail in a task
     """
-    kind, here = type(value), sys.modules["sklearn"].__version__
+    kind, here, there = type(value), sys.modules["sklearn"].__version__, modules.version_of("scikit_learn")
     if kind.__name__ in ("KDTree", "BallTree") and sys.maxsize > 2**32:
         advice = 'Fit the model in the function, or with algorithm="brute"'
         raise AskeeError("askee/cannot-send", f"a fitted {kind.__name__} has 64-bit indexes, which a task cannot load. {advice}")
     if there is None or _release(here) == _release(there) or isinstance(value, dict):
         return NotImplemented
-    versions = f"volunteers have scikit-learn {there}, and you have {here}"
     python = "" if sys.version_info >= _MIN_PYTHON else " in Python {}.{} or later".format(*_MIN_PYTHON)
-    remedy = f"Install theirs{python}: pip install scikit-learn=={there}"
-    if _release(here) > _release(there):
-        raise AskeeError("askee/version", f"{versions}, whose objects they cannot use. Nothing was sent. {remedy}")
-    warnings.warn(f"{versions}, so results may differ, and models that you fitted may fail there. {remedy}", stacklevel=1)
-    is_unfitted = is_a(value, "sklearn.base", "BaseEstimator") and not any(name.endswith("_") for name in vars(value))
-    return _by_parameters(value) if is_unfitted else NotImplemented
+    modules.limits.failure_advice = (
+        f"volunteers have scikit-learn {there}, and you have {here}, so results may differ, and your objects may fail there. "
+        f"Install theirs{python}: pip install scikit-learn=={there}"
+    )
+    warn_without_raising(modules.limits.failure_advice)
+    if not is_a(value, "sklearn.base", "BaseEstimator") or any(name.endswith("_") for name in vars(value)):
+        return NotImplemented
+    modules.files["askee/_remake.py"] = Path(_remake.__file__)
+    return _by_parameters(value)
 
 
 def _by_parameters(estimator: Any) -> Any:
-    """Reduces an estimator as `sklearn.clone` copies it, so that a newer constructor adds its own parameters and defaults."""
-    defaults = {name: one.default for name, one in inspect.signature(type(estimator)).parameters.items()}
-    given = estimator.get_params(deep=False).items()
-    changed = {name: one for name, one in given if type(one) is not type(defaults.get(name)) or repr(one) != repr(defaults.get(name))}
-    settings = {name: one for name, one in vars(estimator).items() if name in ("_sklearn_output_config", "_metadata_request")}
-    return functools.partial(estimator.__class__, **changed), (), settings or None
+    """Reduces an unfitted estimator as `sklearn.clone` copies it, and adds the attributes that were set later, as by `set_output`."""
+    kind, given = type(estimator), estimator.get_params(deep=False)
+    own = {name: one.default for name, one in inspect.signature(kind).parameters.items()}
+    defaults = {name: one for name, one in given.items() if type(one) is type(own.get(name)) and repr(one) == repr(own.get(name))}
+    changed = {name: one for name, one in given.items() if name not in defaults}
+    constructed = vars(kind(**given))
+    added = {name: one for name, one in vars(estimator).items() if name not in constructed}
+    return _remake.remake_estimator, (kind, changed, defaults), added or None
 
 
 def _release(version: str) -> list[int]:

@@ -34,8 +34,10 @@ class Limits:
         self._table = table or {}
         #: An alternative to each well-known package that has compiled code.
         self.compiled: Mapping[str, str] = self._table.get("compiled", {})
-        #: The package that each of these methods imports.
+        #: The package that each of these methods of pandas imports.
         self.methods: Mapping[str, str] = self._table.get("methods", {})
+        #: A warning about the job that may explain any exception in a task.
+        self.failure_advice: str | None = None
 
     def pitfalls(self, code: str) -> Iterator[tuple[str, str]]:
         """Yields the line and the advice for each pitfall in code without comments."""
@@ -54,16 +56,16 @@ class Limits:
             _log_once(_INTEGER_NOTICE)
 
     def unreadable(self, paths: Iterable[str], imports: Iterable[str]) -> str | None:
-        """Describes the first file that one of the imported modules can read here, but not in a task."""
+        """Describes the first file that one of the imported modules can decode here, but not in a task."""
         readers = {name.partition(".")[0] for name in imports}
         formats = [one for one in self._table.get("formats", ()) if one["reader"] in readers]
         found = ((path, one) for path in paths for one in formats if re.search(one["name"], path.lower()))
-        return next((f"{one['reader']} cannot read {path!r} in a task. {one['advice']}" for path, one in found), None)
+        return next((f"a task fails if {one['reader']} decodes {path!r}. {one['advice']}" for path, one in found), None)
 
     def advise(self, error: str) -> str | None:
         """Returns advice for the summary of an exception in a task."""
         if error.startswith("FileNotFoundError"):
             return "A task has only the files that you send: askee.File(path) as its item, or files=[path] for all tasks"
-        if error.startswith("ModuleNotFoundError"):
+        if error.startswith("ModuleNotFoundError") and "sklearn" not in error:
             return "modules=[name] sends a package of pure Python. One with compiled code cannot be sent"
-        return next((one["advice"] for one in self._table.get("formats", ()) if re.search(one["error"], error[:1000])), None)
+        return next((one["advice"] for one in self._table.get("formats", ()) if re.search(one["error"], error[:1000])), self.failure_advice)

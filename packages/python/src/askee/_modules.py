@@ -13,7 +13,7 @@ import sys
 import sysconfig
 import time
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -92,7 +92,7 @@ class Modules:
             warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
         if not is_optional and _seeds_from_seconds(tree):
             warnings.warn(f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item", stacklevel=2)
-        for name, may_be_missing in _imports(tree, is_optional, self.limits.methods):
+        for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
         if not is_optional:
             self._check_pitfalls(tree, user)
@@ -104,6 +104,10 @@ class Modules:
             with contextlib.suppress(RecursionError):
                 for line, advice in self.limits.pitfalls(ast.unparse(tree)):
                     warn_without_raising(f"{user} has `{line}`. {advice}")
+            # Other classes than those of pandas may have methods with these names.
+            called = {getattr(node.func, "attr", "") for node in ast.walk(tree) if isinstance(node, ast.Call)}
+            for top in sorted({top for method, top in self.limits.methods.items() if method in called and not self.is_available(top)}):
+                warn_without_raising(f"{user} needs {top}, which the volunteers' Python does not have. {self.limits.compiled.get(top, '')}")
 
     def check_types(self, values: Iterable[Any]) -> None:
         """Warns if a variable or argument may be the dtype `int`, which the source text does not show."""
@@ -118,11 +122,9 @@ class Modules:
         own = {"askee", "__main__", *(_module_name(path).partition(".")[0] for path in sources)}
         self.limits.check_integers([*names, *sources.values()], {name.partition(".")[0] for name in self.imports} - own)
 
-    def check_files(self, items: Iterable[str], shared: Iterable[str]) -> None:
-        """Refuses items that the imported modules cannot read. Shared files cause a warning, because they may never be read."""
-        if problem := self.limits.unreadable(items, self.imports):
-            raise AskeeError("askee/cannot-send", f"{problem}. Nothing was sent")
-        if problem := self.limits.unreadable(shared, self.imports):
+    def check_files(self, paths: Iterable[str]) -> None:
+        """Warns about files that the imported modules cannot decode. The code may read only their headers, or copy them."""
+        if problem := self.limits.unreadable(paths, self.imports):
             warn_without_raising(problem)
 
     def add_package(self, name: str) -> None:
@@ -141,8 +143,12 @@ class Modules:
             self._add_local(top, roots)
         for distribution in _distributions(top):
             for compiled in self._add_distribution(distribution):
-                if any(_always_imports(file, compiled) for file in loaded):
+                users = [_module_name(path) for path, file in files.items() if file in loaded and _always_imports(file, compiled)]
+                if top in users:
                     raise self._missing(compiled, top, _roots_of(compiled))
+                # A task need not import every module that this session has loaded.
+                if users:
+                    warn_without_raising(f"a task fails if it imports {users[0]}, because that needs {compiled}, which has compiled code")
 
     def _add_distribution(self, distribution: importlib.metadata.Distribution) -> list[str]:
         """
@@ -188,7 +194,7 @@ class Modules:
             with contextlib.suppress(SyntaxError):
                 tree = ast.parse(self._read(top, file))
                 self._check_pitfalls(tree, file.name)
-                for name, _ in _imports(tree, True, {}):
+                for name, _ in _imports(tree, True):
                     self.imports.add(name)
                     if name.partition(".")[0] in self._provided:
                         self.require(name, top)
@@ -215,19 +221,15 @@ class Modules:
         return AskeeError("askee/missing-module", f"{user} needs {top}. The volunteers' Python does not have it, {reason}. {advice}. Nothing was sent")
 
 
-def _imports(node: Any, is_optional: bool, methods: Mapping[str, str], is_root: bool = True) -> Iterator[tuple[str, bool]]:
+def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tuple[str, bool]]:
     """Yields each imported module name, and whether the code may run without that module."""
     if isinstance(node, ast.Import):
         yield from ((alias.name, is_optional) for alias in node.names)
     elif isinstance(node, ast.ImportFrom) and node.level == 0:
         yield from ((f"{node.module}.{alias.name}", is_optional) for alias in node.names)
-    elif isinstance(node, ast.Call) and getattr(node.func, "attr", "") in methods:
-        yield methods[_called(node)], is_optional
     is_conditional = not is_root and type(node).__name__ in _CONDITIONAL
     for child in ast.iter_child_nodes(node):
-        yield from _imports(child, is_optional or is_conditional, methods, is_root=False)
-        if isinstance(child, ast.If) and isinstance(child.body[-1], (ast.Return, ast.Continue)):
-            methods = {}
+        yield from _imports(child, is_optional or is_conditional, is_root=False)
 
 
 def _always_imports(file: Path, top: str) -> bool:

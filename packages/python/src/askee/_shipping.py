@@ -218,7 +218,7 @@ class _Pickler(pickle.Pickler):
             self._modules.imports.add("sklearn")
             return self._data(value)
         if type(value).__module__.startswith("sklearn."):
-            return reduce_sklearn(value, self._modules.version_of("scikit_learn"))
+            return reduce_sklearn(value, self._modules)
         return self._data(value) if _is_table(value) else NotImplemented
 
     def _data(self, value: Any) -> Any:

@@ -1,0 +1,37 @@
+"""Runs in the volunteer's sandbox. It is sent only with an estimator of another version of scikit-learn."""
+
+from __future__ import annotations
+
+import inspect
+from typing import Any
+
+
+def remake_estimator(kind: Any, changed: dict[str, Any], defaults: dict[str, Any]) -> Any:
+    """
+    Constructs an estimator with the researcher's parameters. The constructor adds those that only this version has.
+
+    :param changed: the parameters that differ from the researcher's defaults. The constructor raises if it lacks one
+    :param defaults: the other parameters. The script may have stated them, so they are kept wherever this version accepts them
+    """
+    own = {name: one.default for name, one in inspect.signature(kind).parameters.items()}
+    kept = {
+        name: value
+        for name, value in defaults.items()
+        if name in own and not _is_marker(value, "deprecated", "warn") and not _is_marker(own[name], "deprecated") and _is_valid(kind, name, value)
+    }
+    return kind(**kept, **changed)
+
+
+def _is_marker(value: Any, *markers: str) -> bool:
+    """scikit-learn makes such a word the default of a parameter that it is about to remove or change."""
+    return isinstance(value, str) and value in markers
+
+
+def _is_valid(kind: Any, name: str, value: Any) -> bool:
+    from sklearn.utils._param_validation import validate_parameter_constraints
+
+    try:
+        validate_parameter_constraints(getattr(kind, "_parameter_constraints", {}), {name: value}, kind.__name__)
+    except ValueError:
+        return False
+    return True

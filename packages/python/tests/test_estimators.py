@@ -1,0 +1,57 @@
+"""Objects of another version of scikit-learn. A small package stands in for it, and has other parameters in a task."""
+
+import unittest
+
+from test_shipping import run
+
+SKLEARN = {
+    "site-packages/sklearn/__init__": "",
+    "site-packages/sklearn/utils/__init__": "",
+    "site-packages/sklearn/utils/_param_validation": """
+def validate_parameter_constraints(constraints, params, caller_name):
+    if any(value not in constraints.get(name, [value]) for name, value in params.items()): raise ValueError()
+""",
+    "site-packages/sklearn/base": """
+import os
+class BaseEstimator:
+    def get_params(self, deep): return {name: value for name, value in vars(self).items() if name != "note"}
+class Model(BaseEstimator):
+    _parameter_constraints = {"solver": ["new"]}
+    if "SANDBOX" in os.environ:
+        def __init__(self, starts=1, solver="new", penalty="deprecated", dual="auto", added=7):
+            vars(self).update(starts=starts, solver=solver, penalty=penalty, dual=dual, added=added)
+    else:
+        def __init__(self, starts=4, solver="old", penalty="l2", dual="warn", removed=0):
+            vars(self).update(starts=starts, solver=solver, penalty=penalty, dual=dual, removed=removed)
+""",
+}
+
+
+def send(version, item):
+    script = f"""
+        import sklearn, warnings
+        from sklearn.base import Model
+        sklearn.__version__ = {version!r}
+        askee._runtime._runtimes[None].packages["scikit_learn"] = "1.9.1"
+        model = {item}
+        model.note = "mine"
+        with warnings.catch_warnings(record=True) as seen:
+            result, = askee.map(lambda model: vars(model), [model], modules=["sklearn"], local=True, compare="off")
+        print("pip install scikit-learn==1.9.1" in str(seen[0].message))
+        print(result.error or result.value)
+    """
+    return run(script, **SKLEARN)
+
+
+class Estimators(unittest.TestCase):
+    def test_every_parameter_that_the_runtime_accepts_reaches_the_task(self):
+        expected = {"starts": 4, "solver": "new", "penalty": "deprecated", "dual": "auto", "added": 7, "note": "mine"}
+        for version in ("1.6.1", "1.10.0"):
+            self.assertEqual(send(version, "Model(starts=4)"), ["True", str(expected)])
+
+    def test_a_changed_parameter_that_the_runtime_lacks_fails_the_call_with_the_advice(self):
+        self.assertRegex("".join(send("1.10.0", "Model(removed=1)")), "^True.*'removed'.*pip install scikit-learn==1.9.1")
+
+
+if __name__ == "__main__":
+    unittest.main()
