@@ -1,31 +1,18 @@
-import { mkdtempSync, rmSync } from 'node:fs'
 import { request } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { ROUTES, ROUTES_BY_FEATURE, type Route } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../src/index.ts'
 
 const routes = Object.values<Route>(ROUTES)
 
-const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-openapi-'))
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
 let agent: Agent
 beforeAll(async () => {
-  agent = await startAgent({
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory,
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-  })
+  agent = await mesh.host('agent')
 })
-afterAll(async () => {
-  await agent.stop()
-  rmSync(dataDirectory, { recursive: true, force: true })
-})
+afterAll(() => mesh.stop())
 
 function ask(method: string, path: string, body?: string): Promise<{ status: number; text: string }> {
   return new Promise((resolve, reject) => {

@@ -1,26 +1,18 @@
-import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
-import { expect, it } from 'vitest'
-import { DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { AgentMeshFixture, grantTestConsent, PORTABLE_AND_SILENT } from '../../../../test/fixtures/mesh.ts'
 import { systemEnvironment } from '../../src/runtime/environment.ts'
-import { createVolunteerFixture } from '../support/volunteering.ts'
 
-const { folder, started, grant } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 it('STO-3 keeps a consent and a pause through a start years ahead, and extends no consent when the clock is set back', async () => {
   let offset = 0
   const clock = { now: () => Date.now() + offset, monotonic: () => performance.now() }
-  const init = {
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory: join(folder, 'v'),
-    listen: [],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-  } as const
-  const start = () => startAgent(init, {}, undefined, { ...systemEnvironment, clock })
+  const skewed = new AgentMeshFixture(PORTABLE_AND_SILENT, { ...systemEnvironment, clock })
+  onTestFinished(() => skewed.stop())
+  const start = () => skewed.host('v', [], { listen: [] })
   let agent = await start()
   const client = () => createControlClient(agent.socket)
   const restart = async (next: number): Promise<void> => {
@@ -29,7 +21,7 @@ it('STO-3 keeps a consent and a pause through a start years ahead, and extends n
     agent = await start()
   }
   try {
-    await grant(agent, await started('r'))
+    await grantTestConsent(agent, await mesh.host('r'))
     await client().pause({ forMs: HOUR })
     await restart(1826 * DAY)
     expect(await client().consents()).toMatchObject([{ live: false }])

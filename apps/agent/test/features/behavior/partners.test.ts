@@ -1,46 +1,25 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type BehaviorView, createControlClient } from '@askee/client'
 import { digestOfConsentText } from '@askee/consent'
 import { type Fuel, systemClock } from '@askee/core'
 import { afterAll, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 
 const PURPOSE = 'who is who it was'
 const HOUR = 3_600_000
 
-const folder = mkdtempSync(join(tmpdir(), 'askee-partners-'))
-const agents = new Set<Agent>()
-afterAll(async () => {
-  for (const agent of agents) await agent.stop()
-  rmSync(folder, { recursive: true, force: true })
-})
-
 /** How many simulated hours have passed. They are added to the clocks of all agents. */
 let later = 0
 const clock = { now: () => systemClock.now() + later * HOUR, monotonic: () => systemClock.monotonic() }
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT, { ...systemEnvironment, clock })
+afterAll(() => mesh.stop())
 
-async function started(name: string, bootstrap: readonly string[] = []): Promise<Agent> {
-  const init = {
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory: join(folder, name),
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    bootstrap,
-    network: 'local' as const,
-    localDiscovery: 'off' as const,
-    executor: 'portable' as const,
-    logLevel: 'silent' as const,
-  }
-  const agent = await startAgent(init, { executor: createNullExecutor }, undefined, {
-    ...systemEnvironment,
-    clock,
-  })
-  agents.add(agent)
-  return agent
-}
+const started = (name: string, bootstrap: readonly string[] = []): Promise<Agent> =>
+  mesh.host(name, bootstrap, {}, { executor: createNullExecutor })
 
 async function compute({ requester }: Agent): Promise<void> {
   await requester.wait(await submit(requester))
@@ -83,15 +62,13 @@ it('BEH-5 BEH-6 TRU-2 gives no work to an impostor that has a volunteer’s keys
   expect(await behavior(requester)).toMatchObject({ peer: volunteer.node, phase: 'baseline', alarm: null })
 
   later = 25
-  agents.delete(volunteer)
   await volunteer.stop()
   const again = await started('volunteer', requester.mesh.addresses())
   await compute(requester)
   expect(await behavior(requester)).toMatchObject({ phase: 'active', alarm: null })
 
-  agents.delete(again)
   await again.stop()
-  rmSync(join(folder, 'volunteer', 'remembered', 'partners.sealed'))
+  rmSync(join(mesh.directory, 'volunteer', 'remembered', 'partners.sealed'))
   const thief = await started('volunteer', requester.mesh.addresses())
   expect(thief.node).toBe(volunteer.node)
   const left = [await submit(requester.requester), await submit(requester.requester)]

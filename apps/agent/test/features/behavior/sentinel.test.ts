@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import { expect, it } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import {
   generateEvents,
   MINUTE,
@@ -12,17 +12,18 @@ import {
   toJsonLines,
 } from '../../../../../packages/behavior/test/events.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
-import { createVolunteerFixture } from '../../support/volunteering.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 
-const { folder, agents, started } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 const monitor = (...args: string[]) =>
-  runAskeeInReusedProcess(['monitor', ...args, '--data', join(folder, 'agent')])
+  runAskeeInReusedProcess(['monitor', ...args, '--data', join(mesh.directory, 'agent')])
 
 it('MON-6 quarantines the node that an attacked site is mapped to, across a restart, until the user accepts it', async () => {
-  const agent = await started('agent')
+  const agent = await mesh.host('agent')
   const client = createControlClient(agent.socket)
   const [shop, blog] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
-  const logs = join(folder, 'logs')
+  const logs = join(mesh.directory, 'logs')
   const attach = () => monitor('attach', logs, '--map', `shop=${shop}`, '--map', `blog=${blog}`)
   expect((await attach()).stderr).toContain(logs)
 
@@ -43,9 +44,8 @@ it('MON-6 quarantines the node that an attacked site is mapped to, across a rest
   expect([zone, changes.at(-1)?.cause]).toEqual(['quarantined', 'telemetry'])
 
   const { sources } = await client.telemetry()
-  agents.delete(agent)
   await agent.stop()
-  await started('agent')
+  await mesh.host('agent')
   expect((await client.telemetry()).sources).toEqual(sources)
   await monitor('accept', shop.slice(-8))
   expect((await monitor('sources')).stdout).not.toContain('DEMOTED')

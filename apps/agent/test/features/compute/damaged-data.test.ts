@@ -4,14 +4,15 @@ import { createControlClient } from '@askee/client'
 import { type Digest, digestOf } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import { resendLostBlocks } from '@askee/jobs'
-import { expect, it, vi } from 'vitest'
+import { afterAll, expect, it, vi } from 'vitest'
 import { createCampaignSpec } from '../../../../../packages/compute/test/support/cluster.ts'
-import { createVolunteerFixture } from '../../support/volunteering.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 
-const { folder, started } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 it('STO-3 reports a damaged input of a running job, and receives it again from its source', async () => {
-  const agent = await started('r')
+  const agent = await mesh.host('r')
   const client = createControlClient(agent.socket)
   const content = new Uint8Array(300_000).fill(1)
   const input = { digest: digestOf(content), length: content.length, content }
@@ -21,7 +22,7 @@ it('STO-3 reports a damaged input of a running job, and receives it again from i
     inputs: [(await client.putBlock(content)) as Digest],
   }
   const id = await agent.requester.submit(spec)
-  const blocks = join(folder, 'r/blocks')
+  const blocks = join(mesh.directory, 'r/blocks')
   const path = globSync('*/*', { cwd: blocks })
     .map((name) => join(blocks, name))
     .find((one) => statSync(one).size > content.length)!

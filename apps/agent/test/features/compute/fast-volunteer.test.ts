@@ -1,18 +1,23 @@
 import type { Fuel } from '@askee/core'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
-import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
+import {
+  AgentMeshFixture,
+  PORTABLE_AND_SILENT,
+  TEST_CONSENT_PURPOSE,
+} from '../../../../../test/fixtures/mesh.ts'
 
 const TASKS = 1000
 
-const { started, volunteer } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 describe('a single fast volunteer', () => {
   it('NET-5 returns a thousand results in a burst without being penalized', async () => {
-    const requester = await started('requester')
-    const worker = await volunteer('worker', requester, { executor: createNullExecutor })
+    const requester = await mesh.host('requester')
+    const worker = await mesh.hostVolunteer('worker', requester, { executor: createNullExecutor })
     const id = await requester.requester.submit({
-      purpose: TEST_PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module: EMPTY_MODULE,
       inputs: Array.from({ length: TASKS }, (_, i) => Uint8Array.of(i, i >> 8)),

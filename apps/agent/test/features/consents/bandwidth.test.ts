@@ -1,39 +1,18 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { digestOfConsentText } from '@askee/consent'
 import { type Fuel, systemRandom } from '@askee/core'
 import { compileWatText } from '@askee/sandbox/testing'
 import { afterAll, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'askee-bandwidth-'))
-const agents: Agent[] = []
-afterAll(async () => {
-  for (const agent of agents) await agent.stop()
-  rmSync(folder, { recursive: true, force: true })
-})
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 const MIB = 1024 * 1024
 const MBIT_PER_S = 4
 /** The burst in bytes that a consent allows before its rate limit applies. */
 const BURST = 1.25 * MIB
-
-async function started(name: string, bootstrap: readonly string[] = []): Promise<Agent> {
-  const agent = await startAgent({
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory: join(folder, name),
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    bootstrap,
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-  })
-  agents.push(agent)
-  return agent
-}
 
 /** Makes `worker` grant `requester` a consent for scientific work. */
 async function grant(worker: Agent, requester: Agent, storageGbMax: number): Promise<string> {
@@ -56,8 +35,8 @@ async function grant(worker: Agent, requester: Agent, storageGbMax: number): Pro
 
 describe('a consent between two agents over TCP', () => {
   it('CON-2 limits block transfers in both directions to the consent’s bandwidth', async () => {
-    const requester = await started('requester')
-    const worker = await started('worker', requester.mesh.addresses())
+    const requester = await mesh.host('requester')
+    const worker = await mesh.host('worker', requester.mesh.addresses())
     const consent = await grant(worker, requester, 0.1)
     const client = createControlClient(worker.socket)
     expect((await client.consent(consent)).storage).toEqual({ usedBytes: 0, allowedBytes: 1e8 })

@@ -1,9 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import {
   type ControlClient,
-  createControlClient,
   type InvitationRequest,
   TRIAL_CHOICES,
   type VolunteerChoices,
@@ -11,10 +7,10 @@ import {
 import { DAY, MINUTE } from '@askee/core/units'
 import { signalsWithoutUser } from '@askee/profile'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
 import { type AgentEnvironment, systemEnvironment } from '../../../src/runtime/environment.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'askee-expiry-'))
 let skipped = 0
 /** Added to the clock at each reading, as on a very slow machine. */
 let drift = 0
@@ -34,35 +30,23 @@ const environment: AgentEnvironment = {
     onInput() {},
   },
 }
+const mesh = new AgentMeshFixture({ ...PORTABLE_AND_SILENT, signals: 'watch' }, environment)
 const agents = new Map<string, Agent>()
 let project: ControlClient
 let volunteer: ControlClient
 
 async function start(name: string): Promise<ControlClient> {
   await agents.get(name)?.stop()
-  const init = {
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory: join(folder, name),
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-    signals: 'watch',
-  } as const
-  const agent = await startAgent(init, {}, undefined, environment)
+  const agent = await mesh.host(name)
   agents.set(name, agent)
-  return createControlClient(agent.socket)
+  return agent.client
 }
 
 beforeAll(async () => {
   project = await start('project')
   volunteer = await start('volunteer')
 })
-afterAll(async () => {
-  for (const agent of agents.values()) await agent.stop()
-  rmSync(folder, { recursive: true, force: true })
-})
+afterAll(() => mesh.stop())
 
 async function invite(purpose: string, terms: Partial<InvitationRequest> = {}) {
   const own = await project.createInvitation({ purpose, kinds: ['scientific-compute'], ...terms })

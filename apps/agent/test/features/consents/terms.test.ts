@@ -1,13 +1,17 @@
 import { type ControlClient, createControlClient, type InvitationRequest } from '@askee/client'
 import { type ConsentEntry, digestOfConsentText, verifyConsentManifest } from '@askee/consent'
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import {
+  AgentMeshFixture,
+  PORTABLE_AND_SILENT,
+  TEST_CONSENT_PURPOSE,
+} from '../../../../../test/fixtures/mesh.ts'
 import { toConsentTerms } from '../../../src/features/consents/terms.ts'
 import { explainWhyNoTasks } from '../../../src/features/governor/idle-reasons.ts'
 import type { Agent } from '../../../src/index.ts'
-import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
 const HOUR = 3_600_000
-const ASK = { purpose: TEST_PURPOSE, kinds: ['scientific-compute'] } satisfies InvitationRequest
+const ASK = { purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] } satisfies InvitationRequest
 const LIMITS = {
   cpuPercentMax: 25,
   ramMbMax: 256,
@@ -17,13 +21,14 @@ const LIMITS = {
   minReputation: 0,
 }
 
-const { started } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 let agents: { requester: Agent; volunteer: Agent }
 let requester: ControlClient
 let volunteer: ControlClient
 
 beforeAll(async () => {
-  agents = { requester: await started('requester'), volunteer: await started('volunteer') }
+  agents = { requester: await mesh.host('requester'), volunteer: await mesh.host('volunteer') }
   requester = createControlClient(agents.requester.socket)
   volunteer = createControlClient(agents.volunteer.socket)
 })

@@ -1,34 +1,26 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { availableParallelism, tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { digestOfConsentText } from '@askee/consent'
 import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import { usableMemoryBytes } from '../../../src/features/compute/slots.ts'
-import { type Agent, type AgentInit, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import type { Agent, AgentInit } from '../../../src/index.ts'
 
-const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-rules-'))
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+const dataDirectory = join(mesh.directory, 'agent')
 let agent: Agent | undefined
 afterEach(async () => {
   await agent?.stop()
   agent = undefined
 })
-afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
+afterAll(() => mesh.stop())
 
 async function start(signals: 'watch' | 'none' = 'none', slots: AgentInit['slots'] = 1) {
-  agent = await startAgent({
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory,
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-    signals,
-    slots,
-  })
+  agent = await mesh.host('agent', [], { signals, slots })
   return createControlClient(agent.socket)
 }
 

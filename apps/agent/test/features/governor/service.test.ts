@@ -1,30 +1,23 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createControlClient, type EventView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
 
-const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-governing-'))
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+const dataDirectory = join(mesh.directory, 'agent')
 const remembered = join(dataDirectory, 'remembered')
 let agent: Agent | undefined
 afterEach(async () => {
   await agent?.stop()
   agent = undefined
 })
-afterAll(() => rmSync(dataDirectory, { recursive: true, force: true }))
+afterAll(() => mesh.stop())
 
 async function start() {
-  agent = await startAgent({
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory,
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-  })
+  agent = await mesh.host('agent')
   return createControlClient(agent.socket)
 }
 

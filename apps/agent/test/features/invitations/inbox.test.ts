@@ -1,17 +1,22 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { deliverInvitation, listReadinessSignals, verifyReadinessCode } from '@askee/discovery'
-import { expect, it } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { mergeDomainLookupResults } from '../../../../../packages/discovery/src/domains/findings.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
-import { createVolunteerFixture } from '../../support/volunteering.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 
-const { folder, started } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 const askee = (name: string, ...args: string[]) =>
-  runAskeeInReusedProcess([...args, '--data', join(folder, name)])
+  runAskeeInReusedProcess([...args, '--data', join(mesh.directory, name)])
 
 it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer agrees or blocks', async () => {
-  const [volunteer, reef, spam] = [await started('volunteer'), await started('reef'), await started('spam')]
+  const [volunteer, reef, spam] = [
+    await mesh.host('volunteer'),
+    await mesh.host('reef'),
+    await mesh.host('spam'),
+  ]
   const client = createControlClient(volunteer.socket)
   const invite = (socket: string, name: string) =>
     createControlClient(socket).createInvitation({ name, purpose: 'corals', kinds: ['scientific-compute'] })
@@ -27,7 +32,7 @@ it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer 
   }
   await expect(announced()).rejects.toMatchObject({ code: 'invitation/not-ready' })
 
-  const picture = join(folder, 'ready.png')
+  const picture = join(mesh.directory, 'ready.png')
   const { stdout: code } = await askee('volunteer', 'inbox', 'open', '--png', picture)
   const { signal } = new AbortController()
   const deliverForeign = () =>
@@ -54,8 +59,8 @@ it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer 
 })
 
 it('DIS-5 CMP-16 a private invitation is sent only by name, and admits a volunteer who agreed without its secret', async () => {
-  const lab = createControlClient((await started('lab')).socket)
-  const visitor = createControlClient((await started('visitor')).socket)
+  const lab = createControlClient((await mesh.host('lab')).socket)
+  const visitor = createControlClient((await mesh.host('visitor')).socket)
   const invitation = await lab.createInvitation({
     purpose: 'corals',
     kinds: ['scientific-compute'],

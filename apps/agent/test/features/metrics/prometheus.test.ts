@@ -1,21 +1,22 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import type { Agent } from '../../../src/index.ts'
 
 const FILES = resolve('installers/monitoring')
 const isMissing = ['prometheus', 'promtool'].some(
   (program) => spawnSync(program, ['--version']).error !== undefined,
 )
 
-const folder = mkdtempSync(join(tmpdir(), 'askee-prometheus-'))
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+const folder = mesh.directory
 let agent: Agent
 let prometheus: ChildProcess
 let address = ''
@@ -30,15 +31,7 @@ const proxy = createServer((_, response) => {
 
 beforeAll(async () => {
   if (isMissing) return
-  agent = await startAgent({
-    ...DEFAULT_AGENT_INIT,
-    dataDirectory: join(folder, 'agent'),
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
-    executor: 'portable',
-    logLevel: 'silent',
-  })
+  agent = await mesh.host('agent')
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   const { port } = proxy.address() as AddressInfo
   const config = {
@@ -71,9 +64,8 @@ afterAll(async () => {
     prometheus.kill()
     await once(prometheus, 'exit')
     proxy.close()
-    await agent.stop()
   }
-  rmSync(folder, { recursive: true, force: true })
+  await mesh.stop()
 })
 
 interface Answer {

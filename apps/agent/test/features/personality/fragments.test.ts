@@ -1,24 +1,23 @@
-import { type ControlClient, createControlClient } from '@askee/client'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { waitForCondition } from '../../../../../test/fixtures/mesh.ts'
-import type { Agent } from '../../../src/index.ts'
-import { createVolunteerFixture } from '../../support/volunteering.ts'
+import {
+  AgentMeshFixture,
+  type HostedAgent,
+  PORTABLE_AND_SILENT,
+  waitForCondition,
+} from '../../../../../test/fixtures/mesh.ts'
 
-const { started, volunteer } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 const PARTS = { executor: createNullExecutor }
 
-type Started = Agent & { readonly client: ControlClient }
-
-const withClient = (agent: Agent): Started =>
-  Object.assign(agent, { client: createControlClient(agent.socket) })
-
-const holdersOf = async ({ client }: Started) => (await client.personality()).fragments.own[0]?.holders ?? []
+const holdersOf = async ({ client }: HostedAgent) =>
+  (await client.personality()).fragments.own[0]?.holders ?? []
 
 describe('the personality of an agent', () => {
   it('PER-2 CON-1 has its fragments stored only on nodes that granted the agent a consent', async () => {
-    const researcher = withClient(await started('researcher', [], PARTS))
-    const start = async (name: string) => withClient(await volunteer(name, researcher, PARTS))
+    const researcher = await mesh.host('researcher', [], {}, PARTS)
+    const start = async (name: string) => await mesh.hostVolunteer(name, researcher, PARTS)
     const [anna, bert, carl] = await Promise.all([start('anna'), start('bert'), start('carl')])
     await waitForCondition('kept by both', async () => (await holdersOf(anna)).length === 2)
     expect((await holdersOf(anna)).toSorted()).toEqual([bert.node, carl.node].toSorted())

@@ -1,17 +1,17 @@
 import { type ControlClient, createControlClient } from '@askee/client'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { waitForCondition } from '../../../../../test/fixtures/mesh.ts'
+import { AgentMeshFixture, PORTABLE_AND_SILENT, waitForCondition } from '../../../../../test/fixtures/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
-import { createVolunteerFixture } from '../../support/volunteering.ts'
 
-const { agents, started } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 async function start(
   name: string,
   bootstrap: readonly string[] = [],
 ): Promise<Agent & { readonly client: ControlClient }> {
-  const agent = await started(name, bootstrap, { executor: createNullExecutor })
+  const agent = await mesh.host(name, bootstrap, {}, { executor: createNullExecutor })
   return Object.assign(agent, { client: createControlClient(agent.socket) })
 }
 
@@ -26,7 +26,6 @@ describe('the personality of an agent', () => {
     await waitForCondition('announced', async () => (await announced()) !== undefined, 150)
     const unknown = { remembers: null, behavior: null }
     expect(await announced()).toEqual({ id, hash, birth, node: other.node, ...unknown })
-    agents.delete(other)
     await other.stop()
     const again = await start('other', one.mesh.addresses())
     const { fragments, ...same } = await again.client.personality()

@@ -4,13 +4,18 @@ import { utf8 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import type { Executor } from '@askee/sandbox'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { askee } from '../../../../../test/fixtures/askee.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  PORTABLE_AND_SILENT,
+  TEST_CONSENT_PURPOSE,
+} from '../../../../../test/fixtures/mesh.ts'
 import { FRAUD_PROOF_PROTOCOL } from '../../../src/features/trust/proof-publisher.ts'
-import { DEFAULT_AGENT_INIT } from '../../../src/index.ts'
-import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
-const { folder, started, volunteer, grant } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 /** Runs the task but returns a wrong result. */
 function forger(honest: Executor): Executor {
@@ -27,12 +32,12 @@ function forger(honest: Executor): Executor {
 
 describe("a requester's trust in its volunteers", () => {
   it('TRU-2 CMP-8 a volunteer that loses a dispute is isolated, with a fraud proof that verifies offline and, once published, at other requesters', async () => {
-    const doubter = await started('doubter')
-    const liar = await volunteer('forger', doubter, { executor: forger })
-    await volunteer('emil', doubter, {})
+    const doubter = await mesh.host('doubter')
+    const liar = await mesh.hostVolunteer('forger', doubter, { executor: forger })
+    await mesh.hostVolunteer('emil', doubter)
     const { moduleName, plan, resources } = WORKLOADS.get('softmax-regression') as Workload
     const request = {
-      purpose: TEST_PURPOSE,
+      purpose: TEST_CONSENT_PURPOSE,
       kind: 'scientific-compute',
       module: await loadModule(moduleName),
       inputs: (plan('small').next().value as Uint8Array[]).slice(0, 1),
@@ -46,13 +51,13 @@ describe("a requester's trust in its volunteers", () => {
     expect((await doubter.requester.wait(campaign)).tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
     const client = createControlClient(doubter.socket)
     expect(await client.trustHistory(liar.node)).toMatchObject({ zone: 'isolated' })
-    const file = join(folder, 'liar.proof')
+    const file = join(mesh.directory, 'liar.proof')
     const options = ['--control', doubter.socket]
     expect(await askee(['trust', 'proof', liar.node, file, ...options])).toMatchObject({ code: 0 })
     const { stdout } = await askee(['trust', 'verify', file, '--json'])
     expect(JSON.parse(stdout)).toMatchObject({ node: liar.node, campaign, requester: doubter.node })
 
-    const second = await started('second', doubter.mesh.addresses(), {}, DEFAULT_AGENT_INIT.executor)
+    const second = await mesh.host('second', doubter.addresses, { executor: 'best' })
     const trust = (...args: string[]) => askee(['trust', ...args, '--control', second.socket])
     const effect = async () => (await createControlClient(second.socket).zoneNotices()).notices[0]?.effect
     await expect.poll(effect).toBe('audited')
@@ -70,7 +75,7 @@ describe("a requester's trust in its volunteers", () => {
     // Only the system's sandbox may run the program of a requester that is not followed.
     const { executor } = await createControlClient(second.socket).status()
     if (executor.tier !== 'contained') await trust('follow', doubter.node)
-    await grant(liar, second)
+    await grantTestConsent(liar, second)
     await second.requester.submit(request)
     await expect.poll(effect, { timeout: 120_000 }).toBe('isolated')
   })

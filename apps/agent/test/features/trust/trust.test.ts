@@ -8,24 +8,29 @@ import { openSecrets } from '@askee/data-directory'
 import type { Libp2pMesh } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
 import { createEmptyEvidence } from '@askee/trust'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
 import { signReceipts } from '../../../../../packages/compute-protocol/src/documents.ts'
 import { revealResponseSchema } from '../../../../../packages/compute-protocol/src/messages.ts'
 import { encodeProof } from '../../../../../packages/trust/src/proofs/proof.ts'
 import { signReport, verifyReport } from '../../../../../packages/trust/src/reports/report.ts'
 import {
+  AgentMeshFixture,
+  PORTABLE_AND_SILENT,
+  TEST_CONSENT_PURPOSE,
+} from '../../../../../test/fixtures/mesh.ts'
+import {
   type Agent,
   agentPaths,
   DEFAULT_AGENT_INIT,
   type FaultInjectionWrappers,
 } from '../../../src/index.ts'
-import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
 
-const { folder, agents, started, volunteer } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 
 const secretsOf = (name: string) =>
-  openSecrets(DEFAULT_AGENT_INIT.deviceKey, agentPaths(join(folder, name)), systemRandom)
+  openSecrets(DEFAULT_AGENT_INIT.deviceKey, agentPaths(join(mesh.directory, name)), systemRandom)
 
 /** Makes a worker cheat: the worker signs a commitment to one result, then signs and reveals a different result. */
 function perjury(name: string): FaultInjectionWrappers {
@@ -66,7 +71,7 @@ function lyingExecutor(): Executor {
 
 function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
   return requester.submit({
-    purpose: TEST_PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: EMPTY_MODULE,
     inputs: Array.from({ length: tasks }, (_, i) => Uint8Array.of(i, tasks)),
@@ -79,9 +84,11 @@ function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
 
 describe("a requester's trust in its volunteers", () => {
   it('TRU-2 TRU-6 is withdrawn for all campaigns and at followers after a volunteer returns a wrong result, and a restart does not restore it', async () => {
-    const first = await started('requester')
-    const liar = await volunteer('liar', first, { executor: lyingExecutor })
-    for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
+    const first = await mesh.host('requester')
+    const liar = await mesh.hostVolunteer('liar', first, { executor: lyingExecutor })
+    const others = [liar]
+    for (const name of ['anna', 'bert'])
+      others.push(await mesh.hostVolunteer(name, first, { executor: createNullExecutor }))
     await first.requester.wait(await submit(first, 20))
 
     const client = createControlClient(first.socket)
@@ -91,23 +98,22 @@ describe("a requester's trust in its volunteers", () => {
     expect(seen).toMatchObject({ right: 0 })
     expect(until).toBeGreaterThan(Date.now() + 6 * 24 * 3_600_000)
     // The referee's own result convicted it, not the votes of others.
-    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: TEST_PURPOSE, against: 0 })
+    expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: TEST_CONSENT_PURPOSE, against: 0 })
     const honest = nodes.find(({ zone }) => zone === 'trusted')
     expect((await client.trustHistory(honest?.node ?? '')).asked).toMatchObject({ others: 2, failures: 0 })
 
-    const follower = await started('follower', liar.mesh.addresses())
+    const follower = await mesh.host('follower', liar.mesh.addresses())
     await createControlClient(follower.socket).follow(first.node)
     await expect
       .poll(() => createControlClient(follower.socket).trust())
       .toMatchObject([{ node: liar.node, zone: 'quarantined', audits: { passed: 0 } }])
     await expect.poll(() => (follower.mesh as Libp2pMesh).scoreOf(liar.node)).toBeLessThan(0)
 
-    agents.delete(first)
     await first.stop()
-    const again = await started('requester')
+    const again = await mesh.host('requester')
     const asked = new Set<string>()
     again.requester.onEvent((event) => event.type === 'assigned' && asked.add(event.node))
-    for (const agent of agents) if (agent !== again) await agent.mesh.dial(again.mesh.addresses()[0] ?? '')
+    for (const agent of [...others, follower]) await agent.mesh.dial(again.mesh.addresses()[0] ?? '')
     const report = await again.requester.wait(await submit(again, 5))
     expect(report.tasks.every(({ state }) => state === 'accepted')).toBe(true)
     expect(asked.size).toBe(2)
@@ -115,8 +121,8 @@ describe("a requester's trust in its volunteers", () => {
   })
 
   it('TRU-2 TRU-3 is shared with other nodes through trust reports and proofs of misbehavior', async () => {
-    const requester = await started('betrayed')
-    const other = await started('other', requester.mesh.addresses())
+    const requester = await mesh.host('betrayed')
+    const other = await mesh.host('other', requester.mesh.addresses())
     // Reports are published hourly to the peers connected by then, whereas a campaign is announced until a peer responds.
     const isReached = new Promise<void>((resolve) => {
       other.mesh.subscribe('/askee/topic/campaigns/1', () => resolve())
@@ -124,10 +130,10 @@ describe("a requester's trust in its volunteers", () => {
     const early = await submit(requester, 1)
     await isReached
     await requester.requester.cancel(early, 'it was heard')
-    const perjurer = await volunteer('perjurer', requester, perjury('perjurer'))
+    const perjurer = await mesh.hostVolunteer('perjurer', requester, perjury('perjurer'))
     const honest: Agent[] = []
     for (const name of ['carl', 'dora'])
-      honest.push(await volunteer(name, requester, { executor: createNullExecutor }))
+      honest.push(await mesh.hostVolunteer(name, requester, { executor: createNullExecutor }))
     const reported = new Set<string>()
     other.mesh.subscribe('/askee/topic/reports/1', ({ body }) => {
       for (const node of verifyReport(body).nodes.keys()) reported.add(node)
@@ -135,7 +141,7 @@ describe("a requester's trust in its volunteers", () => {
     await requester.requester.wait(await submit(requester, 5))
     // The terms that they accepted mention reporting.
     await expect.poll(() => honest.every(({ node }) => reported.has(node))).toBe(true)
-    const later = await started('later', other.mesh.addresses())
+    const later = await mesh.host('later', other.mesh.addresses())
     for (const { socket } of [requester, other, later]) {
       const zone = () =>
         createControlClient(socket)

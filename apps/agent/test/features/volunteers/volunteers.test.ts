@@ -1,11 +1,16 @@
 import { createControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
-import { expect, it } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
-import { createVolunteerFixture, TEST_PURPOSE } from '../../support/volunteering.ts'
+import {
+  AgentMeshFixture,
+  PORTABLE_AND_SILENT,
+  TEST_CONSENT_PURPOSE,
+} from '../../../../../test/fixtures/mesh.ts'
 
-const { agents, started, volunteer } = createVolunteerFixture()
+const mesh = new AgentMeshFixture(PORTABLE_AND_SILENT)
+afterAll(() => mesh.stop())
 const POLL = { timeout: 60_000 }
 
 it('NET-7 lists a volunteer while it works, rests and revokes its consent, and after a restart', async () => {
@@ -20,13 +25,13 @@ it('NET-7 lists a volunteer while it works, rests and revokes its consent, and a
       },
     }
   }
-  const requester = await started('requester')
-  const anna = await volunteer('anna', requester, { executor })
+  const requester = await mesh.host('requester')
+  const anna = await mesh.hostVolunteer('anna', requester, { executor })
   const client = createControlClient(requester.socket)
   const listed = async () => (await client.volunteers()).volunteers
   const begun = performance.now()
   const id = await requester.requester.submit({
-    purpose: TEST_PURPOSE,
+    purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: EMPTY_MODULE,
     inputs: [Uint8Array.of(1)],
@@ -48,8 +53,7 @@ it('NET-7 lists a volunteer while it works, rests and revokes its consent, and a
   for (const consent of await annas.consents()) await annas.revoke(consent.id, 'test')
   await expect.poll(listed, POLL).toMatchObject([{ state: 'consent-ended' }])
 
-  agents.delete(requester)
   await requester.stop()
-  await started('requester')
+  await mesh.host('requester')
   expect(await listed()).toMatchObject([{ state: 'consent-ended', taskTimeMs: rested?.taskTimeMs }])
 })
