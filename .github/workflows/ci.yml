@@ -19,13 +19,13 @@ defaults:
     shell: bash
 
 jobs:
-  test:
-    strategy:
-      fail-fast: false
-      matrix:
-        os: [ubuntu-24.04, ubuntu-24.04-arm, windows-2025, macos-15]
-    runs-on: ${{ matrix.os }}
-    timeout-minutes: 60
+  # The system packages are Debian 12's, and the tests create namespaces and mounts.
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: rust:1-bookworm
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,15 +34,40 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
+          node-version: 20
+          cache: npm
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: apt-get update && apt-get install --yes default-jre-headless maven python3-pip python3-venv
+      - run: git config --global --add safe.directory "$PWD" && rustup component add clippy
+      - run: .ci/run
+
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04-arm, windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
           node-version: 24
           cache: npm
-      - run: npm ci
+      # Unlike npm test, this fails if the native sandbox does not build.
+      - run: npm ci && npm run build:native
       - run: npm run simulate
       - run: npm test
         env:
-          # The quick and slow tests. The heavy ones need root on Debian.
+          # These systems lack Debian's packages, so the run lists skipped tests instead of failing.
           CI: 'false'
-          ASKEE_TEST_TIER: ci
 
   first-command:
     strategy:

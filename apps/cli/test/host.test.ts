@@ -46,7 +46,7 @@ it.each([
   expect(command?.opts().host).toBe(expected)
 })
 
-// A script takes the place of ssh here. test/e2e/network/server.test.ts uses OpenSSH.
+// A script takes the place of ssh here. test/platform/server/server.test.ts uses OpenSSH.
 describe.skipIf(process.platform === 'win32')('the connection to a remote agent', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-host-'))
   const data = join(folder, "it's $here")

@@ -1,3 +1,5 @@
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { type NodeId, type ProtocolLimits, silentLogger, systemClock, systemRandom, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
@@ -36,6 +38,17 @@ async function started(...args: Parameters<typeof createLoopbackNode>) {
   return node
 }
 
+async function hasMulticastRoute(): Promise<boolean> {
+  await using socket = createSocket('udp4').bind(0)
+  await once(socket, 'listening')
+  try {
+    socket.addMembership('224.0.0.251')
+    return true
+  } catch {
+    return false
+  }
+}
+
 describe('node reachability', () => {
   it('NET-1 derives the node id from the Ed25519 identity', async () => {
     const identity = createIdentity(systemRandom)
@@ -47,15 +60,12 @@ describe('node reachability', () => {
     await expect(b.dial(wrong)).rejects.toMatchObject({ code: 'mesh/unreachable' })
   })
 
-  it('NET-1 finds nodes on the local network by multicast', async (context) => {
+  it('NET-1 finds nodes on the local network by multicast', async ({ skip }) => {
+    skip(!(await hasMulticastRoute()), 'the kernel lacks a route for multicast')
     const mdnsPort = 20_000 + Math.floor(Math.random() * 20_000)
     const a = await started({ mdns: 'on', mdnsPort })
     const b = await started({ mdns: 'on', mdnsPort })
-    try {
-      await eventually(() => a.peers().includes(b.self))
-    } catch {
-      context.skip('multicast does not reach the same host here')
-    }
+    await eventually(() => a.peers().includes(b.self))
     await eventually(() => b.peers().includes(a.self))
   })
 

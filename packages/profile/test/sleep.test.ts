@@ -68,7 +68,8 @@ it('GOV-8 keeps Windows awake until the last lock is released, and lets its disp
   expect(SetThreadExecutionState).toHaveBeenLastCalledWith(0x8000_0000)
 })
 
-it.skipIf(process.platform !== 'win32')('GOV-8 gets a sleep lock from Windows', async () => {
+it('GOV-8 gets a sleep lock from Windows', async ({ skip }) => {
+  skip(process.platform !== 'win32', 'only for Windows')
   const lock = createWindowsSleepLock(loadLibrary)
   expect(await lock.acquire()).toBe(true)
   lock.release()

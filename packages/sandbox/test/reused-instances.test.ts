@@ -111,9 +111,9 @@ describe.runIf(process.platform === 'linux').each(executors)('a resettable modul
     },
   )
 
-  it.skipIf(name === 'native')(
-    'SBX-1 keeps its instance until its memory grows, and never for another series',
-    async () => {
+  // Only V8 reuses instances.
+  if (name !== 'native')
+    it('SBX-1 keeps its instance until its memory grows, and never for another series', async () => {
       // This reset leaves a counter of the instance's tasks alone.
       const module = await buildManuallyMeteredTask(
         `(global.set $tasks (i64.add (global.get $tasks) (i64.const 1))) (call $burn (global.get $tasks))
@@ -124,8 +124,7 @@ describe.runIf(process.platform === 'linux').each(executors)('a resettable modul
       for (const changes of [{}, { input: Uint8Array.of(1) }, {}, {}, { series: 'b' }])
         counts.push(formatOutcome(await run(module, changes)))
       expect(counts).toEqual([1, 2, 1, 2, 1].map((count) => ` null ${count}`))
-    },
-  )
+    })
 
   it('SBX-1 reads an image again unless the last task of its series had the same one', async () => {
     const { bytes } = instrument(TASK, { runtimeFrom: 0 })

@@ -13,7 +13,7 @@ const REMEDY = /Tasks cannot pass.*must name a STUN server/
 it.skipIf(SimulatedInternet.skipReason())(
   'NET-9 join, lend and a waiting job name the remedy if Kubo yields no direct path',
   async (test) => {
-    const command = findKubo() ?? test.skip('no Kubo: install it or micromamba')
+    const command = findKubo() ?? test.skip('Kubo is not installed')
     const at = createIPv4Internet(test)
     const kubo = await startKubo(test, at, command)
     const [{ client }] = await Promise.all([

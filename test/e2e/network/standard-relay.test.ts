@@ -30,7 +30,7 @@ async function setUp(
   kubo: Awaited<ReturnType<typeof startKubo>>
   other: RunningAgent
 }> {
-  const command = findKubo() ?? test.skip('no Kubo: install it or micromamba')
+  const command = findKubo() ?? test.skip('Kubo is not installed')
   const at = createIPv4Internet(test, { hosts: 2, routers })
   return { at, kubo: await startKubo(test, at, command), other: await at.relay('public2') }
 }

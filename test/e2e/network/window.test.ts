@@ -92,7 +92,7 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
     })
 
     it('NET-9 both windows name the remedy if Kubo yields no direct path, and it works', async (test) => {
-      const command = findKubo() ?? test.skip('no Kubo: install it or micromamba')
+      const command = findKubo() ?? test.skip('Kubo is not installed')
       const at = createIPv4Internet(test, { hosts: 2 })
       const kubo = await startKubo(test, at, command)
       // This agent serves only as the STUN server.

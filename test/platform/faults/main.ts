@@ -61,7 +61,7 @@ const kinds = values.faults.split(',')
 if (!kinds.every((kind) => kind in FAULTS))
   throw new Error(`--faults: expected some of ${Object.keys(FAULTS)}, received ${values.faults}`)
 
-const program = compileNativeAndWasi('../../../../test/chaos/faults.c')
+const program = compileNativeAndWasi('../../../../test/platform/faults/faults.c')
 if (program === undefined) throw new Error('clang with the target wasm32-wasi is missing')
 const mesh = new AgentMeshFixture()
 const at = (...names: string[]): string => join(mesh.directory, ...names)

@@ -1,7 +1,7 @@
 import { utf8 } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
-import { expect } from 'vitest'
+import { expect, type TestContext } from 'vitest'
 import { decodeProgramOutput, encodeProgramInput, type ProgramOutput, prepareTask } from '../../src/index.ts'
 import { compileNativeAndWasi, runNative } from '../programs/compile.ts'
 
@@ -20,9 +20,12 @@ function asText({ stdout, stderr, files, exitCode }: ProgramOutput): unknown {
 }
 
 /** Runs a program natively and as a task and compares the output. Skips with a message if its compiler is missing. */
-export async function expectSameAsNative(source: string, args: readonly string[]): Promise<void> {
-  const programs = compileNativeAndWasi(source)
-  if (programs === undefined) return console.warn(`${source}: no compiler here`)
+export async function expectSameAsNative(
+  source: string,
+  args: readonly string[],
+  { skip }: TestContext,
+): Promise<void> {
+  const programs = compileNativeAndWasi(source) ?? skip(`no compiler for ${source}`)
   const stdin = utf8('To be, or not to be:\nthat is the question\r\n'.repeat(50))
   const { module } = await prepareTask(programs.wasi, { memoryBytes: MEMORY, input: 'described' })
   const { bytes } = instrument(module, { maxMemoryBytes: MEMORY })

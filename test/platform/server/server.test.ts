@@ -3,9 +3,9 @@ import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { DOMAIN, LOGIN, ProjectMachines } from '../../fixtures/internet/server/machines.ts'
 import { waitForCondition } from '../../fixtures/mesh.ts'
 import { packPackage } from '../../fixtures/package.ts'
+import { DOMAIN, LOGIN, ProjectMachines } from './machines.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const PAGE = readFileSync(join(ROOT, 'docs/operators/server.md'), 'utf8')
@@ -46,7 +46,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     at = new ProjectMachines()
     await at.boot(CERTIFICATE_SECONDS)
     cpSync(packPackage(), at.path('lab/askee-test.tgz'))
-    const source = join(import.meta.dirname, '../../fixtures/internet/server/primes.c')
+    const source = join(import.meta.dirname, 'primes.c')
     execFileSync('clang', ['--target=wasm32-wasi', '-O2', source, '-o', at.path('laptop/primes.wasm')])
     for (let i = 0; i < TASKS; i++) at.write(`laptop/inputs/${i}`, `${LIMIT} task ${i}\n`)
   }, 600_000)
