@@ -7,7 +7,7 @@ const DOMAIN = 'askee/claims/1'
 export const CHALLENGE_BYTES = 32
 export const MAX_CLAIMS_BYTES = 1024
 
-const claimsSchema = z.strictObject({
+export const claimsSchema = z.strictObject({
   v: z.literal(1),
   /** The Askee version, as dot-separated numbers. */
   version: z.string().regex(/^\d{1,6}(?:\.\d{1,6}){1,3}$/),

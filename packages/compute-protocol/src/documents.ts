@@ -17,11 +17,11 @@ const COMMITMENT_DOMAIN = 'askee/commitment/1'
 const RECEIPTS_DOMAIN = 'askee/receipts/1'
 const SETTLEMENT_DOMAIN = 'askee/settlement/1'
 
-const MAX_COMMITMENT_BYTES = 128 * 1024
+export const MAX_COMMITMENT_BYTES = 128 * 1024
 /** Maximum receipts in one signed document. Receipts are batched because one signature each would double their cost. */
 export const MAX_RECEIPTS_PER_DOCUMENT = 128
 export const MAX_RECEIPTS_BYTES = 64 * 1024
-const MAX_SETTLEMENT_BYTES = 128 * 1024
+export const MAX_SETTLEMENT_BYTES = 128 * 1024
 
 const plainCommitmentSchema = z.strictObject({
   v: z.literal(1),
@@ -47,9 +47,9 @@ const provableCommitmentSchema = z.strictObject({
     .max(MAX_COMMITMENTS_PER_DOCUMENT),
 })
 
-const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])
+export const commitmentSchema = z.discriminatedUnion('v', [plainCommitmentSchema, provableCommitmentSchema])
 
-const receiptsSchema = z.strictObject({
+export const receiptsSchema = z.strictObject({
   /**
    * Version 2 marks the receipts of tasks that resumed from other nodes' checkpoints. A marked receipt cannot be used in a
    * fraud proof, because the requester could have forged the checkpoint.
@@ -76,7 +76,7 @@ const receiptsSchema = z.strictObject({
     .max(MAX_RECEIPTS_PER_DOCUMENT),
 })
 
-const settlementSchema = z.strictObject({
+export const settlementSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   settlements: z

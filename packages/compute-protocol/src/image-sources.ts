@@ -8,7 +8,7 @@ import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
 /** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
 const DOMAIN = 'askee/image-ticket/1'
-const MAX_TICKET_BYTES = 512
+export const MAX_TICKET_BYTES = 512
 export const IMAGE_TICKET_LIFETIME = MAX_CLOCK_SKEW + 60_000
 const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
 /** Maximum number of other volunteers that the requester lists in one response. */
@@ -38,7 +38,7 @@ export const imageChunksRequestSchema = z.strictObject({
 /** A bitmap of the chunks that a volunteer can serve, least significant bit first. Omitted bytes count as 0. */
 export const imageChunksResponseSchema = z.strictObject({ chunks: boundedBytesField(MAX_CHUNKS / 8) })
 
-const ticketSchema = z.strictObject({
+export const ticketSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   node: nodeIdField,

@@ -73,7 +73,7 @@ const shared = z.strictObject({ digest: digestField, bytes: z.number().int().min
  * Version 2 adds the engine policy, which is `any` in version 1. Version 3 adds the features that the tasks require. A
  * campaign uses the lowest version that can express it, so that as many nodes as possible can work for it.
  */
-const manifestSchema = z
+export const manifestSchema = z
   .discriminatedUnion('v', [
     z.strictObject({ v: z.literal(1), ...common }),
     z.strictObject({ v: z.literal(2), ...common, engines }),
@@ -110,7 +110,7 @@ export type Manifest = BaseManifest & { readonly ceilings?: boolean }
  * Schema of a manifest extension. An extension wraps a signed manifest and overrides its deadline and time limit. Nodes without
  * the feature `long-tasks` only forward the extension, and work under the wrapped manifest.
  */
-const extensionSchema = z
+export const extensionSchema = z
   .strictObject({
     v: z.literal(4),
     requester: nodeIdField,

@@ -18,7 +18,7 @@ const tracePointSchema = z.strictObject({
   end: z.boolean(),
 })
 
-const traceSchema = z.strictObject({
+export const traceSchema = z.strictObject({
   v: z.literal(1),
   campaign: campaignIdField,
   node: nodeIdField,

@@ -35,7 +35,7 @@ import {
   WITHDRAWN_PROTOCOL,
 } from './protocols.ts'
 
-const LIMITS: ProtocolLimits = {
+export const INVITATION_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: SHORT_LINK_DIGEST_BYTES,
   maxResponseBytes: MAX_MANIFEST_BYTES,
   ratePerSecond: 1,
@@ -44,6 +44,7 @@ const LIMITS: ProtocolLimits = {
 }
 /** Maximum number of this node's own invitations. The oldest is evicted. */
 const MAX_OWN = 256
+export const WITHDRAWN_PROTOCOL_LIMITS: ProtocolLimits = { ...INVITATION_PROTOCOL_LIMITS, burst: MAX_OWN }
 /** Maximum number of bootstrap addresses from other nodes' invitations that are stored. */
 const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
@@ -313,14 +314,14 @@ export function createInvitationService(components: InvitationServiceComponents)
     async start() {
       abort = new AbortController()
       cleanup.push(
-        mesh.handle(INVITATION_PROTOCOL, LIMITS, async ({ body }) => findManifest(body)),
-        mesh.handle(STUN_PROTOCOL, LIMITS, async ({ body }) => {
+        mesh.handle(INVITATION_PROTOCOL, INVITATION_PROTOCOL_LIMITS, async ({ body }) => findManifest(body)),
+        mesh.handle(STUN_PROTOCOL, INVITATION_PROTOCOL_LIMITS, async ({ body }) => {
           // This refuses peers that have no open invitation.
           findManifest(body)
           return utf8(components.stun?.own() ?? '')
         }),
         // A fleet's machine may ask about all invitations of its policy at once.
-        mesh.handle(WITHDRAWN_PROTOCOL, { ...LIMITS, burst: MAX_OWN }, async ({ body }) =>
+        mesh.handle(WITHDRAWN_PROTOCOL, WITHDRAWN_PROTOCOL_LIMITS, async ({ body }) =>
           Uint8Array.of(
             state.own.some((one) => one.isWithdrawn && hasDigest(utf8(one.manifest), body)) ? 1 : 0,
           ),

@@ -26,7 +26,7 @@ import { z } from 'zod'
 import { getAddressScope } from './addresses.ts'
 
 const PAIRING_PROTOCOL: ProtocolName = '/askee/discovery/pairing/1'
-const LIMITS: ProtocolLimits = {
+export const PAIRING_LIMITS: ProtocolLimits = {
   maxRequestBytes: 512,
   maxResponseBytes: 20_000,
   ratePerSecond: 1,
@@ -42,8 +42,8 @@ const MAX_CANDIDATES = 16
 const SEARCH_TIMEOUT = 12 * SECOND
 
 const proofSchema = z.instanceof(Uint8Array).refine(({ byteLength }) => byteLength === 32)
-const requestSchema = z.object({ proof: proofSchema, name: z.string().min(1).max(64).optional() })
-const responseSchema = z.object({ proof: proofSchema, link: z.string() })
+export const requestSchema = z.object({ proof: proofSchema, name: z.string().min(1).max(64).optional() })
+export const responseSchema = z.object({ proof: proofSchema, link: z.string() })
 
 export interface PairingComponents {
   readonly mesh: Pick<Mesh, 'self' | 'addresses' | 'peers' | 'dial' | 'request' | 'handle'> & {
@@ -76,8 +76,8 @@ export function offerPairing({ mesh, clock, random }: PairingComponents, terms: 
   const code = characters.replace(/.{4}(?=.)/g, '$&-')
   let derived: Promise<Uint8Array> | undefined
   let guest: NodeId | undefined
-  const close = mesh.handle(PAIRING_PROTOCOL, LIMITS, async ({ from, body }) => {
-    const { proof, name } = decode(body, requestSchema, LIMITS.maxRequestBytes)
+  const close = mesh.handle(PAIRING_PROTOCOL, PAIRING_LIMITS, async ({ from, body }) => {
+    const { proof, name } = decode(body, requestSchema, PAIRING_LIMITS.maxRequestBytes)
     derived ??= deriveKey(characters)
     const key = await derived
     const isOpen = clock.now() < terms.until && (guest ?? from) === from
@@ -115,7 +115,7 @@ export async function redeemPairingCode(
   const key = await deriveKey(code.characters)
   const exchange = async (host: NodeId, fields: { name?: string } = {}) => {
     const request = encode({ proof: prove(key, 'guest', host, mesh.self), ...fields })
-    const { maxResponseBytes } = LIMITS
+    const { maxResponseBytes } = PAIRING_LIMITS
     const response = await mesh.request(host, PAIRING_PROTOCOL, request, { maxResponseBytes, signal })
     const { proof, link } = decode(response, responseSchema, maxResponseBytes)
     if (!timingSafeEqual(proof, prove(key, 'host', host, mesh.self))) throw refusedError()

@@ -5,12 +5,12 @@ import { FRAGMENT_KIND_NAMES, type FragmentKind } from './kinds.ts'
 
 const DOMAIN = 'askee/fragment/1'
 /** Maximum size of a fragment's body. */
-const MAX_BODY_BYTES = 16 * 1024
+export const MAX_BODY_BYTES = 16 * 1024
 /** Maximum size of a signed fragment, including signer and signature. */
 export const MAX_FRAGMENT_BYTES = MAX_BODY_BYTES + 256
 const MAX_FIELDS = 4
 
-const schema = z.strictObject({
+export const fragmentSchema = z.strictObject({
   v: z.literal(1),
   /** The only node that may ask peers to store the fragment, so that others cannot extend its lifetime by resending it. */
   node: z.string().max(64),
@@ -45,7 +45,7 @@ export function signFragment(
  * @throws AskeeError `codec/*`, `signature/*`
  */
 export function verifyFragment(bytes: Uint8Array): Fragment {
-  const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_BODY_BYTES })
+  const { signer, value } = verifyDocument(bytes, DOMAIN, fragmentSchema, { maxBytes: MAX_BODY_BYTES })
   return { ...value, owner: signer, node: value.node as NodeId, bytes }
 }
 

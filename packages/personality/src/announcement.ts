@@ -4,11 +4,11 @@ import { z } from 'zod'
 import { deriveSigningIdentity, genesisHash, type PersonalityGenesis } from './genesis.ts'
 
 const DOMAIN = 'askee/personality/1'
-const MAX_BODY_BYTES = 384
+export const MAX_ANNOUNCEMENT_BODY_BYTES = 384
 /** Maximum size including signer and signature. */
-export const MAX_ANNOUNCEMENT_BYTES = MAX_BODY_BYTES + 256
+export const MAX_ANNOUNCEMENT_BYTES = MAX_ANNOUNCEMENT_BODY_BYTES + 256
 
-const schema = z.strictObject({
+export const announcementSchema = z.strictObject({
   v: z.literal(1),
   node: z.string().max(64),
   to: z.string().max(64).nullable(),
@@ -54,6 +54,8 @@ export function signAnnouncement(
  * @throws AskeeError `codec/*`, `signature/*`
  */
 export function verifyAnnouncement(bytes: Uint8Array): PersonalityAnnouncement {
-  const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_BODY_BYTES })
+  const { signer, value } = verifyDocument(bytes, DOMAIN, announcementSchema, {
+    maxBytes: MAX_ANNOUNCEMENT_BODY_BYTES,
+  })
   return { ...value, node: value.node as NodeId, to: value.to as NodeId | null, personality: signer, bytes }
 }

@@ -25,7 +25,7 @@ import type { RelationshipStore } from './relationships.ts'
 
 const GREET: ProtocolName = '/askee/personality/greet/1'
 const MAX_BYTES = 2048
-const LIMITS: ProtocolLimits = {
+export const GREETING_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_BYTES,
   maxResponseBytes: MAX_BYTES,
   ratePerSecond: 0.1,
@@ -40,8 +40,8 @@ const MAX_REFUSALS = 100
 
 const count = z.number().int().min(0)
 const announcement = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
-const requestSchema = z.strictObject({ v: z.literal(1), announcement })
-const responseSchema = z.strictObject({
+export const requestSchema = z.strictObject({ v: z.literal(1), announcement })
+export const responseSchema = z.strictObject({
   v: z.literal(1),
   announcement,
   /** The responder's record of the greeting node, with an announcement that the latter signed earlier as proof that they met. */
@@ -119,7 +119,7 @@ export function createPartnerGreeter(components: PartnerGreeterComponents): Part
   }
   return {
     async start() {
-      unregister = mesh.handle(GREET, LIMITS, async ({ from, body }) => {
+      unregister = mesh.handle(GREET, GREETING_LIMITS, async ({ from, body }) => {
         const announced = verifyAnnouncementFrom(from, decode(body, requestSchema, MAX_BYTES).announcement)
         const earlier = relationships.of(announced.personality)
         if (!components.mayAnswer((earlier ?? relationships.get(from)) !== undefined))

@@ -11,7 +11,7 @@ export const BACKUP_HOSTING_PROTOCOL: ProtocolName = '/askee/recovery/objects/1'
 export const GENERATION_LISTING_START = 'g'
 /** Maximum number of object names in one message. That many names take about 128 KiB. */
 export const MAX_NAMES_PER_MESSAGE = 1900
-const MAX_TICKET_BYTES = 512
+export const MAX_TICKET_BYTES = 512
 
 /** Limits of the backup hosting protocol. The rate limit is high, because writes are sequential and restores should be fast. */
 export const BACKUP_HOSTING_LIMITS: ProtocolLimits = {
@@ -47,7 +47,7 @@ export const hostingRequestSchema = z.strictObject({
 export type HostingOperation = z.input<typeof hostingRequestSchema>['act']
 
 const TICKET = 'askee/backup-access/1'
-const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
+export const ticketSchema = z.strictObject({ from: z.string().max(64), to: z.string().max(64) })
 
 /** Creates a ticket, signed with the recovery key, that lets the peer `from` access the key's backups on the host `to`. */
 export function signBackupAccessTicket(key: Identity, from: NodeId, to: NodeId): Uint8Array {

@@ -19,7 +19,7 @@ const reason = z
   .max(MAX_REASON)
   .regex(/^\P{C}*$/u, 'expected one line of text')
 
-const startRecordSchema = z.strictObject({
+export const startRecordSchema = z.strictObject({
   v: z.literal(1),
   node: z.string().max(64),
   log: logName,

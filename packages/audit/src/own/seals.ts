@@ -7,9 +7,9 @@ import { withErrorCode } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
 
 const DOMAIN = 'askee/audit/seal/1'
-const MAX_SEAL_BYTES = 512
+export const MAX_SEAL_BYTES = 512
 
-const sealSchema = z.strictObject({
+export const sealSchema = z.strictObject({
   v: z.literal(1),
   node: z.string().max(64),
   at: z.int().min(0),

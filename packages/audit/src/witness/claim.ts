@@ -16,7 +16,7 @@ export const MAX_CONSISTENCY_CLAIM_BYTES = 8 * 1024
 
 const hash = exactBytes(32, 'expected 32 bytes')
 
-const claimSchema = z.strictObject({
+export const claimSchema = z.strictObject({
   note: z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH),
   /** The log size at which the proof starts. The sender assumes that the witness last cosigned this size; 0 means never. */
   from: z.int().min(0),

@@ -15,7 +15,7 @@ import {
 export const MAX_EVIDENCE_BYTES = 16 * 1024
 
 const note = z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)
-const evidenceSchema = z.discriminatedUnion('kind', [
+export const evidenceSchema = z.discriminatedUnion('kind', [
   /** Two signed checkpoints with the same log size but different roots. */
   z.strictObject({ v: z.literal(1), kind: z.literal('fork'), kept: note, received: note }),
   /** The log's node signed that a new checkpoint extends the checkpoint `kept`, but its proof is invalid. */

@@ -26,7 +26,7 @@ const MAX_RUN_TIME: Milliseconds = 600_000
 export const MAX_PROOF_BYTES =
   MAX_MODULE_BYTES + BASELINE_MAX_INPUT_BYTES + MAX_DISPUTED_STATE_BYTES + MAX_RECEIPTS_BYTES + 64 * 1024
 
-const proofSchema = z.strictObject({
+export const proofSchema = z.strictObject({
   v: z.literal(1),
   manifest: boundedBytesField(MAX_MANIFEST_BYTES + ENVELOPE),
   module: boundedBytesField(MAX_MODULE_BYTES),

@@ -18,7 +18,7 @@ import { deliverySchema, INBOX_PROTOCOL } from './delivery.ts'
 const MAX_WAITING = 8
 const MAX_PER_DAY = 4
 const MAX_BLOCKED = 10_000
-const LIMITS: ProtocolLimits = {
+export const INBOX_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_LINK_LENGTH,
   maxResponseBytes: 1,
   ratePerSecond: 1,
@@ -73,7 +73,7 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
   }
 
   function receive(sender: NodeId, body: Uint8Array): void {
-    const delivery = decode(body, deliverySchema, LIMITS.maxRequestBytes)
+    const delivery = decode(body, deliverySchema, INBOX_LIMITS.maxRequestBytes)
     if (delivery.ticket !== state.ticket || state.blocked.includes(sender))
       throw invitationError('invitation/not-ready', 'the inbox is closed to this sender')
     const link = parseInvitationLink(delivery.link)
@@ -115,7 +115,7 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
       persist({ blocked: isBlocked ? [...others, sender].slice(-MAX_BLOCKED) : others })
     },
     async start() {
-      stopHandling = mesh.handle(INBOX_PROTOCOL, LIMITS, async ({ from, body }) => {
+      stopHandling = mesh.handle(INBOX_PROTOCOL, INBOX_LIMITS, async ({ from, body }) => {
         receive(from, body)
         return new Uint8Array(0)
       })

@@ -11,11 +11,11 @@ import { isPeerAddress } from '../link.ts'
 
 const PREFIX = 'ASKEE://READY/1/'
 const DOMAIN = 'askee/readiness/1'
-const MAX_BYTES = 2048
+export const MAX_READINESS_BYTES = 2048
 /** More addresses would make the QR code hard to scan. */
 const MAX_PEERS = 2
 
-const schema = z.object({
+export const readinessSchema = z.object({
   at: z.number().int(),
   ticket: hexId,
   /** The signer's addresses without its ID, which keeps the QR code small. */
@@ -65,7 +65,9 @@ export function verifyReadinessCode(text: string, now: Timestamp): ReadinessSign
 
 function verifyBody(body: string) {
   try {
-    return verifyDocument(base32upper.baseDecode(body), DOMAIN, schema, { maxBytes: MAX_BYTES })
+    return verifyDocument(base32upper.baseDecode(body), DOMAIN, readinessSchema, {
+      maxBytes: MAX_READINESS_BYTES,
+    })
   } catch (cause) {
     const problem = 'A part of this code is missing or was changed. Copy or scan all of it again.'
     throw invitationError('invitation/damaged', problem, cause)

@@ -13,7 +13,7 @@ export const LASTING_FRAGMENT_COPIES = 5
 const LIFETIME: Milliseconds = 35 * DAY
 const MAX_CLOCK_SKEW: Milliseconds = DAY
 
-const schema = z.strictObject({
+export const lastingFragmentSchema = z.strictObject({
   v: z.literal(1),
   at: z.number().int().min(0),
   sealed: z.instanceof(Uint8Array).nullable(),
@@ -39,7 +39,9 @@ export function signLastingFragment(
 
 /** @throws AskeeError `codec/*`, `signature/*` */
 export function verifyLastingFragment(bytes: Uint8Array): LastingFragment {
-  const { signer, value } = verifyDocument(bytes, DOMAIN, schema, { maxBytes: MAX_LASTING_FRAGMENT_BYTES })
+  const { signer, value } = verifyDocument(bytes, DOMAIN, lastingFragmentSchema, {
+    maxBytes: MAX_LASTING_FRAGMENT_BYTES,
+  })
   return { owner: signer, at: value.at, sealed: value.sealed, bytes }
 }
 

@@ -25,11 +25,11 @@ import {
 import type { CertificateSigner } from './signer.ts'
 
 const REQUEST_DOMAIN = 'askee/certificate-request/1'
-const MAX_REQUEST_BYTES = 512
+export const MAX_REQUEST_BYTES = 512
 /** Maximum age of a certificate request, so that replaying an old one cannot certify an abandoned key. */
 const REQUEST_LIFETIME = 5 * 60_000
 
-const requestSchema = z.strictObject({
+export const requestSchema = z.strictObject({
   v: z.literal(1),
   capabilities: z.array(z.enum(CERTIFICATE_CAPABILITIES)).max(CERTIFICATE_CAPABILITIES.length),
   hours: z.number().int().min(MIN_NODE_CERTIFICATE_HOURS).max(MAX_NODE_CERTIFICATE_HOURS),

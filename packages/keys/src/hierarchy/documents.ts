@@ -19,7 +19,7 @@ export const MAX_REVOCATION_BYTES = 4096
 /** Maximum validity of a published key, so that every revoked key expires before its revocation is forgotten. */
 const MAX_LIFETIME = 400 * 86_400_000
 
-const bundleSchema = z.strictObject({
+export const bundleSchema = z.strictObject({
   v: z.literal(1),
   kid: hexId,
   use: z.enum(ROTATING_KEY_USES),
@@ -30,7 +30,7 @@ const bundleSchema = z.strictObject({
   sequence: sequenceNumber,
 })
 
-const revocationSchema = z.strictObject({
+export const revocationSchema = z.strictObject({
   v: z.literal(1),
   use: z.enum(KEY_USES),
   sequence: wholeNumber,

@@ -25,7 +25,7 @@ export const KEY_DOCUMENTS_PROTOCOL: ProtocolName = '/askee/keys/documents/1'
 
 const MAX_DOCUMENTS = 16
 const MAX_RESPONSE_BYTES = 65_536
-const LIMITS: ProtocolLimits = {
+export const KEY_DOCUMENTS_LIMITS: ProtocolLimits = {
   maxRequestBytes: 16,
   maxResponseBytes: MAX_RESPONSE_BYTES,
   ratePerSecond: 1,
@@ -35,7 +35,7 @@ const LIMITS: ProtocolLimits = {
 
 const documents = (maxBytes: number): z.ZodType<Uint8Array[]> =>
   z.array(bytesUpTo(maxBytes)).max(MAX_DOCUMENTS)
-const responseSchema = z.strictObject({
+export const keyDocumentsSchema = z.strictObject({
   revocations: documents(MAX_REVOCATION_BYTES + 256),
   bundles: documents(MAX_KEY_BUNDLE_BYTES + 256),
 })
@@ -119,7 +119,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
   const fetch = async (node: NodeId, signal?: AbortSignal): Promise<void> => {
     const options = { maxResponseBytes: MAX_RESPONSE_BYTES, ...(signal === undefined ? {} : { signal }) }
     const bytes = await mesh.request(node, KEY_DOCUMENTS_PROTOCOL, new Uint8Array(0), options)
-    const { revocations, bundles } = decode(bytes, responseSchema, MAX_RESPONSE_BYTES)
+    const { revocations, bundles } = decode(bytes, keyDocumentsSchema, MAX_RESPONSE_BYTES)
     for (const document of revocations) acceptDocument('revocation', document, node)
     for (const document of bundles) acceptDocument('bundle', document, node)
   }
@@ -132,7 +132,7 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
           const { kind, document } = decodeAnnouncement(body)
           acceptDocument(kind, document, from)
         }),
-        mesh.handle(KEY_DOCUMENTS_PROTOCOL, LIMITS, async () => {
+        mesh.handle(KEY_DOCUMENTS_PROTOCOL, KEY_DOCUMENTS_LIMITS, async () => {
           const { revocations, bundles } = components.documents()
           return encode({
             revocations: revocations.slice(-MAX_DOCUMENTS),

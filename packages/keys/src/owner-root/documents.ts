@@ -9,14 +9,14 @@ const ADOPTION_DOMAIN = 'askee/owner-root-adoption/1'
 const CERTIFICATE_DOMAIN = 'askee/owner-root-certificate/1'
 const REVOCATION_DOMAIN = 'askee/owner-root-void/1'
 
-const MAX_BODY_BYTES = 256
+export const MAX_BODY_BYTES = 256
 /** Maximum size of an identity revocation, which embeds the node's signed adoption of the owner root. */
 export const MAX_IDENTITY_REVOCATION_BYTES = 1024
 const MAX_ADOPTION_BYTES = 512
 
-const adoptionSchema = z.strictObject({ v: z.literal(1), root: nodeIdSchema, at: wholeNumber })
-const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeIdSchema, at: wholeNumber })
-const revocationSchema = z.strictObject({
+export const adoptionSchema = z.strictObject({ v: z.literal(1), root: nodeIdSchema, at: wholeNumber })
+export const certificateSchema = z.strictObject({ v: z.literal(1), node: nodeIdSchema, at: wholeNumber })
+export const revocationSchema = z.strictObject({
   v: z.literal(1),
   node: nodeIdSchema,
   /** The node's signed statement that this owner root may revoke it. It is embedded so that a verifier needs no other data. */

@@ -12,7 +12,7 @@ export const MAX_CHECKPOINT_BYTES = 512
 /** Maximum number of messages that one checkpoint covers. */
 export const MAX_MESSAGES_PER_CHECKPOINT = 256
 
-const schema = z.strictObject({
+export const checkpointSchema = z.strictObject({
   v: z.literal(1),
   sid: hexId,
   conv: z.string().max(64),
@@ -26,7 +26,7 @@ const schema = z.strictObject({
   root: exactBytes(32),
   at: wholeNumber,
 })
-export type SessionCheckpoint = z.output<typeof schema>
+export type SessionCheckpoint = z.output<typeof checkpointSchema>
 
 /** A signed session checkpoint, together with the digests of the messages that the checkpoint covers. */
 export interface CheckpointWithDigests {
@@ -72,7 +72,8 @@ export function verifyCheckpoint(
 
 function verified(document: Uint8Array, signer: NodeId): SessionCheckpoint {
   try {
-    return verifyDocument(document, DOMAIN, schema, { maxBytes: MAX_CHECKPOINT_BYTES, signer }).value
+    return verifyDocument(document, DOMAIN, checkpointSchema, { maxBytes: MAX_CHECKPOINT_BYTES, signer })
+      .value
   } catch (cause) {
     const details = { cause: errorCode(cause) ?? 'internal' }
     throw new AskeeError('session/checkpoint-signature', `not a checkpoint signed by ${signer}`, details, {

@@ -29,7 +29,7 @@ export const SESSION_CHECKPOINT_PROTOCOL: ProtocolName = '/askee/session/checkpo
 /** Upper bound for the bytes that a session message adds to its body: header, tags, type, and a checkpoint with its digests. */
 export const FRAME_OVERHEAD_BYTES = 10_240
 
-const OPEN_LIMITS: ProtocolLimits = {
+export const OPEN_LIMITS: ProtocolLimits = {
   maxRequestBytes: MAX_HANDSHAKE_BYTES,
   maxResponseBytes: MAX_HANDSHAKE_BYTES,
   // Each handshake costs four public-key operations. One per hour and conversation is typical, with a burst after a restart.
@@ -37,7 +37,7 @@ const OPEN_LIMITS: ProtocolLimits = {
   burst: 20,
   concurrency: 4,
 }
-const CHECKPOINT_LIMITS: ProtocolLimits = {
+export const CHECKPOINT_LIMITS: ProtocolLimits = {
   maxRequestBytes: FRAME_OVERHEAD_BYTES,
   maxResponseBytes: FRAME_OVERHEAD_BYTES,
   ratePerSecond: 1,

@@ -9,7 +9,7 @@ import { RELAY_REASONS, type RelayReason } from './paths.ts'
 
 /** After a failed upgrade, the dialer sends its reason and receives the peer's, each as an index into `RELAY_REASONS`. */
 const PATH_PROTOCOL: ProtocolName = '/askee/connection/path/1'
-const LIMITS: ProtocolLimits = {
+export const PATH_LIMITS: ProtocolLimits = {
   maxRequestBytes: 1,
   maxResponseBytes: 1,
   ratePerSecond: 1,
@@ -45,7 +45,7 @@ export class PathDiagnosis {
   /** Answers the peers' reports until the returned function is called. */
   open(dispatcher: Pick<Mesh, 'handle'>): () => void {
     const { paths, findObstacle, isKnown } = this.#components
-    return dispatcher.handle(PATH_PROTOCOL, LIMITS, async ({ from, body }) => {
+    return dispatcher.handle(PATH_PROTOCOL, PATH_LIMITS, async ({ from, body }) => {
       const kind = paths.get(from)?.kind
       if (kind === undefined || kind === 'direct') return encodeReason('routers')
       this.#reported.add(from)

@@ -16,7 +16,7 @@ const NAMESPACE = /^[a-z0-9-]{1,32}$/
 /** Valid record names. Only visible ASCII is allowed, because DHT keys are compared byte by byte. */
 const NAME = /^[!-~]{1,128}$/
 
-const bodySchema = z.strictObject({
+export const bodySchema = z.strictObject({
   namespace: z.string().regex(NAMESPACE),
   name: z.string().regex(NAME),
   value: z.instanceof(Uint8Array),

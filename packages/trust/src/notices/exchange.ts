@@ -42,7 +42,7 @@ const NOTICES_PER_RESPONSE = 64
 const TIMEOUT_MS = 60_000
 const MAX_RESPONSES = (2 * NOTICE_QUOTA) / NOTICES_PER_RESPONSE
 const MAX_KNOWN = 8 * NOTICE_QUOTA
-const LIMITS: ProtocolLimits = {
+export const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_KNOWN * (SHORT_ID_BYTES + 1),
   maxResponseBytes: 64 + NOTICES_PER_RESPONSE * (MAX_NOTICE_BYTES + 8),
   ratePerSecond: 0.1,
@@ -50,8 +50,8 @@ const LIMITS: ProtocolLimits = {
   concurrency: 2,
 }
 
-const requestSchema = z.strictObject({ v: z.literal(1), known: z.array(shortIdSchema).max(MAX_KNOWN) })
-const responseSchema = z.strictObject({
+export const requestSchema = z.strictObject({ v: z.literal(1), known: z.array(shortIdSchema).max(MAX_KNOWN) })
+export const responseSchema = z.strictObject({
   notices: z.array(z.instanceof(Uint8Array)).max(NOTICES_PER_RESPONSE),
 })
 

@@ -19,7 +19,7 @@ const entrySchema = z.strictObject({
   /** Whether the issuer serves a proof of the wrong result. */
   hasProof: z.boolean(),
 })
-const noticeSchema = z
+export const noticeSchema = z
   .strictObject({
     v: z.literal(1),
     at: z.int().min(0),

@@ -32,7 +32,7 @@ const MAX_PROOFS_PER_RESPONSE = 16
 const TIMEOUT_MS = 60_000
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-const LIMITS: ProtocolLimits = {
+export const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
   maxResponseBytes: 64 + MAX_PROOFS_PER_RESPONSE * (MAX_PROOF_BYTES + 8),
   ratePerSecond: 1,
@@ -43,8 +43,11 @@ const LIMITS: ProtocolLimits = {
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 
-const requestSchema = z.strictObject({ v: z.literal(1), known: z.array(shortIdSchema).max(MAX_PROOFS) })
-const responseSchema = z.strictObject({
+export const requestSchema = z.strictObject({
+  v: z.literal(1),
+  known: z.array(shortIdSchema).max(MAX_PROOFS),
+})
+export const responseSchema = z.strictObject({
   proofs: z.array(z.instanceof(Uint8Array)).max(MAX_PROOFS_PER_RESPONSE),
 })
 

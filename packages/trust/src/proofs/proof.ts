@@ -5,7 +5,7 @@ import { z } from 'zod'
 export const MAX_PROOF_BYTES = 62 * 1024
 const MAX_DOCUMENTS = 4
 
-const proofSchema = z.strictObject({
+export const proofSchema = z.strictObject({
   v: z.literal(1),
   kind: z.string().regex(/^[a-z][a-z-]{0,31}$/),
   documents: z.array(z.instanceof(Uint8Array)).min(1).max(MAX_DOCUMENTS),

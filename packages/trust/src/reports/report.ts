@@ -17,7 +17,7 @@ const entrySchema = z.strictObject({
   node: z.string().max(64),
   counts: z.array(count).length(2 * REPUTATION_CRITERIA.length),
 })
-const reportSchema = z.strictObject({
+export const reportSchema = z.strictObject({
   v: z.literal(1),
   at: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER),
   nodes: z.array(entrySchema).max(MAX_REPORTED_NODES),

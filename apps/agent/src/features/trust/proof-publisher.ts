@@ -17,7 +17,7 @@ import type { NoticeExchange, TrustStore } from '@askee/trust'
 /** Protocol for requesting the proof that a notice announced. The request is the accused node's id. */
 export const FRAUD_PROOF_PROTOCOL: ProtocolName = '/askee/trust/fraud-proof/1'
 export const MAX_PUBLISHED_PROOF_BYTES = 16 * MIB
-const LIMITS: ProtocolLimits = {
+export const FRAUD_PROOF_LIMITS: ProtocolLimits = {
   maxRequestBytes: 64,
   maxResponseBytes: MAX_PUBLISHED_PROOF_BYTES,
   // Far below the rate for all, so that the accused node cannot use that up.
@@ -79,7 +79,7 @@ export function createProofPublisher(components: ProofPublisherComponents): Proo
     },
     async start() {
       cleanup.push(
-        mesh.handle(FRAUD_PROOF_PROTOCOL, LIMITS, ({ body }) =>
+        mesh.handle(FRAUD_PROOF_PROTOCOL, FRAUD_PROOF_LIMITS, ({ body }) =>
           serve(Buffer.from(body).toString() as NodeId),
         ),
         requester.onEvent((event) => {
