@@ -44,6 +44,7 @@ import type { SignedEvidence } from '../journal/journal.ts'
  */
 const TIMEOUT_FACTOR = 3
 const STARTUP_ALLOWANCE: Milliseconds = 20_000
+/** Once one node has answered a question, the other gets `TIMEOUT_FACTOR` times as long, plus this. */
 const STRAGGLER_FLOOR: Milliseconds = 3000
 /** Maximum time that a dispute waits in the queue. After that it is dropped, and another replica decides the task. */
 const MAX_QUEUE_WAIT: Milliseconds = 20_000

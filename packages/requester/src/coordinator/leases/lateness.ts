@@ -19,6 +19,7 @@ const MIN_CPU_SHARE = 0.2
 const MIN_EARLY_CPU_SHARE = 0.05
 /** It is overdue, and late in any case, once it has taken this multiple of the task's time limit. */
 const OVERDUE_FACTOR = 4
+/** The expected time is the median duration of this many accepted answers, the most recent ones. */
 const TURNAROUND_SAMPLES = 31
 
 /** Records how long these accepted answers took, and how fast their nodes are. */
