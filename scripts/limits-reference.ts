@@ -26,7 +26,7 @@ export function renderLimitsReference(): string {
 
 ${[renderTasks(), renderCampaigns(), renderConsents(), renderAgent()].join('\n\n')}
 
-Other pages have the default [rules](cli/rules.md#rules), the limits on [a module's structure](determinism.md#admission) and on
+Other pages have the default [rules](../volunteers/rules.md#all-rules-and-their-defaults), the limits on [a module's structure](determinism.md#admission) and on
 [requests between nodes](protocol/requests.md#limits), and [the defaults of all other options](command-reference.md).
 `
 }

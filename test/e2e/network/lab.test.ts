@@ -10,8 +10,9 @@ import { grantTestConsent, waitForCondition } from '../../fixtures/mesh.ts'
 import { packPackage } from '../../fixtures/package.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const PAGE = readFileSync(join(ROOT, 'docs/researchers/lab.md'), 'utf8')
-const COMMANDS = [...PAGE.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'))
+const GUIDE = readFileSync(join(ROOT, 'docs/install.md'), 'utf8')
+const RECIPE = /^## Use your lab's computers$(.*?)^## /ms.exec(GUIDE)?.[1] ?? ''
+const COMMANDS = [...RECIPE.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'))
 const HOSTS = { researcher: 'public1', a: 'public2', b: 'public3', c: 'public4', unknown: 'public5' } as const
 const OWN = ['a', 'b', 'c'] as const
 const TASKS = 48
