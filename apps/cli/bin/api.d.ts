@@ -1,4 +1,4 @@
-/** The public TypeScript API (docs/researchers/typescript.md). This file is shipped as it is, so it imports nothing. */
+/** The public TypeScript API (docs/researchers/jobs.md). This file is shipped as it is, so it imports nothing. */
 
 /**
  * Connects to a running agent: by default the one that `askee agent` starts.
