@@ -122,7 +122,7 @@ export async function openKeyStore(init: KeyStoreInit): Promise<KeyStore> {
         changed = changing(name, null)
       } catch {
         // A full disk must not prevent destroying a key, so record the change afterwards, when there is space. If
-        // the process is killed in between, the next check reports a rollback (see limits.md).
+        // the process is killed in between, the next check reports a rollback (docs/security/threat-model.md).
       }
       await eraseFile(path)
       changed ??= changing(name, null)
