@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. To export the metrics, see askee help operators/server
+# Alert rules for Prometheus. To export the metrics, see askee help operators/server#monitor-with-prometheus-and-grafana
 groups:
   - name: askee
     rules:

@@ -49,7 +49,7 @@ describe('a module that the command line names', () => {
     expect(await readModule(file('binary.wat', binary))).toEqual(binary)
     await expect(readModule(file('junk', 'modules'))).rejects.toMatchObject({
       code: 'wasm/malformed',
-      message: expect.stringMatching(/junk is not a WebAssembly module.*docs\/reference\/determinism\.md/),
+      message: expect.stringMatching(/junk is not a WebAssembly module.*askee help reference\/determinism/),
     })
     await expect(readModule(join(directory, 'none.wat'))).rejects.toThrow(/there is no such file/)
   })

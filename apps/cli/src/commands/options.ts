@@ -83,7 +83,7 @@ export function createFaultToleranceOption(): Option {
 export function createEnginesOption(): Option {
   return new Option(
     '--engines <policy>',
-    'diverse: every result must come from nodes with at least two engines (askee help reference/protocol/verification)',
+    'diverse: every result must come from nodes with at least two engines (askee help reference/protocol/verification#engine-diversity)',
   )
     .choices(['any', 'diverse'] satisfies EnginePolicy[])
     .default('any')

@@ -13,7 +13,8 @@ const MAX_RELATED = 3
 /** Shows the page or section that `query` names, or else the sections that match it. Returns false if there is none. */
 export async function showManual(query: string): Promise<boolean> {
   const sources = await readSources()
-  const [name = '', anchor] = query.split('#')
+  // A topic that was copied from a message may end with the sentence's punctuation.
+  const [name = '', anchor] = query.replace(/[.,;)]+$/, '').split('#')
   const [topic, ...others] = findTopics(name, Object.keys(sources))
   if (topic === undefined || others.length > 0) {
     const results = createSearch(sources)(query, MAX_RESULTS)

@@ -36,7 +36,7 @@ export async function listAudienceNotes(
     notes.push(
       note(
         'advice',
-        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It limits each output to ${DEFAULT_LIMIT_OPTIONS.outputKb} KiB, and may miss one that cheats rarely (docs/researchers/trust.md).`,
+        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It limits each output to ${DEFAULT_LIMIT_OPTIONS.outputKb} KiB, and may miss one that cheats rarely (askee help researchers/trust#avoid-computing-everything-twice).`,
       ),
     )
   return notes

@@ -291,7 +291,7 @@ export class NativeCheck implements AsyncDisposable {
         ]
     return {
       integers,
-      others: `${others}: docs/researchers/programs.md#where-results-can-differ-from-a-native-build`,
+      others: `${others}: askee help researchers/programs#where-results-can-differ-from-a-native-build`,
     }
   }
 }

@@ -3,8 +3,8 @@
  * package, which reads this table from `askee runtime --json`. So each pattern must be valid in both languages.
  */
 
-const GUIDE = 'docs/researchers/machine-learning.md'
-const NETWORKS = `Compute the network with NumPy, as ${GUIDE} shows`
+const GUIDE = 'askee help researchers/machine-learning'
+const NETWORKS = `Compute the network with NumPy (${GUIDE})`
 const BOOSTING = "Use scikit-learn's HistGradientBoostingClassifier or HistGradientBoostingRegressor"
 const TABLES =
   'The runtime cannot read or write Parquet, Feather or ORC. Use CSV, and convert on your computer: pd.read_parquet("a.parquet").to_csv("a.csv", index=False)'
@@ -73,7 +73,7 @@ const LIMITS: PythonLimits = {
     },
     {
       patterns: [raw`\b(?:(?:(?:cloud)?pickle|joblib|dill)\.dumps?|to_pickle)\(`],
-      advice: `Never load a volunteer's pickle on your computer: it can run any code. ${GUIDE} shows how to use fitted models safely`,
+      advice: `Never load a volunteer's pickle on your computer: it can run any code. To use fitted models safely, see ${GUIDE}`,
     },
   ],
   exactIntegers: {

@@ -52,7 +52,7 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
   const language = LANGUAGE_BY_EXTENSION[ext.toLowerCase()]
   if (bytes.byteLength === 0) return 'it is empty'
   if (NATIVE_MAGIC.some((start) => Buffer.from(bytes.subarray(0, 4)).toString('hex').startsWith(start)))
-    return `it is a native executable. Compile its source for WASI: ${TEMPLATE_BUILD_COMMANDS.c}, or as docs/researchers/programs.md says for other languages`
+    return `it is a native executable. Compile its source for WASI: ${TEMPLATE_BUILD_COMMANDS.c}. For other languages, see askee help researchers/programs#which-languages-work`
   if (language !== undefined) {
     const build = TEMPLATE_BUILD_COMMANDS[language].replace(/task\.wasm|\S+$/g, (word) =>
       shellQuote(word === 'task.wasm' ? `${name}.wasm` : path),
@@ -62,6 +62,6 @@ function explainNonModule(path: string, bytes: Uint8Array): string {
   if (/^\.[cm]?tsx?$/i.test(ext))
     return 'it is TypeScript, which tasks cannot run. Port it to AssemblyScript, a similar language that compiles to WebAssembly: askee new assemblyscript my-task'
   if (/^\.(py|m?js|lua|rb|pl|r|sh)$/i.test(ext) || (bytes[0] === 0x23 && bytes[1] === 0x21))
-    return 'it is a script. Run its interpreter, built for WASI, and give it the script: docs/researchers/programs.md, "Scripts, and databases"'
-  return 'it does not begin with the bytes 00 61 73 6d. docs/reference/determinism.md says what a task must be; askee wasm check FILE checks one'
+    return 'it is a script. Run its interpreter, built for WASI, and give it the script (askee help researchers/programs#scripts-and-databases)'
+  return 'it does not begin with the bytes 00 61 73 6d. For what a task must be, see askee help reference/determinism; askee wasm check FILE checks one'
 }

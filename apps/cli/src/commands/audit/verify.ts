@@ -118,7 +118,7 @@ const SEAL_MISSING =
   "NOT CONFIRMED: all later entries, because the next seal is missing. This is expected after keys emergency, paranoid mode or a restore, or if the agent log says that sealing failed. If none of these happened on that day, this log was rewritten from that point on. Note today's key: askee keys list"
 
 const CHANGED =
-  'THIS LOG WAS CHANGED, or other nodes know a longer version of it. Change nothing on this machine. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. Each finding is explained in askee help operators/keys'
+  'THIS LOG WAS CHANGED, or other nodes know a longer version of it. Change nothing on this machine. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. Each finding is explained in askee help operators/keys#what-a-finding-means'
 
 function findingsTable(findings: AuditVerificationView['findings']): string {
   return formatTable(

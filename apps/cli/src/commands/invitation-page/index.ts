@@ -109,7 +109,7 @@ export async function writeInvitationPage(
   const peers = findTabPeers(new URL(invitation.link).searchParams.getAll('peer'))
   if (tab !== false && !peers.some(({ origin }) => origin.startsWith('wss:')))
     printNote(
-      'Visitors cannot help in a browser tab: that needs a server or relay with secure WebSockets (askee help volunteers/browser-tab).',
+      'Visitors cannot help in a browser tab: that needs a server or relay with secure WebSockets (askee help volunteers/browser-tab#offer-a-tab-to-your-volunteers).',
     )
   if (installers.length === 0) {
     printNote(

@@ -96,13 +96,13 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     )
     .option(
       '--min-reputation <number>',
-      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (askee help researchers/trust)',
+      'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (askee help researchers/reputation#reputation)',
       createDecimalParser(0, 1),
       DEFAULT_RUN_OPTIONS.minReputation,
     )
     .option(
       '--attested',
-      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (askee help reference/protocol/verification)',
+      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (askee help reference/protocol/verification#attested-campaigns)',
     )
     .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')

@@ -1,0 +1,72 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { type Content, parsePage } from '@askee/manual'
+import { readPicture, readSources } from '@askee/manual/files'
+import { describe, expect, it } from 'vitest'
+import { createProgram } from '../../apps/cli/src/program.ts'
+import { listProjectFiles } from '../../scripts/test-names.ts'
+
+/** The files whose text can reach a user. */
+const SHIPPED = /^(?:(?:apps|packages|native-sandbox)\/[\w-]+\/(?:src|bin|child|page|templates)|installers)\//
+/** Comments for developers. Those that begin with `#` count as messages, because users read the installers' units. */
+const COMMENT = /^\s*(?:\/\/.*|\/\*[\s\S]*?\*\/)/gm
+/** A Python module's own docstring. */
+const MODULE_DOCSTRING = /^"""[\s\S]*?"""/
+/** `askee help` with one word, or with the first of several. Placeholders and options do not match. */
+const REFERENCE = /askee\s+help\s+([a-z][\w/+-]*(?:#[\w-]+)?)/g
+/** The first words of examples that show a search. */
+const SEARCHES = ['only']
+
+const sources = await readSources()
+const pages = new Map(Object.entries(sources).map(([topic, text]) => [topic, parsePage(topic, text)]))
+const messages = listProjectFiles()
+  .filter((file) => SHIPPED.test(file) && !/\.png$|^installers\/README/.test(file) && existsSync(file))
+  .map((file) => ({
+    file,
+    text: readFileSync(file, 'utf8').replace(COMMENT, '').replace(MODULE_DOCSTRING, ''),
+  }))
+
+function exists(target: string): boolean {
+  const [topic = '', anchor] = target.split('#')
+  return pages.get(topic)?.some((section) => anchor === undefined || section.anchor === anchor) ?? false
+}
+
+function listTargets(tag: 'a' | 'img', content: readonly Content[]): string[] {
+  return content.flatMap((part) => {
+    if (typeof part === 'string') return []
+    return part.tag === tag ? [part.target ?? ''] : listTargets(tag, part.children)
+  })
+}
+
+function listAllTargets(tag: 'a' | 'img'): { topic: string; target: string }[] {
+  return [...pages].flatMap(([topic, sections]) =>
+    sections.flatMap(({ body }) => listTargets(tag, body)).map((target) => ({ topic, target })),
+  )
+}
+
+describe('the manual', () => {
+  it('OPS-8 has every page and section that a message names', () => {
+    const others = [...createProgram().commands.map((command) => command.name()), ...SEARCHES]
+    const references = messages
+      .flatMap(({ file, text }) => [...text.matchAll(REFERENCE)].map(([, target = '']) => ({ file, target })))
+      .filter(({ target }) => !others.includes(target))
+    expect(references.length).toBeGreaterThan(30)
+    expect(references.filter(({ target }) => !exists(target))).toEqual([])
+  })
+
+  it('OPS-8 is never named by a path, which an installed user cannot open', () => {
+    const paths = messages
+      .filter(({ file }) => !file.startsWith('packages/manual/'))
+      .flatMap(
+        ({ file, text }) => text.match(/(?<![\w/])docs\/\S+/g)?.map((path) => `${file}: ${path}`) ?? [],
+      )
+    expect(paths).toEqual([])
+  })
+
+  it('OPS-8 has no dead link and no missing picture in Help', async () => {
+    const links = listAllTargets('a').filter(({ target }) => !target.includes(':'))
+    const pictures = listAllTargets('img')
+    expect(Math.min(links.length, pictures.length)).toBeGreaterThan(0)
+    expect(links.filter(({ target }) => !exists(target))).toEqual([])
+    for (const { target } of pictures) expect(await readPicture(target), target).toBeDefined()
+  })
+})
