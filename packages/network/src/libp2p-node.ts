@@ -11,7 +11,7 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { createRelayServer, createTransports, fastNoiseEncrypter } from '#platform'
+import { createRelayServer, createTransports, createUpnpService, fastNoiseEncrypter } from '#platform'
 import { createInboundGate, createOverloadDetector } from './connections/inbound-gate.ts'
 import { resolveConnectionLimit } from './connections/limit.ts'
 import {
@@ -36,6 +36,7 @@ import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { multicastDiscovery } from './patches/mdns.ts'
 import { type AddressFilter, splitByAudience, withSharedReservations } from './patches/private-addresses.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
+import { withSafeAbort } from './patches/yamux.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import { createPrivateRelayFilter } from './reach/private-relays.ts'
@@ -94,8 +95,7 @@ export async function buildLibp2pOptions(
   const open = init.network === 'public'
   const on = (value: OnOffSetting | undefined, byDefault: boolean): boolean =>
     value === undefined ? byDefault : value === 'on'
-  // Imported lazily: it takes 6 MB and is the slowest import after libp2p itself.
-  const upnp = on(init.upnp, open) ? (await import('@libp2p/upnp-nat')).uPnPNAT() : undefined
+  const upnp = on(init.upnp, open) ? await createUpnpService() : undefined
   const isRelay = init.relayServer === 'on'
   const dht = init.dht ?? (open ? 'automatic' : 'server')
   const { identity, direct, onListenError } = components
@@ -139,11 +139,13 @@ export async function buildLibp2pOptions(
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
     // Each relayed connection is a stream of the connection to the relay.
     streamMuxers: [
-      yamux({
-        keepAliveInterval: MUXER_PING_INTERVAL_MS,
-        maxInboundStreams: maxStreams,
-        maxOutboundStreams: maxStreams,
-      }),
+      withSafeAbort(
+        yamux({
+          keepAliveInterval: MUXER_PING_INTERVAL_MS,
+          maxInboundStreams: maxStreams,
+          maxOutboundStreams: maxStreams,
+        }),
+      ),
     ],
     peerDiscovery: on(init.mdns, true) ? [multicastDiscovery(components, init.mdnsPort)] : [],
     peerStore: { maxAddressAge: PEER_RETENTION_MS, maxPeerAge: PEER_RETENTION_MS },

@@ -2,6 +2,7 @@ import { type NodeId, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { type Identity, signDocument } from '@askee/keys'
 import { noise } from '@chainsafe/libp2p-noise'
+import { generateKeyPair } from '@libp2p/crypto/keys'
 import { type GossipSub, type GossipsubOpts, gossipsub } from '@libp2p/gossipsub'
 import { identify } from '@libp2p/identify'
 import type { Libp2p, Stream } from '@libp2p/interface'
@@ -30,8 +31,10 @@ export type HostileNode = Libp2p<{ dht: KadDHT; pubsub: GossipSub; ping: Ping }>
 export async function startHostileNode(
   datastore: BaseDatastore = new MemoryDatastore(),
   gossip: Partial<GossipsubOpts> = {},
+  keyType: 'Ed25519' | 'secp256k1' = 'Ed25519',
 ): Promise<HostileNode> {
   return createLibp2p({
+    privateKey: await generateKeyPair(keyType),
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],

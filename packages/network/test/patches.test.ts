@@ -36,12 +36,14 @@ const PATCHES: Record<string, Record<string, string>> = {
   },
   'relay-server.ts': { [RELAY]: 'reservationStore handleConnect stopHop' },
   'relay-transport.ts': { [RELAY]: 'onStop' },
+  'ssdp.ts': { '@achingbrain/ssdp@4.2.4': 'abortController parseSsdpMessage' },
   'tcp.ts': { '@libp2p/tcp@11.0.30': '_connect' },
   'webrtc-messages.ts': { '@libp2p/webrtc@6.0.33': '_sendMessage' },
   'websocket.ts': { '@libp2p/websockets@10.1.21': '_connect server wsServer onWsServerConnection' },
   'window-updates.ts': {
     '@libp2p/yamux@8.0.3': 'recvWindow recvWindowCapacity maxStreamWindowSize onData sendWindowUpdate',
   },
+  'yamux.ts': { '@libp2p/yamux@8.0.3': 'sendGoAway' },
 }
 
 function readLibrary(name: string) {

@@ -1,10 +1,11 @@
 import { silentLogger, systemClock, systemRandom } from '@askee/core'
-import { eventually } from '@askee/core/testing'
+import { chooseCaseCount, eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
 import type { Libp2pMeshInit } from '../src/init.ts'
 import { type AskeeLibp2pNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
 import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
@@ -109,14 +110,46 @@ describe('relayed connections', () => {
     await dialOver(relay, dialer, dialed)
     await eventually(() => dialed.getConnections(dialer.peerId).length > 0)
     const [connection] = dialed.getConnections(dialer.peerId)
-    await dialed.services.ping.ping(dialer.peerId)
-    await eventually(() => connection?.streams.every(({ protocol }) => !protocol.includes('/ipfs/')))
+    for (const [node, peer] of [
+      [dialed, dialer],
+      [dialer, dialed],
+    ] as const)
+      await eventually(async () => (await node.peerStore.get(peer.peerId)).protocols.length > 3)
+    await eventually(() => connection?.streams.length === 0)
     // A stream closes only when its peer has read everything.
     circuitOf(dialed).close = () => new Promise(() => {})
     await circuitOf(dialer).close()
     await eventually(() => connection?.status === 'closing')
     connection?.abort(new Error('evicted'))
     expect(connection?.status).toBe('aborted')
+  })
+
+  it('NET-5 a node still answers after any WebRTC offer', async () => {
+    const transport = await webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
+    const [dialed, dialer] = [await started({ listen: RELAY.listen }, transport), await started()]
+    const connection = await dialer.dial(addressOf(dialed))
+    // The offer has no candidate, so nothing is sent to any address.
+    const offer = `v=0\no=- 1 0 IN IP4 127.0.0.1\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\na=mid:0\na=setup:actpass
+a=ice-ufrag:abcd\na=ice-pwd:${'a'.repeat(22)}\na=fingerprint:sha-256 ${'AA:'.repeat(31)}AA\na=sctp-port:5000\n`
+    const offers = mutationsOf(
+      offer,
+      offer.replace('mid:0', 'mid:unspec'),
+      `${offer}m=video 9 RTP/AVP 96\na=mid:1\n`,
+    )
+    const varint = (value: number): number[] => [(value & 127) | 128, value >> 7]
+    let answers = 0
+    await expectToSurvive(offers, chooseCaseCount(40, 1000), async (sdp) => {
+      const stream = await connection.newStream('/webrtc-signaling/0.0.1')
+      const answered = Promise.withResolvers<unknown>()
+      stream.addEventListener('message', () => answered.resolve(answers++), { once: true })
+      for (const event of ['close', 'remoteCloseWrite'] as const)
+        stream.addEventListener(event, answered.resolve)
+      stream.send(Uint8Array.of(...varint(sdp.length + 5), 8, 0, 18, ...varint(sdp.length), ...sdp))
+      await answered.promise
+      stream.abort(new Error('done'))
+      await eventually(() => dialer.services.ping.ping(dialed.peerId))
+    })
+    expect(answers).toBeGreaterThan(0)
   })
 
   it('NET-8 a dial that the relay refuses leaves no WebRTC connection open', async ({ skip }) => {

@@ -7,10 +7,10 @@ import { type DataChannel, PeerConnection } from 'node-datachannel'
 import { RTCDataChannel } from 'node-datachannel/polyfill'
 import { expect, it, onTestFinished } from 'vitest'
 import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
-import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
-import { webRTCTransport } from '../src/reach/webrtc.ts'
 import { joinLengthPrefixes } from '../src/patches/webrtc-messages.ts'
 import { quietLogger } from '../src/quiet-logger.ts'
+import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
+import { webRTCTransport } from '../src/reach/webrtc.ts'
 
 const { createStream } = await import(new URL('stream.js', import.meta.resolve('@libp2p/webrtc')).href)
 
@@ -62,7 +62,10 @@ async function openChannel(from: PeerConnection, to: PeerConnection): Promise<[D
 
 it.for(['inbound', 'outbound'])('NET-5 an %s WebRTC stream survives any message', async (direction) => {
   const { victim, attacker } = await connectPair()
-  const frames = mutationsOf(Uint8Array.of(3, 18, 1, 7), ...[0, 1, 2, 3].map((flag) => Uint8Array.of(2, 8, flag)))
+  const frames = mutationsOf(
+    Uint8Array.of(3, 18, 1, 7),
+    ...[0, 1, 2, 3].map((flag) => Uint8Array.of(2, 8, flag)),
+  )
   const texts = fc.oneof(fc.string(), fc.integer({ min: -9, max: 9 }).map(String))
   await expectToSurvive(fc.oneof(frames, texts), chooseCaseCount(40, 400), async (message) => {
     const isInbound = direction === 'inbound'

@@ -30,6 +30,7 @@ function unavailable(): never {
 }
 
 export const createRelayServer: Platform['createRelayServer'] = unavailable
+export const createUpnpService: Platform['createUpnpService'] = unavailable
 export const startStunServer: Platform['startStunServer'] = unavailable
 export const testRelay: Platform['testRelay'] = unavailable
 export const httpGet: Platform['httpGet'] = unavailable

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { isIP, type Server, type Socket } from 'node:net'
 import { systemTimers } from '@askee/core'
-import type { Listener, Transport } from '@libp2p/interface'
+import type { Listener, Transport, Upgrader } from '@libp2p/interface'
 import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { WebSocket, type WebSocketServer } from 'ws'
@@ -10,6 +10,7 @@ import type { TlsCertificate } from '../init.ts'
 import { type ConnectOptions, connectTcp, connectTls } from '../transports/connect.ts'
 import { ConnectError } from '../transports/connect-error.ts'
 import { type DialOptionsResolver, toConnectOptions } from '../transports/dial-options.ts'
+import { withOverrides } from './components.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024
@@ -44,7 +45,10 @@ export function webSocketTransport(
     transport._connect = async (address, { signal }) =>
       dial(address, toConnectOptions(address, policy, signal))
     const createListener = transport.createListener.bind(transport)
-    transport.createListener = (options) => harden(createListener(options) as Listener & ListenerInternals)
+    transport.createListener = (options) => {
+      const upgrader = abortingUnreadConnections(options.upgrader)
+      return harden(createListener({ ...options, upgrader }) as Listener & ListenerInternals)
+    }
     return transport
   }
 }
@@ -86,8 +90,23 @@ function prepare(websocket: WebSocket): void {
   websocket.close = (code, data) => (code === ABNORMAL_CLOSURE ? websocket.terminate() : close(code, data))
 }
 
+/**
+ * Aborts a connection whose upgrade has failed while the client does not read. The listener would close it gracefully, and leave
+ * the rejection unhandled if the client then disconnects.
+ */
+function abortingUnreadConnections(upgrader: Upgrader): Upgrader {
+  const upgradeInbound: Upgrader['upgradeInbound'] = (connection, options) =>
+    upgrader.upgradeInbound(connection, options).catch((error: Error) => {
+      if (connection.writableNeedsDrain) connection.abort(error)
+      throw error
+    })
+  return withOverrides(upgrader, { upgradeInbound })
+}
+
 /** Adds the limits that a public listener needs. */
 function harden(listener: Listener & ListenerInternals): Listener {
+  // A failed accept loses only that connection. libp2p removes its error listener once the port is bound.
+  listener.server.on('error', () => {})
   listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
   /** Sockets that have not completed the WebSocket upgrade, keyed by address because TLS wraps the socket object. */
   const pending = new Map<string, Socket>()

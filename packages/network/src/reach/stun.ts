@@ -67,6 +67,8 @@ export async function startStunServer(
   function open(type: 'udp4' | 'udp6', address: string, port: number): Promise<Socket | undefined> {
     const socket = createSocket({ type, ipv6Only: type === 'udp6' })
     socket.on('message', (request, from) => {
+      // Source port 0 means that the sender has no port for an answer (RFC 768), and `send` would throw.
+      if (from.port === 0) return
       const answer = stunBindingResponse(request, from)
       // All senders share one bucket, because a datagram's source address can be spoofed.
       if (answer !== undefined && takeToken()) socket.send(answer, from.port, from.address, () => {})

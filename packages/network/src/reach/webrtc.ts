@@ -1,7 +1,8 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
-import type { DescriptionType } from 'node-datachannel'
+import type { DataChannel, DataChannelInitConfig, DescriptionType } from 'node-datachannel'
 import { withoutFailedWebRTCConnections } from '../patches/components.ts'
+import { ignoreTextMessages } from '../patches/webrtc-messages.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
 import { MAX_WEBRTC_CONNECTIONS, WEBRTC_BACKLOG_BYTES } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
@@ -34,6 +35,14 @@ export async function webRTCTransport(
     override close(): void {
       traffic.end(this)
       super.close()
+    }
+
+    override createDataChannel(label: string, config?: DataChannelInitConfig): DataChannel {
+      return ignoreTextMessages(super.createDataChannel(label, config ?? {}))
+    }
+
+    override onDataChannel(listener: (channel: DataChannel) => void): void {
+      super.onDataChannel((channel) => listener(ignoreTextMessages(channel)))
     }
 
     override onLocalCandidate(listener: (candidate: string, mid: string) => void): void {

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { type ConnectOptions, connectTcpWithFallback, connectTls } from './connect.ts'
 import { proxyFromEnvironment } from './proxy-settings.ts'
@@ -24,7 +23,11 @@ export async function httpGet(url: URL, options: HttpGetOptions): Promise<Incomi
   try {
     const headers = { host: url.host, accept, 'user-agent': 'askee' }
     const sent = request({ createConnection: () => socket, path: url.pathname + url.search, headers, signal })
-    const [response] = (await once(sent.on('error', () => {}).end(), 'response')) as [IncomingMessage]
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      // Node reports neither a response nor an error if the server switches protocols.
+      const onUpgrade = (): void => reject(new Error('the server answers with another protocol than HTTP'))
+      sent.once('response', resolve).once('upgrade', onUpgrade).on('error', reject).end()
+    })
     return response.once('close', () => socket.destroy())
   } catch (error) {
     socket.destroy()

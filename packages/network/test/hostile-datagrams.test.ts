@@ -1,0 +1,194 @@
+import { createSocket, type Socket } from 'node:dgram'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { type EventEmitter, on, once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import ssdp from '@achingbrain/ssdp'
+import { silentLogger, systemRandom } from '@askee/core'
+import { chooseCaseCount, VirtualTime } from '@askee/core/testing'
+import type { Startable } from '@libp2p/interface'
+import { multiaddr } from '@multiformats/multiaddr'
+import fc from 'fast-check'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { expectToSurvive, mutationsOf, watchForCrashes } from '../../core/test/hostile-input.ts'
+import { MDNS_SERVICE } from '../src/defaults.ts'
+import { multicastDiscovery } from '../src/patches/mdns.ts'
+import { createUpnpService, isOnLocalNetwork } from '../src/patches/ssdp.ts'
+import { quietLogger } from '../src/quiet-logger.ts'
+import { probeStunServer, startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
+import { randomNodeId } from './nodes.ts'
+
+const HOST = '127.0.0.1'
+const CASES = chooseCaseCount(500, 20_000)
+
+async function bindSocket(): Promise<Socket> {
+  const socket = createSocket('udp4')
+  onTestFinished(() => void socket.close())
+  await once(socket.bind(0, HOST), 'listening')
+  return socket
+}
+
+/** Returns the UDP socket that `start` creates. */
+async function captureSocket(start: () => Promise<unknown>): Promise<Socket> {
+  const sockets: Socket[] = []
+  const capture = (message: unknown): void => void sockets.push((message as { socket: Socket }).socket)
+  subscribe('udp.socket', capture)
+  await start().finally(() => unsubscribe('udp.socket', capture))
+  expect(sockets).toHaveLength(1)
+  return sockets[0] as Socket
+}
+
+describe('STUN', () => {
+  const REQUEST = Buffer.from(`000100002112a442${'01'.repeat(12)}`, 'hex')
+
+  async function startServer() {
+    const clock = new VirtualTime()
+    const server = await captureSocket(async () =>
+      onTestFinished(await startStunServer([`/ip4/${HOST}/tcp/0`], { clock, logger: silentLogger })),
+    )
+    const client = await bindSocket()
+    const send = (bytes: Uint8Array): void => client.send(bytes, server.address().port, HOST)
+    const expectAnswer = async (): Promise<void> => {
+      await clock.advance(1000)
+      const request = Buffer.concat([REQUEST.subarray(0, 8), systemRandom.bytes(12)])
+      send(request)
+      const expected = stunBindingResponse(request, client.address())
+      for await (const [answer] of on(client, 'message')) if (expected?.equals(answer)) return
+    }
+    return { server, send, expectAnswer }
+  }
+
+  it('NET-5 the server still answers after a request from source port 0', async () => {
+    const { server, expectAnswer } = await startServer()
+    // Sending from port 0 needs a raw socket, so the test delivers the datagram as Node does.
+    server.emit('message', REQUEST, { address: HOST, family: 'IPv4', port: 0, size: REQUEST.length })
+    await expectAnswer()
+  })
+
+  it('NET-5 the server still answers after any datagram', async () => {
+    const { send, expectAnswer } = await startServer()
+    await expectToSurvive(mutationsOf(REQUEST), CASES, async (bytes) => {
+      send(bytes)
+      await expectAnswer()
+    })
+  })
+
+  it('NET-5 a probe still accepts its answer after any datagram', async () => {
+    const server = await bindSocket()
+    const parts = { timers: new VirtualTime(), random: systemRandom }
+    const answers = mutationsOf(stunBindingResponse(REQUEST, server.address()) as Buffer)
+    await expectToSurvive(answers, CASES, async (bytes) => {
+      const probe = probeStunServer(`${HOST}:${server.address().port}`, parts)
+      const [request, from] = await once(server, 'message')
+      for (const answer of [bytes, stunBindingResponse(request, from) as Buffer])
+        server.send(answer, from.port, HOST)
+      expect(await probe).toBe(true)
+    })
+  })
+})
+
+it('NET-5 mDNS still answers after any datagram', async () => {
+  const [client, peerId, clock] = [await bindSocket(), randomNodeId(), new VirtualTime()]
+  const reserved = createSocket('udp4')
+  await once(reserved.bind(0, HOST), 'listening')
+  const { port } = reserved.address()
+  await once(reserved.close(), 'close')
+  const address = '/ip4/127.0.0.1/tcp/4001'
+  const components = {
+    peerId,
+    logger: quietLogger(),
+    addressManager: { getAddresses: () => [multiaddr(`${address}/p2p/${peerId}`)] },
+    transportManager: { getAddrs: () => [multiaddr(address)] },
+  }
+  const create = multicastDiscovery({ clock, onMulticast: () => {} }, port)
+  const discovery = create(components as never) as unknown as Startable
+  // With loopback as its multicast group, the node receives its own queries and responses.
+  Object.assign(discovery, { ip: HOST })
+  const socket = await captureSocket(async () => discovery.start())
+  onTestFinished(() => discovery.stop())
+  const samples: Buffer[] = []
+  for await (const [bytes] of on(socket, 'message')) if (samples.push(bytes) === 2) break
+  const [query, response] = samples as [Buffer, Buffer]
+  expect(String(response)).toContain(peerId)
+  // The name of the responder, whose own responses are ignored.
+  const foreign = Buffer.from(response)
+  foreign.fill('x', ...[0, 63].map((at) => at + foreign.indexOf(63, 12 + MDNS_SERVICE.length) + 1))
+  const { mdns } = discovery as unknown as { mdns: EventEmitter }
+
+  await expectToSurvive(mutationsOf(query, response, foreign), CASES, async (bytes) => {
+    await clock.advance(10_000)
+    client.send(bytes, port, HOST)
+    client.send(query, port, HOST)
+    const [{ answers }] = await once(mdns, 'response')
+    if (!String(answers.at(-1)?.data).includes(peerId)) await once(mdns, 'response')
+  })
+})
+
+describe("UPnP's search for a router", () => {
+  const open = async (port: number) => {
+    await createUpnpService()
+    return ssdp({ cache: false, sockets: [{ type: 'udp4', bind: { address: HOST, port } }] })
+  }
+  const FIELDS = 'ST: router\r\nNT: router\r\nNTS: ssdp:alive\r\nUSN: one'
+  const ANSWER = `HTTP/1.1 200 OK\r\nCACHE-CONTROL: max-age=60\r\n${FIELDS}`
+
+  async function startSearch() {
+    const router = createServer((_, response) => response.end('<root><name>router</name></root>'))
+    await once(router.listen(0, HOST), 'listening')
+    onTestFinished(() => void router.close().closeAllConnections())
+    const location = `\r\nLOCATION: http://${HOST}:${(router.address() as AddressInfo).port}/`
+    const search = await open(0)
+    onTestFinished(() => search.stop())
+    return {
+      search,
+      location,
+      socket: search.sockets[0] as Socket,
+      events: search as unknown as EventEmitter,
+    }
+  }
+
+  it('NET-5 still finds one after any datagram', async () => {
+    const { search, location, socket } = await startSearch()
+    const client = await bindSocket()
+    const lines = ['HTTP/1.1 200 OK', 'NOTIFY * HTTP/1.1', 'M-SEARCH * HTTP/1.1', 'OTHER * HTTP/1.1']
+    const datagrams = mutationsOf(ANSWER, ...lines.map((line) => `${line}\r\n${FIELDS}`))
+    // The location is not mutated, so that only the test's own server is contacted.
+    const locations = fc.constantFrom(location, '', '\r\nLOCATION: 5')
+    await expectToSurvive(fc.tuple(datagrams, locations), CASES / 5, async ([bytes, last]) => {
+      const found = Promise.withResolvers<void>()
+      const onFound = ({ uniqueServiceName }: { uniqueServiceName: string }) =>
+        uniqueServiceName === 'one more' && found.resolve()
+      search.on('service:discover', onFound)
+      client.send([bytes, last], socket.address().port, HOST)
+      client.send(`${ANSWER} more${location}`, socket.address().port, HOST)
+      await found.promise
+      search.off('service:discover', onFound)
+    })
+  })
+
+  it('NET-5 ignores a sender or a location outside the local network', async () => {
+    const { location, socket, events } = await startSearch()
+    const accepted: string[] = []
+    // Without the library's listener, no location is contacted.
+    events.removeAllListeners('ssdp:search-response')
+    events.on('ssdp:search-response', ({ USN }) => accepted.push(USN))
+    const receive = (address: string, text: string) => socket.emit('message', Buffer.from(text), { address })
+    receive('20.0.0.1', `${ANSWER} far sender${location}`)
+    receive(HOST, `${ANSWER} far location\r\nLOCATION: http://20.0.0.1/`)
+    receive(HOST, `${ANSWER} named location\r\nLOCATION: http://router.invalid/`)
+    receive(HOST, `${ANSWER}${location}`)
+    expect(accepted).toEqual(['one'])
+  })
+
+  it('NET-5 accepts a public address on the subnet of an adapter', () => {
+    const hosts = ['2a10:b0::1', '2a10:b1::1', 'fe80::1%eth0', '192.168.0.1', '20.0.0.1', '20.0.1.1']
+    const local = hosts.filter((host) => isOnLocalNetwork(host, ['2a10:b0::7/64', '20.0.0.7/24']))
+    expect(local).toEqual(['2a10:b0::1', 'fe80::1%eth0', '192.168.0.1', '20.0.0.1'])
+  })
+
+  it('NET-1 fails without ending the process if its port is taken', async () => {
+    const expectNoCrash = watchForCrashes()
+    await expect(open((await bindSocket()).address().port)).rejects.toThrow(/EADDRINUSE|EACCES/)
+    await expectNoCrash()
+  })
+})
