@@ -53,7 +53,7 @@ async function exchange(to: FleetServerConnection, path: string, body: string, s
       const headers = { host: to.at, 'content-type': 'application/json', 'content-length': utf8(body).length }
       httpRequest({ createConnection: () => socket, method: 'POST', path, headers, signal })
         .once('response', resolve)
-        .once('error', reject)
+        .on('error', reject)
         .end(body)
     })
     const parts: Uint8Array[] = []
@@ -90,7 +90,7 @@ async function open(to: FleetServerConnection, signal: AbortSignal): Promise<TLS
   const socket = connect({ socket: transport, secureContext, rejectUnauthorized: false })
   signal.addEventListener('abort', () => socket.destroy(new Error('no answer in time')), { once: true })
   await new Promise<void>((resolve, reject) => {
-    socket.once('secureConnect', resolve).once('error', reject)
+    socket.once('secureConnect', resolve).on('error', reject)
   })
   const key = socket.getPeerX509Certificate()?.publicKey
   const presented = key?.asymmetricKeyType === 'ed25519' ? key.export({ format: 'jwk' }).x : undefined

@@ -129,6 +129,7 @@ export async function serveFleet(
     const message = `The service cannot listen at ${host}:${port} (${fileErrorReason(cause)}): another program uses this port, or you cannot bind this address. Choose another with --listen.`
     throw new AskeeError('fleet/cannot-listen', message, {}, { cause })
   })
+  server.server.on('error', (error) => logger.warn({ error: errorText(error) }, 'accept failed'))
   const stopRenewing = systemTimers.every(RENEWAL_INTERVAL, () => {
     tlsOptions().then(
       (context) => server.server.setSecureContext(context),

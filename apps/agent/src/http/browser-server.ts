@@ -118,6 +118,7 @@ export function createBrowserServer(
       server.once('error', reject)
       server.listen({ host: '127.0.0.1', port: wanted }, () => {
         server.off('error', reject)
+        server.on('error', (error) => components.logger.warn({ error: errorText(error) }, 'accept failed'))
         servers.push(server)
         resolve((server.address() as AddressInfo).port)
       })

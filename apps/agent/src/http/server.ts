@@ -79,6 +79,9 @@ export function createControlServer(
     async start(signal) {
       if (process.platform !== 'win32') await removeStaleSocket(socket)
       await server.listen({ path: socket })
+      server.server.on('error', (error) =>
+        components.logger.warn({ error: errorText(error) }, 'accept failed'),
+      )
       // Until now, the umask and the private folder have kept other users out.
       if (process.platform !== 'win32') await chmod(socket, 0o600)
       else await writeFile(marker, '').catch(warn)
