@@ -1,6 +1,6 @@
 /**
  * The maintainers' release tool: manages signing keys and the repository that `askee update` reads (docs/operators/updates.md).
- * `npm run release -- keys|passphrase|root|publish|sign …`
+ * `npm run release -- keys|passphrase|root|outdated|publish|sign …`
  */
 import { parseArgs } from 'node:util'
 import { readSecretFile, unlockWithPassphraseFile } from '@askee/agent'
@@ -13,10 +13,12 @@ import {
   signAndPublish,
   unlockReleaseKeys,
 } from '@askee/updates/maintain'
+import { checkPinnedDependencies } from './outdated.ts'
 
 const USAGE = `npm run release -- keys FOLDER --passphrase-file FILE
 npm run release -- passphrase FOLDER --passphrase-file FILE --new-passphrase-file FILE
 npm run release -- root REPOSITORY --keys FOLDER [--keys FOLDER-OF-BEFORE] --passphrase-file FILE [--place ADDRESS]
+npm run release -- outdated
 npm run release -- publish REPOSITORY PACKAGE… --notes TEXT --keys FOLDER --passphrase-file FILE
 npm run release -- sign REPOSITORY --keys FOLDER --passphrase-file FILE
 `
@@ -40,6 +42,12 @@ async function main(): Promise<void> {
     },
   })
   const [command, folder, ...files] = positionals
+  if (command === 'outdated') {
+    const { text, isCurrent } = await checkPinnedDependencies()
+    process.stdout.write(text)
+    process.exitCode = isCurrent ? 0 : 1
+    return
+  }
   const passphraseFile = values['passphrase-file']
   if (folder === undefined || passphraseFile === undefined) return usage()
   const next = values['new-passphrase-file']
@@ -65,6 +73,7 @@ async function main(): Promise<void> {
   const rings = await Promise.all(values.keys.map(open))
   const [first] = rings
   if (first === undefined) return usage()
+  if (command === 'publish') await warnOfNewerPatches()
   const workshop = { folder, keys: rings.flatMap(({ keys }) => keys), now: systemClock.now() }
   if (command === 'root') proposeRoot(workshop, first.publicKeys, values.place)
   else if (command === 'publish') proposeRelease(workshop, files, values.notes)
@@ -75,6 +84,15 @@ async function main(): Promise<void> {
       ? `${folder} is signed and up to date\n`
       : `${folder} waits for signatures of: ${waiting.join(', ')}. Whoever has such keys runs: npm run release -- sign\n`,
   )
+}
+
+/** Never stops a release, which may be urgent, or signed on a computer without a network. */
+async function warnOfNewerPatches(): Promise<void> {
+  process.stderr.write('Checking the pinned dependencies for newer patches…\n')
+  const { text } = await checkPinnedDependencies().catch((error: unknown) => ({
+    text: `The pinned dependencies could not be checked: ${errorText(error)}\n`,
+  }))
+  process.stderr.write(text)
 }
 
 function usage(): void {
