@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { pathOf, type Sources, topicOf } from './topics.ts'
 
-export { findTopics, pathOf } from './topics.ts'
+export { findTopics } from './topics.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 

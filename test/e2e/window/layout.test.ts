@@ -89,7 +89,7 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
         newcomer,
         ['now', `consent/${asked}`, `prompt/${asked}`, 'prompt/no-code', 'prompt/no-screen'],
       ],
-      ['volunteer', volunteer, [...ofVolunteer, `consent/${granted}`, `prompt/${granted}`]],
+      ['volunteer', volunteer, [...ofVolunteer, 'help', `consent/${granted}`, `prompt/${granted}`]],
       ['project', project, [...ofProject, ...(await runJob(project)), `volunteer/${volunteer.node}`]],
     ]
   })
@@ -131,14 +131,14 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     await expectAllTextVisible(page, `${locale}-invitation`)
   })
 
-  it('DSH-1 gives a volunteer six menu entries, whose tabs lead to all other screens', async () => {
+  it('DSH-1 gives a volunteer seven menu entries, whose tabs lead to all other screens', async () => {
     const [, volunteer, screens] = tours[1]!
     const page = await openDashboardPage(volunteer, browser)
     const linksIn = (selector: string): Promise<string[]> =>
       page.evaluate(`[...document.querySelectorAll('${selector} a')].map(({ hash }) => hash.slice(1))`)
     await page.waitForSelector('.tabs')
     const reached = await linksIn('#screens')
-    expect(reached).toHaveLength(6)
+    expect(reached).toHaveLength(7)
     reached.push(...(await linksIn('.tabs')))
     await page.evaluate("location.hash = 'audit'")
     await page.waitForSelector('.log td:has-text("Reef Atlas")')

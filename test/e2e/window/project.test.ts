@@ -113,6 +113,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
       'Simulation',
       'Diagnostics',
       'Settings',
+      'Help',
     ])
     expect(await page.getByRole('link', { name: 'Watch a simulation' }).getAttribute('href')).toBe(
       '#simulation',
