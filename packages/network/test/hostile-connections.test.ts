@@ -196,24 +196,28 @@ it.for(['local', 'public'] as const)(
     const address = fc
       .array(fc.constantFrom(...parts), { maxLength: 5 })
       .map((all) => multiaddr(all.join('')).bytes)
-    let reserving = Promise.withResolvers<Stream>()
-    await relay.handle(HOP, (stream) => reserving.resolve(stream))
+    let reserving = Promise.withResolvers<[Stream, Connection]>()
+    await relay.handle(HOP, (stream, connection) => {
+      if (connection.status === 'open') reserving.resolve([stream, connection])
+    })
     const expiry = Uint8Array.of(8, 255, 255, 255, 255, 15)
     await expectToSurvive(fc.array(address, { maxLength: 4 }), CASES / 8, async (addresses) => {
-      reserving = Promise.withResolvers()
       await eventually(() => victim.dial(own))
       const reservation = field(3, expiry, ...addresses.map((bytes) => field(2, bytes)))
-      const stream = await reserving.promise
+      const [stream, connection] = await reserving.promise
       stream.send(prefixed(field(1, 2), reservation, field(5, 100)))
       await stream.close()
-      const connection = relay.getConnections()[0] as Connection
       const push = await connection.newStream('/ipfs/id/push/1.0.0')
       push.send(prefixed(...addresses.flatMap((bytes) => [field(2, bytes), field(4, bytes)])))
       await push.close()
       await relay.services.ping.ping(connection.remotePeer)
       victim.addresses()
-      connection.abort(new Error('done'))
-      await eventually(() => victim.peers().length === 0)
+      // The node may dial its relay again at once.
+      reserving = Promise.withResolvers()
+      const disconnected = Promise.withResolvers<void>()
+      const unsubscribe = victim.onPeer(() => disconnected.resolve())
+      for (const one of relay.getConnections()) one.abort(new Error('done'))
+      await disconnected.promise.finally(unsubscribe)
     })
   },
 )
