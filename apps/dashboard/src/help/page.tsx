@@ -37,6 +37,7 @@ function show(part: Content): ComponentChildren {
   if (typeof part === 'string') return part
   const { tag, target = '', start } = part
   if (tag === 'img') return <img src={`/${target}`} alt={part.children.join('')} />
+  if (tag === 'code') return showCode(part.children.join(''))
   const children = part.children.map(show)
   if (tag === 'a') return showLink(target, children)
   if (tag !== 'table') return createElement(tag, { start }, children)
@@ -50,6 +51,12 @@ function show(part: Content): ComponentChildren {
       </table>
     </div>
   )
+}
+
+/** Puts each option into a span, so that no line breaks at its hyphens. */
+function showCode(text: string): JSX.Element {
+  const parts = text.split(/(\B--[\w-]+)/)
+  return <code>{parts.map((part, index) => (index % 2 === 0 ? part : <span key={index}>{part}</span>))}</code>
 }
 
 function showLink(target: string, text: ComponentChildren[]): ComponentChildren {
