@@ -21,6 +21,8 @@ packages=(
   emboss prometheus apparmor
   # Compilers for WebAssembly
   clang lld f2c flang-19 wasi-libc libclang-rt-dev-wasm32 libc++-dev-wasm32 rustc libstd-rust-dev-wasm32
+  # What the programs of each release call
+  jq curl python3-venv
   # Build systems, and the tools of the benchmarks
   autoconf cmake meson dpkg-dev gcc g++ libc6-dev make parallel tcl
 )

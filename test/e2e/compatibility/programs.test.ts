@@ -1,0 +1,92 @@
+/** Runs users' programs of every release against the current code. See programs/README.md. */
+import { execFileSync, spawn } from 'node:child_process'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { basename, delimiter, dirname, extname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  TEST_CONSENT_PURPOSE,
+  waitForCondition,
+} from '../../fixtures/mesh.ts'
+import { compileModules } from '../../fixtures/modules.ts'
+import { buildReleasedVersion } from '../../fixtures/released.ts'
+
+const ROOT = join(import.meta.dirname, '../../..')
+const CACHE = join(ROOT, 'node_modules/.cache/askee')
+const FOLDER = join(import.meta.dirname, 'programs')
+const PROGRAMS = globSync('*/*', { cwd: FOLDER }).sort()
+const INTERPRETERS: Readonly<Record<string, string>> = {
+  '.sh': 'bash',
+  '.py': 'python3',
+  '.mts': process.execPath,
+}
+const PYTHON_PACKAGES = [
+  'scikit-learn==1.9.1; python_version >= "3.11"',
+  'scikit-learn==1.6.1; python_version < "3.11"',
+]
+
+it('OPS-7 the current version has programs', () => {
+  const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  expect(PROGRAMS.map(dirname)).toContain(version)
+})
+
+describe('programs of each release', () => {
+  const mesh = new AgentMeshFixture()
+  const at = (...parts: string[]): string => join(mesh.directory, ...parts)
+  let env: NodeJS.ProcessEnv
+
+  beforeAll(async () => {
+    const release = process.env.ASKEE_RELEASE
+    const main = release === undefined ? ASKEE_BIN_PATH : buildReleasedVersion(release).main
+    const checkout = join(main, '../../../..')
+    for (const name of ['bin', 'node_modules', 'files']) mkdirSync(at(name))
+    writeFileSync(at('bin/askee'), `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 })
+    symlinkSync(join(checkout, 'apps/cli'), at('node_modules/askee'))
+    execFileSync('clang', ['--target=wasm32-wasi', '-o', at('files/task.wasm'), join(FOLDER, 'task.c')])
+    const modules = await compileModules(['echo'])
+    cpSync(modules.path('echo'), at('files/echo.wasm'))
+    modules.remove()
+    env = {
+      ...process.env,
+      PATH: [at('bin'), installPythonPackages(), process.env.PATH].join(delimiter),
+      PYTHONPATH: join(checkout, 'packages/python/src'),
+      PYTHONPYCACHEPREFIX: join(CACHE, 'programs-bytecode'),
+      ASKEE_CACHE: join(CACHE, `programs-cache${release ?? ''}`),
+      XDG_DATA_HOME: mesh.directory,
+      PURPOSE: TEST_CONSENT_PURPOSE,
+      VOLUNTEER: at('volunteer'),
+    }
+
+    // With that `XDG_DATA_HOME`, the folder `askee` is the default agent's.
+    const requester = await mesh.start('askee', [], [], main)
+    const volunteer = await mesh.start('volunteer', requester.addresses, [], main)
+    await grantTestConsent(volunteer, requester, { ramMbMax: 4096, storageGbMax: 2 })
+    await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
+    await waitForCondition('peers', async () => (await requester.client.status()).peers.length > 0)
+  })
+  afterAll(() => mesh.stop())
+
+  it.concurrent.each(PROGRAMS)('OPS-7 %s works', async (program) => {
+    const [cwd, name] = [at('programs', program), basename(program)]
+    cpSync(at('files'), cwd, { recursive: true })
+    cpSync(join(FOLDER, program), join(cwd, name))
+    const interpreter = INTERPRETERS[extname(name)] ?? expect.fail(`${name} is in no known language`)
+    const child = spawn(interpreter, [name], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
+    const { code, stdout, stderr } = await waitForCommandExit(child)
+    expect(code, stdout + stderr).toBe(0)
+  })
+})
+
+/** Returns the `bin` folder of a virtual environment. Askee downloads its Python runtime with that pip too. */
+function installPythonPackages(): string {
+  const bin = join(CACHE, 'programs-python/bin')
+  if (!existsSync(join(bin, 'pip'))) execFileSync('python3', ['-m', 'venv', '--clear', dirname(bin)])
+  execFileSync(
+    join(bin, 'python3'),
+    ['-m', 'pip', 'install', '--quiet', '--no-compile', ...PYTHON_PACKAGES],
+    { stdio: 'pipe' },
+  )
+  return bin
+}
