@@ -63,7 +63,7 @@ function compareGeneratedTasks(armNode: string): void {
   const script = `
     const { traceGeneratedTask } = await import(process.argv[1])
     for (const seed of [${seeds}]) console.log(traceGeneratedTask(seed, seed % 2 === 0 ? 'stress' : true))`
-  const steps = import.meta.resolve('../../packages/wasm/test/support/steps.ts')
+  const steps = import.meta.resolve('../../../packages/wasm/test/support/steps.ts')
   const traces = execFileSync(armNode, ['--input-type=module', '-e', script, steps], { encoding: 'utf8' })
   assert.deepEqual(
     traces.trim().split('\n'),
