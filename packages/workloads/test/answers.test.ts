@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { runWorkloadPlan, WORKLOADS, type WorkloadSize } from '../src/index.ts'
 import { runModule } from './host.ts'
@@ -9,6 +10,11 @@ describe.each([...WORKLOADS.values()])('$name', (workload) => {
     expect(campaign.largestRound).toBeLessThanOrEqual(size === 'small' ? 4 : 16)
     expect(campaign.largestOutput).toBeLessThanOrEqual(workload.resources.outputBytes)
   })
+
+  for (const size of chooseCaseCount<WorkloadSize[]>([], ['full']))
+    it('SIM-1 gives its known answer at full size', { timeout: 1_200_000 }, async () => {
+      expect((await run(size)).answer).toBe(workload.expected(size))
+    })
 
   it('CMP-1 generates the same inputs every time', async () => {
     const [one, other] = [workload.plan('small').next(), workload.plan('small').next()]
