@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { AgentMeshFixture, waitForCondition } from '../../fixtures/mesh.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, RELEASES_TO_TRY, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
-it.skipIf(releasedVersionSkipReason() !== undefined).for(Object.entries(RECENT_RELEASES))(
+it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
   "NET-9 %s and an agent with a STUN server accept each other's links and codes",
   async ([, commit]) => {
     const released = buildReleasedVersion(commit)

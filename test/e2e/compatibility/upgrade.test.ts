@@ -1,7 +1,6 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
-import { chooseCaseCount } from '@askee/core/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { ASKEE_BIN_PATH, startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
 import {
@@ -11,10 +10,8 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, RELEASES_TO_TRY, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
-/** CI upgrades from the last release only. first-release.test.ts takes the first one's data through every migration. */
-const RELEASES = Object.entries(RECENT_RELEASES).slice(chooseCaseCount(-1, 0))
 const WORK = { purpose: TEST_CONSENT_PURPOSE, kind: 'scientific-compute', f: 1 } as const
 const INPUTS = Array.from({ length: 20 }, (_, i) => btoa(`input ${i}`))
 
@@ -44,7 +41,7 @@ async function startWindowJob(client: ControlClient, program: string): Promise<s
   return id
 }
 
-it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES)(
+it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
   'STO-2 CMP-2 campaigns, a job and an output folder that %s began finish after an upgrade',
   async ([release, commit]) => {
     const released = buildReleasedVersion(commit)

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { chooseCaseCount } from '@askee/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { waitForCommandExit } from '../../fixtures/askee.ts'
 import { packPackage } from '../../fixtures/package.ts'
@@ -52,7 +53,7 @@ describe.skipIf(pythonTestSkipReason() !== null)('the documented example', () =>
 
   it.for([
     { command: 'make', file: 'Makefile', language: 'make' },
-    { command: 'snakemake --cores 1', file: 'Snakefile', language: 'python' },
+    ...chooseCaseCount([], [{ command: 'snakemake --cores 1', file: 'Snakefile', language: 'python' }]),
   ])('CMP-9 for $command keeps the good parts when one fails', async ({ command, file, language }) => {
     const { cwd, write, run } = await createFolder(language)
     if (language === 'python') {
@@ -75,7 +76,7 @@ describe.skipIf(pythonTestSkipReason() !== null)('the documented example', () =>
     expect(readFileSync(join(cwd, 'summary.txt'), 'utf8')).toBe('4\n5\n9\n')
   })
 
-  it.for(['the packed file', 'a git URL'])(
+  it.for(['the packed file', ...chooseCaseCount([], ['a git URL'])])(
     'CLI-2 for TypeScript type-checks and runs from %s',
     async (source) => {
       const { cwd, write, run } = await createFolder(source.replaceAll(' ', '-'))
