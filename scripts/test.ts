@@ -7,9 +7,11 @@
  *
  * `--record` updates the recorded durations.
  */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { freshBundle } from '../apps/cli/bin/bundle.js'
 import { listPassedFiles, locateProgressFile } from '../test/runner/progress.ts'
 
 /** Receives what the tests and their programs write to standard error. It is printed only after a failure. */
@@ -31,6 +33,9 @@ else fail(`npm test takes no ${command}. To run single files, use: npx vitest ru
 
 async function build(): Promise<void> {
   await run('build', [process.execPath, 'scripts/build.ts', '--all', '--quiet'])
+  // The build only warns about these, because Askee still starts without them.
+  if (isCi && (freshBundle() === undefined || existsSync('packages/workloads/build/failed.txt')))
+    fail('CI needs the bundle and every workload, but one was not built', 1)
   // Only CI requires Rust. Elsewhere, the tests that need these programs are skipped without it.
   if (!isCi && (process.env.ASKEE_NATIVE === 'skip' || !existsSync('native-sandbox/target/release'))) return
   const flags = ['--escape', '--quiet', ...(isCi ? [] : ['--optional'])]
@@ -62,8 +67,10 @@ async function soak(): Promise<void> {
 /** Runs the platform's own program, or else its test files. */
 async function testPlatform([name = '', ...rest]: readonly string[]): Promise<void> {
   const names = readdirSync('test/platform').filter((entry) => !entry.includes('.'))
-  if (!names.includes(name)) fail(`Usage: npm run test:platform -- ${names.join('|')} [ARGUMENT…]`, 2)
-  const folder = `test/platform/${name}/`
+  // Up to 0.5.0, `test:suite` also ran the escape suite.
+  if (![...names, 'escape'].includes(name))
+    fail(`Usage: npm run test:platform -- ${names.join('|')} [ARGUMENT…]`, 2)
+  const folder = name === 'escape' ? 'test/escape/' : `test/platform/${name}/`
   await build()
   if (existsSync(`${folder}main.ts`)) await run(name, [process.execPath, `${folder}main.ts`, ...rest])
   else if (existsSync(`${folder}main.sh`)) await run(name, ['sh', `${folder}main.sh`, ...rest])

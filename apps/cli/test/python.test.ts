@@ -38,10 +38,8 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   })
 
   it.each([
-    ['decodes results as plain data, without running code', 'test_answers'],
     ['sends a function together with its dependencies', 'test_shipping'],
     ['runs calls as a process pool would', 'test_pool'],
-    ["compares results with the researcher's own Python", 'test_comparison'],
     ["caches a snapshot of a job's imports", 'test_snapshot'],
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
     ['CMP-23 sends files, models and packages', 'test_travel'],
@@ -49,7 +47,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
-    expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)
+    expect(stderr).toMatch(/Ran [1-9]\d* tests.*\nOK\n$/s)
   })
 
   it('CMP-9 updates a result that it has already returned if the campaign later corrects that result', async () => {

@@ -29,8 +29,8 @@ pub const FAULT: u8 = 10;
 const LOAD: u8 = 2;
 const CHUNK: usize = 64 * 1024;
 
-/// The environment variable that turns skipped tests into failures. The tests in test/native set
-/// it.
+/// The environment variable that turns skipped tests into failures. The tests in
+/// test/e2e/sandbox set it.
 const EVERYTHING: &str = "ASKEE_TEST_EVERYTHING";
 
 /// Reports a skipped test. It writes directly to stderr, because the harness discards `eprintln!` output of

@@ -14,7 +14,7 @@ const SCANNER = `
   parentPort.once('message', () => setTimeout(closeSync, 300, file))
   parentPort.postMessage('locked')`
 /** Only Windows locks open files. `npm run test:platform -- windows` runs these tests under Wine. */
-const itOnWindows = it.runIf(process.platform === 'win32')
+const hasNoLocks = process.platform !== 'win32'
 
 let folder: string
 const at = (name: string): string => join(folder, name)
@@ -35,7 +35,8 @@ describe.each([
   ['renameWithRetry', renameWithRetry],
   ['renameWithRetrySync', async (from: string, to: string) => renameWithRetrySync(from, to)],
 ])('%s', (_name, rename) => {
-  itOnWindows.each(['source', 'target'])('CLI-1 waits for a briefly locked %s', async (name) => {
+  it.for(['source', 'target'])('CLI-1 waits for a briefly locked %s', async (name, { skip }) => {
+    skip(hasNoLocks, 'only for Windows')
     const scanner = await lock(name)
     expect(() => renameSync(at('source'), at('target'))).toThrow(/EBUSY|EPERM/)
     scanner.postMessage('release')
@@ -50,7 +51,8 @@ describe.each([
   })
 })
 
-itOnWindows('CLI-1 gives up on a lasting lock, names the cause and loses neither file', async () => {
+it('CLI-1 gives up on a lasting lock, names the cause and loses neither file', async ({ skip }) => {
+  skip(hasNoLocks, 'only for Windows')
   const scanner = await lock('target')
   let failure: unknown
   try {

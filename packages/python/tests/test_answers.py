@@ -1,4 +1,4 @@
-"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:platform -- python`."""
+"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:e2e`."""
 
 import array
 import collections

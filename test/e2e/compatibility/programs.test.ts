@@ -1,6 +1,7 @@
 /** Runs users' programs of every release against the current code. See programs/README.md. */
+
 import { execFileSync, spawn } from 'node:child_process'
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, dirname, extname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
@@ -12,6 +13,7 @@ import {
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
 import { buildReleasedVersion } from '../../fixtures/released.ts'
+import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const CACHE = join(ROOT, 'node_modules/.cache/askee')
@@ -22,10 +24,6 @@ const INTERPRETERS: Readonly<Record<string, string>> = {
   '.py': 'python3',
   '.mts': process.execPath,
 }
-const PYTHON_PACKAGES = [
-  'scikit-learn==1.9.1; python_version >= "3.11"',
-  'scikit-learn==1.6.1; python_version < "3.11"',
-]
 
 it('OPS-7 the current version has programs', () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
@@ -50,7 +48,7 @@ describe('programs of each release', () => {
     modules.remove()
     env = {
       ...process.env,
-      PATH: [at('bin'), installPythonPackages(), process.env.PATH].join(delimiter),
+      PATH: [at('bin'), installScientificPython(), process.env.PATH].join(delimiter),
       PYTHONPATH: join(checkout, 'packages/python/src'),
       PYTHONPYCACHEPREFIX: join(CACHE, 'programs-bytecode'),
       ASKEE_CACHE: join(CACHE, `programs-cache${release ?? ''}`),
@@ -78,15 +76,3 @@ describe('programs of each release', () => {
     expect(code, stdout + stderr).toBe(0)
   })
 })
-
-/** Returns the `bin` folder of a virtual environment. Askee downloads its Python runtime with that pip too. */
-function installPythonPackages(): string {
-  const bin = join(CACHE, 'programs-python/bin')
-  if (!existsSync(join(bin, 'pip'))) execFileSync('python3', ['-m', 'venv', '--clear', dirname(bin)])
-  execFileSync(
-    join(bin, 'python3'),
-    ['-m', 'pip', 'install', '--quiet', '--no-compile', ...PYTHON_PACKAGES],
-    { stdio: 'pipe' },
-  )
-  return bin
-}

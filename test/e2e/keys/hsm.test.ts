@@ -128,14 +128,13 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
         const trust = ['-CAfile', at('root.pem'), '-untrusted', at('intermediate.pem')]
         return openssl('verify', ...trust, '-crl_check_all', '-CRLfile', lists, pem)
       }
-      const hasOpenssl = openssl('version') !== 'not installed'
-      if (hasOpenssl) expect(seenByOpenssl()).toContain(`${pem}: OK`)
+      expect(seenByOpenssl()).toContain(`${pem}: OK`)
 
       await json('authority', 'revoke', house, issued.serial, 'compromised', ...token)
       expect((await verify()).error.code).toBe('certificate/revoked')
       await json('authority', 'lists', house, ...token)
       expect((await verify()).error.code).toBe('certificate/revoked')
-      if (hasOpenssl) expect(seenByOpenssl()).toContain('certificate revoked')
+      expect(seenByOpenssl()).toContain('certificate revoked')
 
       // If the directory is lost, the operator can explicitly recover it from the token and the published files.
       for (const name of ['root', 'intermediate', 'root-list', 'intermediate-list']) {
@@ -163,13 +162,11 @@ describe.skipIf(missing !== undefined)(`askee with a token (${missing ?? 'SoftHS
       const seen = (file: string) => unplugged(() => json('authority', 'verify', second, file))
       expect((await seen(older)).error.code).toBe('certificate/intermediate-revoked')
       expect(await seen(newer)).toMatchObject({ node: node.node })
-      if (hasOpenssl) {
-        const all = ['root-list', 'intermediate-list', 'intermediate-2-list']
-        writeFileSync(lists, all.map((name) => readFileSync(join(second, `${name}.pem`))).join(''))
-        const trust = ['-CAfile', join(second, 'root.pem'), '-crl_check_all', '-CRLfile', lists]
-        expect(openssl('verify', ...trust, '-untrusted', older, older)).toContain('certificate revoked')
-        expect(openssl('verify', ...trust, '-untrusted', newer, newer)).toContain(`${newer}: OK`)
-      }
+      const all = ['root-list', 'intermediate-list', 'intermediate-2-list']
+      writeFileSync(lists, all.map((name) => readFileSync(join(second, `${name}.pem`))).join(''))
+      const trust = ['-CAfile', join(second, 'root.pem'), '-crl_check_all', '-CRLfile', lists]
+      expect(openssl('verify', ...trust, '-untrusted', older, older)).toContain('certificate revoked')
+      expect(openssl('verify', ...trust, '-untrusted', newer, newer)).toContain(`${newer}: OK`)
     },
     DEADLINE_MS,
   )

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { type Fuel, utf8 } from '@askee/core'
+import { chooseCaseCount } from '@askee/core/testing'
 import { locateNativeBinaries } from '@askee/sandbox'
 import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { describe, expect, it } from 'vitest'
@@ -16,6 +17,14 @@ const LIMITS = {
 }
 const TEXT = utf8(Array.from({ length: 2000 }, (_, index) => `${index % 97}.5 word${index % 89}\n`).join(''))
 const SCRIPT = readFileSync(new URL('../../../packages/wasi/test/programs/words.py', import.meta.url))
+
+/** Each with its number of stops. Every stop compiles the program on both engines. */
+const PROGRAMS = [
+  ['words.c', 5],
+  ['words.cpp', 3],
+  ['words.rs', 3],
+  ['words.go', 1],
+] as const
 
 describe.skipIf('missing' in locateNativeBinaries())(
   'a WASI program that is interrupted at random points',
@@ -40,12 +49,7 @@ describe.skipIf('missing' in locateNativeBinaries())(
       ).toBeGreaterThan(0)
     }
 
-    it.for([
-      ['words.c', 5],
-      ['words.cpp', 3],
-      ['words.rs', 3],
-      ['words.go', 1],
-    ] as const)(
+    it.for(PROGRAMS.slice(0, chooseCaseCount(1, PROGRAMS.length)))(
       'WSM-7 resumes on the other engine with the same output and fuel: %s',
       async ([source, stops], { skip }) => {
         const programs = compileNativeAndWasi(source)
@@ -55,12 +59,15 @@ describe.skipIf('missing' in locateNativeBinaries())(
       },
     )
 
-    it('WSM-7 resumes on the other engine with the same output and fuel: CPython', async ({ skip }) => {
-      const interpreters = fetchInterpreters()
-      if (typeof interpreters === 'string') return skip(interpreters)
-      const program = readFileSync(interpreters.python)
-      interpreters.remove()
-      await expectSame(program, ['words.py', 'text.txt'], 1)
-    })
+    it.for(chooseCaseCount([], ['CPython']))(
+      'WSM-7 resumes on the other engine with the same output and fuel: %s',
+      async (_, { skip }) => {
+        const interpreters = fetchInterpreters()
+        if (typeof interpreters === 'string') return skip(interpreters)
+        const program = readFileSync(interpreters.python)
+        interpreters.remove()
+        await expectSame(program, ['words.py', 'text.txt'], 1)
+      },
+    )
   },
 )

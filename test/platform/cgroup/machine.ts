@@ -17,14 +17,11 @@ export interface GuestKernelFiles {
 
 export class UnsupportedHostError extends Error {}
 
-/** Whether missing system packages may be installed. Only CI and an explicit `npm run test:platform -- cgroup` allow it. */
-export type InstallPolicy = 'install' | 'never install'
-
 /** Returns the kernel to boot. Throws UnsupportedHostError if this host cannot run a virtual machine. */
-export function obtainGuestKernel(installPolicy: InstallPolicy): GuestKernelFiles {
+export function obtainGuestKernel(): GuestKernelFiles {
   if (process.platform !== 'linux' || process.arch !== 'x64')
     throw new UnsupportedHostError('needs Linux on x86-64')
-  if (!existsSync(QEMU)) installQemu(installPolicy)
+  if (!existsSync(QEMU)) installQemu()
   const root = join(CACHE, 'kernel')
   if (imageIn(root) === null) download(root)
   const image = imageIn(root)
@@ -32,11 +29,7 @@ export function obtainGuestKernel(installPolicy: InstallPolicy): GuestKernelFile
   return { image, modules: withDependencies(modulesIn(root), 'virtio_pci', 'virtio_blk') }
 }
 
-function installQemu(installPolicy: InstallPolicy): void {
-  if (installPolicy !== 'install')
-    throw new UnsupportedHostError(
-      'qemu-system-x86 is not installed; `npm run test:platform -- cgroup` installs it',
-    )
+function installQemu(): void {
   if (process.getuid?.() !== 0)
     throw new UnsupportedHostError('qemu-system-x86 is not installed, and only root can install it')
   const args = ['install', '--yes', '--no-install-recommends', 'qemu-system-x86']

@@ -20,15 +20,11 @@ const { values } = parseArgs({
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
 try {
-  const run = await measureCgroups(
-    'install',
-    (line) => {
-      if (values.verbose || line.startsWith('@@ ')) process.stderr.write(`${line}\n`)
-    },
-    values.only,
-  )
+  const run = await measureCgroups((line) => {
+    if (values.verbose || line.startsWith('@@ ')) process.stderr.write(`${line}\n`)
+  }, values.only)
   const failed = run.results.filter(({ holds }) => !holds).length
-  const hasPassed = run.isComplete && failed === 0 && run.results.length > 0
+  const hasPassed = run.isComplete && failed === 0 && run.results.length > (values.only === '' ? 10 : 0)
   if (values.json) console.log(JSON.stringify({ ...run, failed }))
   else console.log(formatCgroupResults(run))
   process.exitCode = hasPassed ? 0 : 1
@@ -36,4 +32,5 @@ try {
   if (!(error instanceof UnsupportedHostError)) throw error
   if (values.json) console.log(JSON.stringify({ results: [], failed: 0, skipped: error.message }))
   else console.log(`Skipped: ${error.message}.`)
+  if (process.env.CI === 'true') process.exitCode = 1
 }

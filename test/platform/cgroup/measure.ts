@@ -20,7 +20,6 @@ import {
 import {
   bootVirtualMachine,
   type GuestKernelFiles,
-  type InstallPolicy,
   obtainGuestKernel,
   UnsupportedHostError,
 } from './machine.ts'
@@ -57,13 +56,12 @@ const MIB = 1024 * 1024
  * @throws UnsupportedHostError if this host cannot run it
  */
 export async function measureCgroups(
-  installPolicy: InstallPolicy,
   onLine: (line: string) => void,
   only = '',
 ): Promise<CgroupExperimentReport> {
   const missing = nativeTestSkipReason()
   if (missing !== null) throw new UnsupportedHostError(missing)
-  const kernel = obtainGuestKernel(installPolicy)
+  const kernel = obtainGuestKernel()
   const directory = mkdtempSync(join(tmpdir(), 'askee-cgroup-'))
   const remove = () => rmSync(directory, { recursive: true, force: true })
   process.once('exit', remove)
