@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import {
   DEFAULT_RUN_OPTIONS,
@@ -158,6 +158,84 @@ it.each([
   expect(existsSync(at('sums/1.txt'))).toBe(true)
   expect(emit).toHaveBeenCalledWith(expect.objectContaining({ type: 'warning', code: 'outside-folder' }))
 })
+
+/** A job in the folder `job`, whose table sends the results to `../sums`. */
+async function createOutsideFixture(files: Record<string, string>) {
+  const fixture = await createResearcherFixture({ 'job/t.csv': 'out\n../sums/a\n../sums/b\n', ...files })
+  const { at, agent } = fixture
+  /** Runs the job with a program that prints `text`, and returns the warnings. */
+  const send = async (text: string, outputDir?: string) => {
+    agent.answer = () => ({ output: encodeProgramOutput(text) })
+    const emit = vi.fn()
+    const options = {
+      ...DEFAULT_RUN_OPTIONS,
+      params: 't.csv',
+      results: '{out}.txt',
+      ...(outputDir !== undefined && { outputDir }),
+    }
+    const context = { emit, root: at('job'), usesStdio: false }
+    const job = await planJob(at('p.wasm'), [text], options, context)
+    expect(await runJobOnMesh(job, createControlClient(at('control.sock')))).toBe(true)
+    return JSON.stringify(emit.mock.calls.filter(([{ type }]) => type === 'warning'))
+  }
+  const sums = () =>
+    Object.fromEntries(
+      readdirSync(at('sums')).map((name) => [name, readFileSync(at(`sums/${name}`), 'utf8')]),
+    )
+  return { ...fixture, send, sums }
+}
+
+it("OPS-7 a cell cannot overwrite the user's file outside the working directory", async () => {
+  const { send, sums, agent } = await createOutsideFixture({ 'sums/b.txt': 'mine' })
+  await expect(send('1', 'out')).rejects.toThrow(/: \.\.\/sums\/b\.txt\. .*move or delete/)
+  expect([agent.requests, sums()]).toEqual([[], { 'b.txt': 'mine' }])
+})
+
+it.each([true, false])(
+  'OPS-7 a cell that names an existing file is refused (literal: %s)',
+  async (literal) => {
+    const { at } = await createResearcherFixture({
+      'job/t.csv': 'n,out\n1,../notes.txt\n',
+      'notes.txt': 'mine',
+    })
+    const options = { ...DEFAULT_RUN_OPTIONS, params: 't.csv', results: '{out}', outputDir: 'out', literal }
+    const context = { emit() {}, root: at('job'), usesStdio: false }
+    await expect(planJob(at('p.wasm'), ['{n}'], options, context)).rejects.toThrow(
+      /notes\.txt.*move or delete/,
+    )
+  },
+)
+
+it('OPS-7 reruns replace their results outside the working directory, until the user edits one', async () => {
+  const { send, sums, write } = await createOutsideFixture({})
+  expect(await send('1', 'out')).toContain('../sums/a.txt, ../sums/b.txt')
+  write('job/t.csv', 'out\n../sums/a\n../sums/b\n../sums/c\n')
+  await send('2', 'out')
+  await send('3', 'new')
+  await send('4')
+  expect(sums()).toEqual({ 'a.txt': '4', 'b.txt': '4', 'c.txt': '4' })
+  write('sums/b.txt', 'edited')
+  await expect(send('5', 'out')).rejects.toThrow('b.txt')
+})
+
+it.each([undefined, 'old'])(
+  'OPS-7 an outside file that 0.4.0 may have written is kept if it differs (output folder: %s)',
+  async (outputDir) => {
+    const earlier = { 'sums/a.txt': '1', 'sums/b.txt': 'b', 'sums/b.txt.~1~': 'first', 'sums/c.txt': 'c' }
+    const { send, sums, write } = await createOutsideFixture({ 'job/old/earlier.out': '', ...earlier })
+    expect(await send('1', outputDir)).toMatch(/kept as \S+b\.txt\.~2~/)
+    write('job/t.csv', 'out\n../sums/a\n../sums/b\n../sums/c\n')
+    await send('1', outputDir)
+    expect(sums()).toEqual({
+      'a.txt': '1',
+      'b.txt': '1',
+      'b.txt.~1~': 'first',
+      'b.txt.~2~': 'b',
+      'c.txt': '1',
+      'c.txt.~1~': 'c',
+    })
+  },
+)
 
 it('CMP-9 --results writes beside an input that is outside the working directory', async () => {
   const { run, at } = await createResearcherFixture({ 'a.in': '1' })

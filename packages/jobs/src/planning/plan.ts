@@ -123,6 +123,7 @@ export async function planJob(
     context.root,
     copies,
     context.emit,
+    outputDir,
   )
   const emit: Emit = (event) => {
     if (event.type === 'result' && !event.isUnsaved) destinations.update(event, context.emit)

@@ -1,5 +1,5 @@
 /** Remembers the files that `--results` and `--return` wrote, so that a repeated job does not take them for inputs. */
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, join, relative, resolve } from 'node:path'
 import { digestOf, orUndefined } from '@askee/core'
 import { z } from 'zod'
@@ -7,6 +7,8 @@ import type { JobContext } from '../events.ts'
 
 /** One JSON entry a line. Several commands may append at once. */
 const FILE = '.askee-copies.jsonl'
+/** A line that marks a record as younger than its folder's results. */
+const LATE_START = '{"isLate":true}'
 
 /** Paths are relative to the record's folder. `input` and `values` identify the task. */
 const entrySchema = z.object({
@@ -32,10 +34,14 @@ export interface PlanningContext extends JobContext {
  * step of a pipeline can read it, and a file that the user has edited is protected like any input.
  */
 export class CopyRecord {
+  /** Whether the folder was in use before the record began, as by 0.4.0, so that the record may lack copies. */
+  readonly isLate: boolean
   readonly #folder: string
   readonly #lines: Set<string>
   /** The entries of this job's patterns, by absolute path. */
   readonly #entries: ReadonlyMap<string, Entry[]>
+  /** The digest and absolute path of every copy, whatever its pattern. */
+  readonly #versions: Set<string>
   /** The files that this run has written. A task's folder may be read again after its result has arrived. */
   readonly #written = new Set<string>()
   readonly #digests = new Map<string, string | undefined>()
@@ -44,10 +50,16 @@ export class CopyRecord {
     this.#folder = resolve(folder)
     const text = patterns.length > 0 ? orUndefined(() => readFileSync(join(folder, FILE), 'utf8')) : undefined
     this.#lines = new Set(text?.split('\n'))
-    const entries = [...this.#lines]
-      .flatMap((line) => orUndefined(() => entrySchema.parse(JSON.parse(line))) ?? [])
-      .filter(({ pattern }) => patterns.includes(pattern))
-    this.#entries = Map.groupBy(entries, ({ path }) => resolve(folder, path))
+    const entries = [...this.#lines].flatMap(
+      (line) => orUndefined(() => entrySchema.parse(JSON.parse(line))) ?? [],
+    )
+    this.#versions = new Set(entries.map(({ digest, path }) => `${digest} ${resolve(folder, path)}`))
+    const own = entries.filter(({ pattern }) => patterns.includes(pattern))
+    this.#entries = Map.groupBy(own, ({ path }) => resolve(folder, path))
+    this.isLate =
+      patterns.length > 0 && text === undefined
+        ? orUndefined(() => readdirSync(folder))?.[0] !== undefined
+        : this.#lines.has(LATE_START)
   }
 
   /** Records a copy before it is written. If that fails, the copy only counts as the user's file. */
@@ -59,8 +71,14 @@ export class CopyRecord {
       ...this.#identify(task),
     }
     this.#written.add(path)
-    const line = JSON.stringify(entry)
-    if (!this.#lines.has(line)) orUndefined(() => appendFileSync(join(this.#folder, FILE), `\n${line}`))
+    this.#versions.add(`${entry.digest} ${path}`)
+    if (this.isLate) this.#append(LATE_START)
+    this.#append(JSON.stringify(entry))
+  }
+
+  /** Whether any job wrote the present content of the file at this absolute path. */
+  hasWritten(path: string): boolean {
+    return this.#versions.has(`${orUndefined(() => digestOf(readFileSync(path)))} ${path}`)
   }
 
   /** Removes the files that are copies for another of these inputs. */
@@ -84,6 +102,12 @@ export class CopyRecord {
       basename(path) === FILE ||
       this.#written.has(path) ||
       this.#isCopy(path, ({ input, values }) => known.has(JSON.stringify({ input, values })))
+  }
+
+  #append(line: string): void {
+    if (this.#lines.has(line)) return
+    this.#lines.add(line)
+    orUndefined(() => appendFileSync(join(this.#folder, FILE), `\n${line}`))
   }
 
   #identify({ input, cells }: Task): Pick<Entry, 'input' | 'values'> {

@@ -11,6 +11,7 @@ import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
 import type { CopyRecord } from './copy-record.ts'
 import { PART_FILE } from './outputs.ts'
+import { OutsideFiles } from './outside-files.ts'
 
 export class ResultDestinations {
   /** Whether every successful task has written the files that `--return` names. */
@@ -19,12 +20,14 @@ export class ResultDestinations {
   readonly #jobs: readonly JobDefinition[]
   readonly #root: string
   readonly #record: CopyRecord
+  readonly #outside: OutsideFiles
   /** The indexes of the tasks whose files this run has written. */
   readonly #written = new Set<number>()
 
   /**
    * @param sources the files that the job reads
-   * @throws AskeeError `cli/usage` if a destination is outside its pattern's folder, or is a folder, a source or another result's destination
+   * @throws AskeeError `cli/usage` if a destination is outside its pattern's folder, or is a folder, a source, another result's
+   * destination, or a file that {@link OutsideFiles} protects
    */
   constructor(
     invocation: TaskCommandBuilder,
@@ -33,6 +36,7 @@ export class ResultDestinations {
     root: string,
     record: CopyRecord,
     emit: Emit,
+    outputDir: string | undefined,
   ) {
     this.#record = record
     this.#invocation = invocation
@@ -58,10 +62,8 @@ export class ResultDestinations {
       if (problem) throw usageError(`${escapeTerminalText(path)} ${problem}`)
       taken.add(foldCase(target))
     }
-    const outside = destinations.find(({ path, folder }) => !isInside(path, folder))
-    if (outside === undefined) return
-    const text = `${outside.pattern} leads outside the working directory, as to ${outside.path}. To refuse such values, write ./${outside.pattern}`
-    emit(warning('outside-folder', escapeTerminalText(text)))
+    const outside = destinations.filter(({ path, folder }) => !isInside(path, folder))
+    this.#outside = new OutsideFiles(outside, record, { root, outputDir, emit })
   }
 
   /** Makes the written files survive a power cut. Tools such as make take their existence for success. */
@@ -85,10 +87,12 @@ export class ResultDestinations {
         file === undefined ? output?.stdout : output?.files.find((one) => one.path === file)?.bytes
       if (bytes !== undefined) {
         this.#record.add(job, pattern, target, bytes)
+        if (this.#outside.has(target)) this.#outside.record.add(job, pattern, target, bytes)
         if (hasContent(target, bytes)) continue
         const part = join(dirname(target), PART_FILE)
         mkdirSync(dirname(target), { recursive: true })
         writeFileSync(part, bytes)
+        this.#outside.backUp(target, emit)
         renameWithRetrySync(part, target)
         continue
       }
