@@ -40,8 +40,12 @@ const jobSchema = z.looseObject({
   memoryMb: roundedUp,
 })
 
+const COMPARISONS = ['compare', 'compareWith', 'compareTime']
+/** Names that are too far from `dryRun` and `local` to count as typos, but mean the same. */
+const LIKE_DRY_RUN = ['dryRun', 'isDryRun', 'dry']
+const LIKE_LOCAL = ['locally', 'isLocal', 'runLocal', 'runLocally', 'localOnly']
 /** `time` is called `timeMs` here. A native run would install signal handlers in the caller's process. */
-const COMMAND_ONLY = ['time', 'compare', 'compareWith', 'compareTime']
+const COMMAND_ONLY = ['time', ...COMPARISONS]
 const LOCAL_ONLY = ['all', 'task']
 const JOB_OPTION_NAMES = [...Object.keys(jobSchema.shape), ...RUN_OPTION_NAMES].filter(
   (name) => !COMMAND_ONLY.includes(name),
@@ -71,9 +75,9 @@ export function parseConnectOptions(given: unknown): api.ConnectOptions {
 /** @throws AskeeError `cli/usage` */
 export function parseJob(program: unknown, given: unknown, hasAgent: boolean): ParsedJob {
   if (typeof program !== 'string' || program === '') throw usageError('expected the path of a program')
-  const { dryRun, local: isLocal = !hasAgent } = parse(z.looseObject({}), given)
-  // Ignoring it would send a job that its author wants to hold back.
-  if (dryRun === true) throw usageError('there is no option dryRun')
+  const fields = parse(z.looseObject({}), given)
+  const { local: isLocal = !hasAgent } = fields
+  for (const [field, value] of Object.entries(fields)) assertIgnorable(field, value, Boolean(isLocal))
   const names = JOB_OPTION_NAMES.filter((name) => isLocal || !LOCAL_ONLY.includes(name))
   const { known, ignored } = selectOptions(given, names)
   const { args, signal, cwd: _, sweep, timeMs, local = !hasAgent, ...others } = parse(jobSchema, known)
@@ -91,6 +95,21 @@ export function parseJob(program: unknown, given: unknown, hasAgent: boolean): P
   } catch (error) {
     throw withApiNames(error)
   }
+}
+
+/**
+ * Data that was sent to volunteers cannot be recalled, so a warning comes too late for some fields.
+ * @throws AskeeError `cli/usage` for a field that is meant to hold the job back or to check it, and would have no effect
+ */
+function assertIgnorable(field: string, value: unknown, isLocal: boolean): void {
+  if (field === 'task' && !isLocal && (value ?? false) !== false) throw usageError('task needs local')
+  if (!value) return
+  const isAmong = (names: string[]): boolean => names.some((name) => isMisspelling(field, name, 0))
+  const name = escapeTerminalText(field)
+  if (isAmong(LIKE_DRY_RUN) || resembles(field, 'dryRun')) throw usageError(`there is no option ${name}`)
+  if (isLocal) return
+  if (isAmong(LIKE_LOCAL)) throw usageError(`there is no option ${name}. Did you mean local?`)
+  if (isAmong(COMPARISONS)) throw usageError(`${name}: only the command has this option`)
 }
 
 /**
