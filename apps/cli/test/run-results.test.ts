@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
 import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs'
 import { normalize } from 'node:path'
+import { type ControlClient, createControlClient } from '@askee/client'
 import { concat, digestOf, utf8 } from '@askee/core'
-import { RunRecord } from '@askee/jobs'
+import { DEFAULT_RUN_OPTIONS, fetchJobResults, planJob, RunRecord, runJobOnMesh } from '@askee/jobs'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
@@ -121,6 +122,40 @@ describe('askee run with an existing output folder', () => {
     rmSync(at('out/a.out'))
     expect([(await run(['a', 'b'])).code, results()['a.files/f']]).toEqual([0, 'F'])
   })
+
+  it.each(['run', 'results'])(
+    'STO-3 askee %s confirms a campaign as fetched only while its files are unchanged',
+    async (command) => {
+      const { run, at, write, agent } = await createResearcherFixture({ a: '1', b: '2' })
+      agent.answer = (stdin) => ({ output: concat(fileRecord('f', 'F'), encodeProgramOutput(stdin)) })
+      await run(['a'])
+      await run(['a', 'b'])
+      write('out/a.files/f', 'edited')
+      const plain = createControlClient(at('control.sock'))
+      const outcomes = { tasks: 1, succeeded: 1, failed: 0, outputs: 1 }
+      const annotateCampaign = vi.fn()
+      const client: ControlClient = {
+        ...plain,
+        annotateCampaign,
+        campaigns: async () => (await plain.campaigns()).map((campaign) => ({ ...campaign, outcomes })),
+      }
+      if (command === 'run') {
+        const options = { ...DEFAULT_RUN_OPTIONS, each: [at('a'), at('b')], outputDir: at('out') }
+        const job = await planJob(at('p.wasm'), [], options, { emit() {}, root: at(''), usesStdio: false })
+        expect(await runJobOnMesh(job, client)).toBe(true)
+      } else {
+        const parts = (await client.campaigns()).map((campaign, i) => ({
+          campaign,
+          format: 'program' as const,
+          names: new Map([[0, i === 0 ? 'a' : 'b']]),
+          isNamed: true,
+        }))
+        await fetchJobResults(client, parts, at('out'), () => {})
+      }
+      const confirmed = annotateCampaign.mock.calls.filter(([, { fetched }]) => fetched)
+      expect(confirmed.map(([id]) => id)).toEqual(['1'.repeat(64)])
+    },
+  )
 
   it('CMP-23 repeats the advice on formats if a task fails to decode one', async () => {
     const { run, agent } = await createResearcherFixture({ a: '1' })

@@ -135,7 +135,7 @@ export async function fetchJobResults(
     )
   }
   warnAboutChanges(changes, emit)
-  await confirmFetched(client, record)
+  await confirmFetched(client, record, changes)
   return {
     record,
     changed: [...changes].map(([name, change]) => `${escapeTerminalText(name)}.out ${change}`),
@@ -154,11 +154,13 @@ function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: Ru
 
 /**
  * Marks the ended campaigns whose results the record has in full, so that they may be deleted. Their results are synced first.
+ * @param changes the results that differ from the record, by name. The agent may have the only good copy of those.
  * @param listed the campaigns as they were when the folder was last compared with them. Default: as they are now.
  */
 export async function confirmFetched(
   client: ControlClient,
   record: RunRecord,
+  changes: ReadonlyMap<string, string>,
   listed?: readonly CampaignSummaryView[],
 ): Promise<void> {
   const written = Map.groupBy(
@@ -174,6 +176,7 @@ export async function confirmFetched(
         // A replaced result matters until its replacement has ended.
         const names = written.get(id)?.map(([name]) => name) ?? []
         if (names.length < (isDone ? outcomes.outputs : accepted)) continue
+        if (names.some((name) => changes.has(name))) continue
         await record.sync(names)
         await client.annotateCampaign(id, { fetched: true })
       }

@@ -93,7 +93,8 @@ export async function runOnMesh(
   if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude(context)
   if (plan.options.isStaging) await record.sync(tasks.map(({ name }) => name))
-  else if (outputDir !== undefined && run.changed.size === 0) await confirmFetched(client, record, campaigns)
+  else if (outputDir !== undefined && run.changed.size === 0)
+    await confirmFetched(client, record, run.changedFiles, campaigns)
   return isSuccess
 }
 
@@ -120,7 +121,7 @@ class MeshRun {
   /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
   readonly changed = new Map<string, string>()
   /** The same for results that only have a modified file in `NAME.files`. They count as results. */
-  readonly #changedFiles = new Map<string, string>()
+  readonly changedFiles = new Map<string, string>()
   /** The tasks that failed at the volunteers without returning anything, and why. */
   readonly aborted = new Map<string, string>()
 
@@ -156,7 +157,7 @@ class MeshRun {
     const { outputDir = '', okExit } = this.#plan.options
     const failure = this.entryOf(task)?.failure
     const error = ignoreAcceptedExitCode(failure, okExit)
-    if (error === undefined || this.changed.has(name) || this.#changedFiles.has(name)) return
+    if (error === undefined || this.changed.has(name) || this.changedFiles.has(name)) return
     if (error !== null) return void this.#plan.nativeCheck.offerFailure(job, name, error)
     this.#plan.nativeCheck.offer(
       job,
@@ -185,7 +186,7 @@ class MeshRun {
         const change = detectResultChange(outputDir, task.name, written)
         const fileChange = change ? undefined : detectFileChange(outputDir, task.name, written)
         if (change) this.changed.set(task.name, change)
-        if (fileChange) this.#changedFiles.set(task.name, fileChange)
+        if (fileChange) this.changedFiles.set(task.name, fileChange)
       }
     }
     let listed = await this.withdrawDoubted()
@@ -433,7 +434,7 @@ class MeshRun {
     }))
     const run = { ended, changed: this.changed, aborted: this.aborted }
     reportProblems(run, this.#plan, this.#collector, this.#emit)
-    warnAboutChanges(this.#changedFiles, this.#emit)
+    warnAboutChanges(this.changedFiles, this.#emit)
     const isAcceptable = await this.#plan.nativeCheck.conclude()
     if (confidence !== undefined) this.#emit(note('confidence', confidence))
     this.#emit(note('summary', formatSummary(run, options.outputDir)))
