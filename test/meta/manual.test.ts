@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { type Content, parsePage } from '@askee/manual'
+import { type Content, parsePage, type Section } from '@askee/manual'
 import { readPicture, readSources } from '@askee/manual/files'
 import { describe, expect, it } from 'vitest'
 import { createProgram } from '../../apps/cli/src/program.ts'
@@ -43,6 +43,14 @@ function listAllTargets(tag: 'a' | 'img'): { topic: string; target: string }[] {
   )
 }
 
+/** Help shows tags and entities as they are written. Within code, that is intended. */
+function listHtml(content: readonly Content[]): string[] {
+  return content.flatMap((part) => {
+    if (typeof part === 'string') return part.match(/<\/?[a-z][^<>]*>|&#?\w+;/gi) ?? []
+    return part.tag === 'code' || part.tag === 'pre' ? [] : listHtml(part.children)
+  })
+}
+
 describe('the manual', () => {
   it('OPS-8 has every page and section that a message names', () => {
     const others = [...createProgram().commands.map((command) => command.name()), ...SEARCHES]
@@ -60,6 +68,14 @@ describe('the manual', () => {
         ({ file, text }) => text.match(/(?<![\w/])docs\/\S+/g)?.map((path) => `${file}: ${path}`) ?? [],
       )
     expect(paths).toEqual([])
+  })
+
+  it('OPS-8 has no raw HTML, which Help would show as text', () => {
+    const htmlOf = (sections: readonly Section[]): string[] =>
+      sections.flatMap(({ heading, body }) => listHtml([...heading, ...body]))
+    const sample = '# Title\n\n<details>\n\nA<br>`<code>`&nbsp;\n\n<!-- a comment -->'
+    expect(htmlOf(parsePage('sample', sample))).toEqual(['<details>', '<br>', '&nbsp;'])
+    expect([...pages].flatMap(([topic, page]) => htmlOf(page).map((html) => `${topic}: ${html}`))).toEqual([])
   })
 
   it('OPS-8 has no dead link and no missing picture in Help', async () => {

@@ -1,5 +1,6 @@
 import { findTopics, listTopics } from '@askee/manual/files'
 import { Command, Option } from 'commander'
+import { EXIT_CODES } from './exit.ts'
 import { withNpxPrefix } from './terminal/hints.ts'
 import { printNote } from './terminal/output.ts'
 
@@ -52,15 +53,19 @@ export function createHelpCommand(program: Command): Command {
       const command = words.reduce((outer, word) => findCommand(outer, word) ?? outer, program)
       const hasOtherWords = words.length > depthOf(command)
       if (all || !hasOtherWords) command.help({ error: command === program && hasOtherWords })
-      const { showManual, showRelatedSections } = await import('./manual/show.ts')
-      if (command !== program) {
-        // The words may be a question that happens to contain a command's name.
-        command.outputHelp()
-        await showRelatedSections(words.join(' '))
-      } else if (!(await showManual(words.join(' ')))) {
-        printNote('askee: no command and nothing in the manual matches these words\n')
-        program.help({ error: true })
-      }
+      const { showManual } = await import('./manual/show.ts')
+      const query = words.join(' ')
+      const shown = await showManual(query)
+      // A single word may be a misspelled command, which scripts recognize by the exit code.
+      if (shown === 'pages' || (shown === 'matches' && /\s/.test(query))) return
+      if (command !== program) command.help()
+      const problem =
+        shown === 'matches'
+          ? 'no command or page has this name'
+          : 'no command and nothing in the manual matches these words'
+      printNote(`askee: ${problem}\n`)
+      if (shown === 'nothing') program.help({ error: true })
+      process.exitCode = EXIT_CODES.usage
     })
 }
 

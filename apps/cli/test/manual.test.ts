@@ -56,9 +56,14 @@ it("OPS-8 a command's name means the command, whose help names the pages of the 
   expect(stdout).toMatch(/askee help researchers\/volunteers\n +askee help volunteers\/volunteers\n$/)
 })
 
-it("OPS-8 a question that contains a command's name also searches the manual", () => {
-  const words = ['help', 'run', 'only', 'at', 'night']
-  const { stdout, status } = spawnSync(process.execPath, [ASKEE, ...words], { encoding: 'utf8' })
-  expect(stdout).toMatch(/^Usage: askee run .*askee help volunteers\/rules#/s)
-  expect(status).toBe(0)
+it.each([
+  ['how to stop', 0, /^(?!Usage).*askee help \S+#/s],
+  ['run only at night', 0, /^(?!Usage).*askee help volunteers\/rules#/s],
+  ['stauts', 2, /askee help \S+#/],
+  ['docs/reference/cli/audit.md.', 0, /^The audit log\n/],
+])('OPS-8 askee help %s answers from the manual, and exits with %d', (words, code, text) => {
+  const { stdout, status } = spawnSync(process.execPath, [ASKEE, 'help', ...words.split(' ')], {
+    encoding: 'utf8',
+  })
+  expect([stdout, status]).toEqual([expect.stringMatching(text), code])
 })

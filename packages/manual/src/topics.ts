@@ -4,6 +4,9 @@ export const INDEX_TOPIC = 'manual'
 /** The pages for contributors. All other pages under `docs` belong to the manual. */
 const FOR_CONTRIBUTORS = /^(?:internals\/.*|design|requirements|reference\/dependencies)$/
 
+/** The sections that replace pages whose paths released messages print. */
+const MOVED = new Map([['docs/reference/cli/audit.md', 'operators/keys#the-audit-log']])
+
 /** The Markdown text of each topic. */
 export type Sources = Readonly<Record<string, string>>
 
@@ -17,6 +20,11 @@ export function topicOf(path: string): string | undefined {
 /** Returns the path of a topic's page in the repository. */
 export function pathOf(topic: string): string {
   return `docs/${topic === INDEX_TOPIC ? 'README' : topic}.md`
+}
+
+/** Returns the `TOPIC#ANCHOR` that replaces a removed page's path. Any other name is returned unchanged. */
+export function followMove(name: string): string {
+  return MOVED.get(name) ?? name
 }
 
 /**

@@ -1,4 +1,4 @@
-import { createSearch, findTopics, parsePage, selectSection } from '@askee/manual'
+import { createSearch, findTopics, followMove, parsePage, selectSection } from '@askee/manual'
 import { readSources } from '@askee/manual/files'
 import { printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
 import { printPaged } from '../terminal/pager.ts'
@@ -8,18 +8,18 @@ const DEFAULT_COLUMNS = 80
 const MAX_COLUMNS = 100
 /** As many results as fit on a screen. */
 const MAX_RESULTS = 5
-const MAX_RELATED = 3
 
-/** Shows the page or section that `query` names, or else the sections that match it. Returns false if there is none. */
-export async function showManual(query: string): Promise<boolean> {
+/** Shows the page or section that `query` names, or else the sections that match it. Returns `pages` if it names any. */
+export async function showManual(query: string): Promise<'pages' | 'matches' | 'nothing'> {
   const sources = await readSources()
   // A topic that was copied from a message may end with the sentence's punctuation.
-  const [name = '', anchor] = query.replace(/[.,;)]+$/, '').split('#')
+  const [name = '', anchor] = followMove(query.replace(/[.,;)]+$/, '')).split('#')
   const [topic, ...others] = findTopics(name, Object.keys(sources))
   if (topic === undefined || others.length > 0) {
     const results = createSearch(sources)(query, MAX_RESULTS)
-    if (results.length > 0) printToStdout(formatResults(results, currentLayout()))
-    return results.length > 0
+    if (results.length === 0) return 'nothing'
+    printToStdout(formatResults(results, currentLayout()))
+    return topic === undefined ? 'matches' : 'pages'
   }
   const page = parsePage(topic, sources[topic] ?? '')
   const sections = anchor ? selectSection(page, anchor) : page
@@ -27,14 +27,7 @@ export async function showManual(query: string): Promise<boolean> {
   // A pager that the user chose may not understand styles.
   const layout = currentLayout(process.env.PAGER === undefined)
   await printPaged(formatSections(topic, sections.length > 0 ? sections : page, layout))
-  return true
-}
-
-/** Shows the best sections for `query`, after a command's help. */
-export async function showRelatedSections(query: string): Promise<void> {
-  const results = createSearch(await readSources())(query, MAX_RELATED)
-  if (results.length > 0)
-    printToStdout(`\nSections that match your words:\n\n${formatResults(results, currentLayout())}`)
+  return 'pages'
 }
 
 function currentLayout(mayStyle = true): Layout {
