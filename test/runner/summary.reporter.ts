@@ -1,4 +1,4 @@
-import type { Reporter, TestCase, TestModule, TestSpecification } from 'vitest/node'
+import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite } from 'vitest/node'
 import { toProjectPath } from './durations.ts'
 
 /** The only reasons for which CI lets a test skip itself, as in `skip(isLinux, 'only for Windows')`. */
@@ -21,15 +21,19 @@ export default class SummaryReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const select = (state: 'passed' | 'failed' | 'skipped'): TestCase[] =>
       modules.flatMap((module) => [...module.children.allTests(state)])
-    const [passed, failed, skipped] = [select('passed'), select('failed'), select('skipped')]
+    const [passed, skipped] = [select('passed'), select('skipped')]
+    // A file that cannot load, or a failed `beforeAll`, fails no test.
+    const suites = modules.flatMap((module) => [module, ...module.children.allSuites()])
+    const failed = [
+      ...select('failed').map((test) => [nameOf(test), test.result().errors?.[0]] as const),
+      ...suites.flatMap((suite) => suite.errors().map((error) => [nameOf(suite), error] as const)),
+    ]
 
     const unexplained = skipped.filter((test) => !EXEMPT.test(reasonOf(test) ?? ''))
     for (const test of skipped) print(`skipped: ${nameOf(test)} (${reasonOf(test) ?? 'see its condition'})`)
     // Readers and some CI systems see only the end of a long log.
-    for (const test of failed.slice(0, MAX_REPEATED_FAILURES)) {
-      const message = test.result().errors?.[0]?.message ?? ''
-      print(`failed: ${nameOf(test)}: ${message.replace(/\s+/g, ' ').slice(0, 200)}`)
-    }
+    for (const [name, error] of failed.slice(0, MAX_REPEATED_FAILURES))
+      print(`failed: ${name}: ${error?.message.replace(/\s+/g, ' ').slice(0, 200)}`)
     if (process.env.CI === 'true' && unexplained.length > 0) {
       const files = new Set(unexplained.map((test) => toProjectPath(test.module.moduleId)))
       print(`CI must run every test, but these files skipped some: ${[...files].join(', ')}`)
@@ -44,7 +48,8 @@ function reasonOf(test: TestCase): string | undefined {
   return result.state === 'skipped' ? result.note : undefined
 }
 
-function nameOf(test: TestCase): string {
+function nameOf(test: TestCase | TestSuite | TestModule): string {
+  if (test.type === 'module') return toProjectPath(test.moduleId)
   return `${toProjectPath(test.module.moduleId)} > ${test.fullName}`
 }
 

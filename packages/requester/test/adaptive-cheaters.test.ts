@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { type CrowdNodeBehavior, createTwentyNodeBehaviors, simulateCrowd } from './support/crowd.ts'
 
@@ -12,7 +13,7 @@ describe('adaptive replication over thousands of tasks', () => {
   })
 
   it('M-2 CMP-5 accepts no wrong result from a node that alternates correct and wrong results', () => {
-    for (let seed = 0; seed < 5; seed++) {
+    for (let seed = 0; seed < chooseCaseCount(1, 5); seed++) {
       const nodes = createTwentyNodeBehaviors('oscillator')
       const report = simulateCrowd({ seed, f: 1, campaigns: [2000], provisional: 1000, nodes })
       expect(report).toMatchObject({ wrong: 0, undecided: 0, accused: new Set(['node-0']) })

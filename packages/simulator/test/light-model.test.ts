@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { HOUR } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { type MeshInit, simulateMesh, simulateRealMesh } from '../src/index.ts'
@@ -16,7 +17,11 @@ describe('the light model at a small size', () => {
   // The two draw different machines from a seed, and liars multiply that difference, so the test compares means.
   it.for<[string, Partial<MeshInit>, number[]]>([
     ['honest volunteers', {}, [1]],
-    ['liars', { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' }, [1, 2, 3, 4, 5, 6, 7, 8]],
+    [
+      'liars',
+      { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' },
+      chooseCaseCount([1, 2], [1, 2, 3, 4, 5, 6, 7, 8]),
+    ],
   ])(
     'SIM-2 SIM-3 matches the real requester and workers, with %s',
     { timeout: 300_000 },

@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { DEEP_STACK_BUDGET, V8_STACK_KB } from '../src/index.ts'
 
 const run = promisify(execFile)
 const script = (name: string): string => fileURLToPath(new URL(`support/${name}`, import.meta.url))
+const COUNT = chooseCaseCount(50, 150)
 const BASELINE = ['--liftoff-only']
 const OPTIMIZING = ['--no-liftoff', '--no-wasm-tier-up']
 
@@ -17,10 +19,10 @@ async function lines(flags: readonly string[], name: string, ...args: string[]):
 describe("V8's baseline and optimizing compilers", () => {
   it('WSM-1 baseline and optimizing V8 give the same output, trap, fuel, memory and globals', async () => {
     const [first, second] = await Promise.all([
-      lines(BASELINE, 'run-batch.ts', '1000', '150'),
-      lines(OPTIMIZING, 'run-batch.ts', '1000', '150'),
+      lines(BASELINE, 'run-batch.ts', '1000', `${COUNT}`),
+      lines(OPTIMIZING, 'run-batch.ts', '1000', `${COUNT}`),
     ])
-    expect(first).toHaveLength(150)
+    expect(first).toHaveLength(COUNT)
     expect(second).toEqual(first)
     const traps = new Set(first.map((line) => line.split(' ')[1]))
     expect(traps).toContain('null')

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { createControlClient } from '@askee/client'
@@ -68,7 +68,8 @@ describe.skipIf(SimulatedInternet.skipReason())('two computers in a home', () =>
         `ip addr flush dev eth0; ip addr add 192.168.7.${i + 1}/24 dev eth0; ip route add default dev eth0`,
       )
     // The package and the compiler are downloaded outside the namespaces, which have no internet.
-    symlinkSync(installPackage(), at.path('prefix'))
+    mkdirSync(at.path('prefix/bin'), { recursive: true })
+    symlinkSync(join(installPackage(), 'bin/askee'), at.path('prefix/bin/askee'))
     execFileSync(at.path('prefix/bin/askee'), [
       'cc',
       '-o',
