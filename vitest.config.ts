@@ -8,6 +8,8 @@ import { listPassedFiles } from './test/runner/progress.ts'
 const UNIT = ['{apps,packages}/*/test/**/*.test.ts', 'test/meta/**/*.test.ts']
 /** What `npm run test:e2e` runs. */
 const E2E = ['test/e2e/**/*.test.ts']
+/** What only `npm run test:soak` adds: end-to-end tests that CI has no time for, even at their smallest. */
+const SOAK = ['test/soak/**/*.test.ts']
 
 // The other patterns decide only how a file runs, not whether it does.
 
@@ -28,7 +30,8 @@ const ISOLATED = [
   'packages/compute/test/module-thread.test.ts',
 ]
 /** Files that need an idle machine, or that would starve other tests. */
-const ALONE = ['test/e2e/**/*.alone.test.ts']
+const alone = (patterns: string[]): string[] =>
+  patterns.map((pattern) => pattern.replace('.test', '.alone.test'))
 
 // Agents ignore the user's activity. A test that starts vitest itself must not inherit this run's progress.
 const env = { ASKEE_UNATTENDED: '1', ASKEE_TEST_PROGRESS: '' }
@@ -76,8 +79,10 @@ export default defineConfig({
       project('unit', 0, shared, UNIT, [...TASKS, ...ISOLATED]),
       project('unit-isolated', 0, unit, ISOLATED),
       project('unit-tasks', 1, { ...shared, maxWorkers: 2 }, TASKS, ISOLATED),
-      project('e2e', 2, endToEnd, E2E, ALONE),
-      project('e2e-alone', 3, { ...endToEnd, maxWorkers: 1 }, ALONE),
+      project('e2e', 2, endToEnd, E2E, alone(E2E)),
+      project('e2e-alone', 3, { ...endToEnd, maxWorkers: 1 }, alone(E2E)),
+      project('soak', 4, endToEnd, SOAK, alone(SOAK)),
+      project('soak-alone', 5, { ...endToEnd, maxWorkers: 1 }, alone(SOAK)),
     ],
   },
 })

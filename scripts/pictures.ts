@@ -20,7 +20,7 @@ interface Source {
 const MENU = '-crop 900x400+0+0 +repage -fill white -floodfill +899+399 black -trim'
 const SOURCES: readonly Source[] = [
   {
-    file: 'test/e2e/simulation/practice.alone.test.ts',
+    file: 'test/soak/simulation/practice.alone.test.ts',
     tests: 'five steps',
     pictures: { practice: ['practice-3-watch-desktop-light'] },
   },

@@ -3,7 +3,7 @@
  * - No argument (`npm test`): the linter, the types, unused code, and the tests of `packages`, `apps` and `test/meta`.
  * - `e2e [ARGUMENT…]`: the tests of `test/e2e`. The arguments are those of vitest, such as a part of a path.
  * - `platform NAME [ARGUMENT…]`: the folder `test/platform/NAME`.
- * - `soak [--restart]`: the first two at full size. It resumes an unfinished run on the same sources.
+ * - `soak [--restart] [ARGUMENT…]`: the first two at full size, and `test/soak`. It resumes an unfinished run on the same sources.
  *
  * `--record` updates the recorded durations.
  */
@@ -60,6 +60,7 @@ async function soak(): Promise<void> {
   await runTests('all tests at full size', [
     '--reporter=./test/runner/progress.reporter.ts',
     '--passWithNoTests',
+    ...args.filter((arg) => arg !== '--restart'),
   ])
   rmSync(progress, { force: true })
 }

@@ -9,15 +9,15 @@ import { join } from 'node:path'
 import { formatFigure } from './measure.ts'
 import { type RecordedFigure, TIME_LIMITS } from './record-figure.ts'
 
-const e2e = (file: string): string[] => ['test:e2e', '--', file, '-t']
+const full = (file: string): string[] => ['test:soak', '--', file, '-t']
 
 /** The npm script that records each figure. A last argument `-t` is followed by the figure's id, which selects the test. */
 const SCRIPTS: Readonly<Record<RecordedFigure['id'], readonly string[]>> = {
   'DSK-3': ['test:platform', '--', 'tab', 'visit', '-t'],
-  'M-29': e2e('app/tray'),
-  'GOV-6': e2e('idle/interference'),
-  'NET-4': e2e('network/internet'),
-  'NET-5': e2e('network/internet'),
+  'M-29': full('app/tray'),
+  'GOV-6': full('idle/interference'),
+  'NET-4': full('network/internet'),
+  'NET-5': full('network/internet'),
   'GOV-2': ['test:platform', '--', 'windows', 'app'],
 }
 

@@ -47,7 +47,7 @@ describe('a skipped test', () => {
   })
 })
 
-it('OPS-7 CI runs every test file outside test/platform', () => {
+it('OPS-7 CI runs every test file outside test/platform and test/soak', () => {
   const { stdout } = spawnSync(
     process.execPath,
     [VITEST, 'list', '--filesOnly', '--project=unit*', '--project=e2e*'],
@@ -58,7 +58,7 @@ it('OPS-7 CI runs every test file outside test/platform', () => {
     .split('\n')
     .map((line) => line.replace(/^\[.*?\] /, ''))
   const existing = listProjectFiles().filter((file) => /\.test\.tsx?$/.test(file) && existsSync(file))
-  expect(selected.sort()).toEqual(existing.filter((file) => !file.startsWith('test/platform/')).sort())
+  expect(selected.sort()).toEqual(existing.filter((file) => !/^test\/(platform|soak)\//.test(file)).sort())
 })
 
 describe('the progress of a long run', () => {

@@ -50,7 +50,7 @@ describe.runIf(process.platform === 'linux')('a task running alongside the progr
       await new Promise((resolve) => setTimeout(resolve, 2000))
       const span = (performance.now() - begun) * 1e6
       const [ran = 0, waited = 0] = times().map((time, index) => (time - (before[index] ?? 0)) / span)
-      // test/e2e/idle/processor-share.test.ts checks the accuracy over ten seconds.
+      // test/soak/idle/processor-share.test.ts checks the accuracy over ten seconds.
       expect(ran).toBeLessThan(0.33)
       expect(ran + waited).toBeGreaterThan(0.18)
     }

@@ -27,7 +27,7 @@ describe('askee new', () => {
         await createNewTaskCommand().parseAsync([language, join(folder, 'my task')], { from: 'user' })
         const { rustc, target } = findWasiRustc() ?? { rustc: 'rustc', target: 'wasm32-wasip1' }
         const command = adaptBuildCommand('my task', build)
-          // compiler.test.ts covers askee cc, whose first use takes minutes.
+          // build.test.ts covers askee cc.
           .replace('askee cc', 'clang --target=wasm32-wasi')
           .replace('askee c++', 'clang++ --target=wasm32-wasi -fno-exceptions')
           .replace('npx --yes --package assemblyscript asc', `'${BINARIES}/asc'`)

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
@@ -14,7 +15,7 @@ import {
 const [INPUTS, INPUT_BYTES] = [4, 35_000_000]
 
 describe.skipIf(process.platform === 'win32')('a job with large inputs', { timeout: 600_000 }, () => {
-  it.for(['command', 'requester', 'volunteer'] as const)(
+  it.for(chooseCaseCount(['requester'], ['command', 'requester', 'volunteer']))(
     'CMP-21 loses nothing and sends no task twice if the %s is killed during a transfer',
     async (victim, { skip }) => {
       const mesh = new AgentMeshFixture()

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { waitForCommandExit } from '../../fixtures/askee.ts'
 import { releasedVersionSkipReason } from '../../fixtures/released.ts'
@@ -50,18 +51,21 @@ async function fuzz(...args: readonly string[]) {
 }
 
 describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
-  it.for(Object.keys(KNOWN_FAULTS))('SIM-3 finds the fault %s when it is put back', async (fault) => {
-    const limit = FOUND_IN_CI.includes(fault)
-      ? ['--seeds', '100']
-      : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
-    const search = (...seeds: string[]) => fuzz('--put-back', fault, ...seeds, '--jobs', '1')
-    const shortcut = await search('--from', `${LAST_FOUND_AT[fault] ?? 1}`, '--seeds', '1')
-    const { stdout } = shortcut.code === 0 ? await search('--from', '1', ...limit) : shortcut
-    const [, seed = ''] = /^seed (\d+) failed/m.exec(stdout) ?? []
-    expect(seed, stdout).not.toBe('')
-    console.log(`${fault}: found by seed ${seed}`)
-    expect(stdout).not.toMatch(/its process ended|an agent crashed/)
-    const [, replay = ''] = /^replay it: .* -- (.*) --put-back/m.exec(stdout) ?? []
-    expect(await fuzz(...replay.split(' '))).toMatchObject({ code: 0 })
-  })
+  it.for(chooseCaseCount(FOUND_IN_CI, Object.keys(KNOWN_FAULTS)))(
+    'SIM-3 finds the fault %s when it is put back',
+    async (fault) => {
+      const limit = FOUND_IN_CI.includes(fault)
+        ? ['--seeds', '100']
+        : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
+      const search = (...seeds: string[]) => fuzz('--put-back', fault, ...seeds, '--jobs', '1')
+      const shortcut = await search('--from', `${LAST_FOUND_AT[fault] ?? 1}`, '--seeds', '1')
+      const { stdout } = shortcut.code === 0 ? await search('--from', '1', ...limit) : shortcut
+      const [, seed = ''] = /^seed (\d+) failed/m.exec(stdout) ?? []
+      expect(seed, stdout).not.toBe('')
+      console.log(`${fault}: found by seed ${seed}`)
+      expect(stdout).not.toMatch(/its process ended|an agent crashed/)
+      const [, replay = ''] = /^replay it: .* -- (.*) --put-back/m.exec(stdout) ?? []
+      expect(await fuzz(...replay.split(' '))).toMatchObject({ code: 0 })
+    },
+  )
 })

@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { releasedVersionSkipReason } from '../../fixtures/released.ts'
 import { runSeed } from '../../fuzz/run-seed.ts'
@@ -27,7 +28,8 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {
-  it.for(SEEDS)('SIM-3 %s', async ([, ...seeds]) => {
+  // The first four take twice as long as all the others.
+  it.for(SEEDS.slice(chooseCaseCount(4, 0)))('SIM-3 %s', async ([, ...seeds]) => {
     for (const seed of seeds) expect((await runSeed(seed)).violation?.message, `seed ${seed}`).toBeUndefined()
   })
 })

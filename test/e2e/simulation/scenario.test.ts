@@ -122,7 +122,7 @@ describe('npm run simulate', () => {
   })
 
   // Each mutation runs the scenario up to its step, and most then wait for a time limit.
-  it.for(MUTATIONS.slice(0, chooseCaseCount(2, MUTATIONS.length)))(
+  it.for(MUTATIONS.slice(0, chooseCaseCount(1, MUTATIONS.length)))(
     'SIM-4 fails if %s',
     async ([, name, message, ...edits]) => {
       const { code, stdout } = await askee(['simulate', '--scenario=design', '--json'], mutate(edits))

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { prepareTlc } from '../../../scripts/tlc.ts'
 import { MISTAKES } from './mistakes.ts'
@@ -10,7 +11,7 @@ const RECORD_MUTANT = fileURLToPath(new URL('record-mutant.ts', import.meta.url)
 const missing = await prepareTlc()
 
 describe.skipIf(missing !== null)('the specifications reject traces of code with a seeded bug', () => {
-  it.each(MISTAKES)(
+  it.each(MISTAKES.slice(chooseCaseCount(-3, 0)))(
     'SPC-1 rejects the trace of code with this bug: $mistake',
     async ({ mistake: _, refused, ...change }) => {
       const { status, stdout, stderr } = spawnSync(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { burn, program, submit } from '../../e2e/jobs/long-tasks.ts'
 import { AgentMeshFixture, grantTestConsent, waitForCondition } from '../../fixtures/mesh.ts'
-import { burn, program, submit } from './long-tasks.ts'
 
 const TASKS = 13
 /** Enough for a second of CPU time on a fast machine, because shorter tasks are not buffered. */

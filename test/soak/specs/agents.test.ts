@@ -5,6 +5,10 @@ import { fileURLToPath } from 'node:url'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { prepareTlc } from '../../../scripts/tlc.ts'
+import { createConsentRecording, createGovernorRecording } from '../../e2e/specs/models.ts'
+import { createRefereeRecording } from '../../e2e/specs/referee-recorder.ts'
+import { findUnrecordedEvents, findViolation, type TraceRecording } from '../../e2e/specs/replay.ts'
+import { readTraces } from '../../e2e/specs/trace-files.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -13,10 +17,6 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { expectCorrectReport, runSimulateCommand } from '../../fixtures/simulation.ts'
-import { createConsentRecording, createGovernorRecording } from './models.ts'
-import { createRefereeRecording } from './referee-recorder.ts'
-import { findUnrecordedEvents, findViolation, type TraceRecording } from './replay.ts'
-import { readTraces } from './trace-files.ts'
 
 const missing = await prepareTlc()
 
@@ -24,7 +24,10 @@ let folder: string
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'askee-traces-'))
   vi.stubEnv('ASKEE_TRACES', folder)
-  vi.stubEnv('NODE_OPTIONS', `--import=${fileURLToPath(new URL('tracer.ts', import.meta.url))}`)
+  vi.stubEnv(
+    'NODE_OPTIONS',
+    `--import=${fileURLToPath(new URL('../../e2e/specs/tracer.ts', import.meta.url))}`,
+  )
 })
 afterEach(() => {
   vi.unstubAllEnvs()

@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { chooseCaseCount } from '@askee/core/testing'
 import { locateNativeBinaries } from '@askee/sandbox'
 import { expect, it } from 'vitest'
 import { askee } from '../../fixtures/askee.ts'
@@ -46,7 +45,7 @@ console.log(JSON.stringify([Object.groupBy(words, (word) => word), 0.1 + 0.2, Ma
 } as const
 
 it(
-  `CMP-9 ${chooseCaseCount('JavaScript gives', 'Python (with SQLite) and JavaScript give')} the same output as in a local run, despite a cheating node`,
+  'CMP-9 Python (with SQLite) and JavaScript give the same output as in a local run, despite a cheating node',
   async ({ skip }) => {
     const interpreters = fetchInterpreters()
     if (typeof interpreters === 'string') return skip(interpreters)
@@ -67,8 +66,7 @@ with sqlite3.connect(sys.argv[1]) as db:
         [python, database, ['--files', query, '--', 'query.py', '{}'], ['python3', query, database]],
         [quickjs, script, ['--', '{}'], [process.execPath, script]],
       ] as const
-      // Each node would compile Python for half a minute.
-      for (const [program, input, args, [command, ...rest]] of cases.slice(chooseCaseCount(1, 0))) {
+      for (const [program, input, args, [command, ...rest]] of cases) {
         const expected = execFileSync(command, rest, { encoding: 'utf8' })
         const out = join(folder, `out of ${basename(program)}`)
         const run = await fleet.run(program, '--each', input, '--output-dir', out, ...args)
