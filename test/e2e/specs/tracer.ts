@@ -2,7 +2,7 @@
  * Preload this module into an agent to record the steps of its state machines as events of the specifications. Each process
  * writes its own file, with one event per line.
  *
- *     ASKEE_TRACES=/tmp/traces NODE_OPTIONS=--import=$PWD/test/specs/tracer.ts askee agent
+ *     ASKEE_TRACES=/tmp/traces NODE_OPTIONS=--import=$PWD/test/e2e/specs/tracer.ts askee agent
  */
 import { subscribe } from 'node:diagnostics_channel'
 import { appendFileSync } from 'node:fs'
