@@ -36,7 +36,9 @@ for entry in pwsh:powershell=7.6.6 ipfs:kubo=0.40.1; do
   program=${entry%%:*}
   command -v "$program" >/dev/null && continue
   micromamba create --yes --quiet --prefix "/opt/askee-$program" --override-channels --channel conda-forge "${entry#*:}"
-  ln -sf "/opt/askee-$program/bin/$program" /usr/local/bin/
+  # PowerShell's launcher does not work through a link.
+  printf '#!/bin/sh\nexec %s "$@"\n' "/opt/askee-$program/bin/$program" >"/usr/local/bin/$program"
+  chmod +x "/usr/local/bin/$program"
 done
 
 rustup target add wasm32-wasip1 2>/dev/null || echo "Without rustup's WASI target, the tests use Debian's rustc."

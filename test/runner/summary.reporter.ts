@@ -2,7 +2,7 @@ import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite } fro
 import { toProjectPath } from './durations.ts'
 
 /** The only reasons for which CI lets a test skip itself, as in `skip(isLinux, 'only for Windows')`. */
-const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)|the kernel lacks .+)$/
+const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)(?: and (?:macOS|Windows))?|the kernel lacks .+)$/
 const MAX_REPEATED_FAILURES = 10
 
 /** Shows progress, lists the skipped tests and counts all. In CI, a skipped test without an exemption fails the run. */

@@ -5,7 +5,7 @@ export const INDEX_TOPIC = 'manual'
 const FOR_CONTRIBUTORS = /^(?:internals\/.*|design|requirements|reference\/dependencies)$/
 
 /** The sections that replace pages whose paths released messages print. */
-const MOVED = new Map([['docs/reference/cli/audit.md', 'operators/keys#the-audit-log']])
+const MOVED = new Map([['reference/cli/audit', 'operators/keys#the-audit-log']])
 
 /** The Markdown text of each topic. */
 export type Sources = Readonly<Record<string, string>>
@@ -24,7 +24,7 @@ export function pathOf(topic: string): string {
 
 /** Returns the `TOPIC#ANCHOR` that replaces a removed page's path. Any other name is returned unchanged. */
 export function followMove(name: string): string {
-  return MOVED.get(name) ?? name
+  return MOVED.get(topicOf(name) ?? name) ?? name
 }
 
 /**

@@ -4,7 +4,8 @@ import { createMacosSensors } from '../src/system/macos.ts'
 import { createWindowsSensors } from '../src/system/windows.ts'
 import { createFakeLibraryLoader } from './fake-library.ts'
 
-it.skipIf(systemSensors === null)("GOV-2 reads this system's idle time and battery", () => {
+it("GOV-2 reads this system's idle time and battery", ({ skip }) => {
+  skip(process.platform === 'linux', 'only for macOS and Windows')
   expect(systemSensors?.idleTime()).toBeGreaterThanOrEqual(0)
   expect(systemSensors?.battery()).not.toBeNull()
 })
