@@ -3,7 +3,7 @@
  * - No argument (`npm test`): the linter, the types, unused code, and the tests of `packages`, `apps` and `test/meta`.
  * - `e2e [ARGUMENT…]`: the tests of `test/e2e`. The arguments are those of vitest, such as a part of a path.
  * - `platform NAME [ARGUMENT…]`: the folder `test/platform/NAME`.
- * - `soak [--restart] [ARGUMENT…]`: the first two at full size, and `test/soak`. It resumes an unfinished run on the same sources.
+ * - `soak [--restart] [ARGUMENT…]`: the first two at full size, and `test/soak`. Without arguments, it resumes an unfinished run on the same sources.
  *
  * `--record` updates the recorded durations.
  */
@@ -29,7 +29,11 @@ if (command === undefined) {
 } else if (command === 'platform') await testPlatform(args)
 // Releases up to 0.5.0 had the two options.
 else if (['soak', '--long', '--heavy'].includes(command)) await soak()
-else fail(`npm test takes no ${command}. To run single files, use: npx vitest run PATH`, 2)
+else
+  fail(
+    'npm test takes no arguments. See test:e2e, test:platform and test:soak, or use npx vitest run PATH',
+    2,
+  )
 
 async function build(): Promise<void> {
   await run('build', [process.execPath, 'scripts/build.ts', '--all', '--quiet'])
@@ -49,9 +53,14 @@ async function checkSources(): Promise<void> {
 }
 
 async function soak(): Promise<void> {
+  process.env.ASKEE_CASES ??= 'thorough'
+  const selection = args.filter((arg) => arg !== '--restart')
+  if (selection.length > 0) {
+    await build()
+    return runTests('tests at full size', selection)
+  }
   const progress = locateProgressFile()
   if (args.includes('--restart')) rmSync(progress, { force: true })
-  process.env.ASKEE_CASES ??= 'thorough'
   process.env.ASKEE_TEST_PROGRESS = progress
   const resumed = listPassedFiles().length
   if (resumed > 0)
@@ -60,7 +69,6 @@ async function soak(): Promise<void> {
   await runTests('all tests at full size', [
     '--reporter=./test/runner/progress.reporter.ts',
     '--passWithNoTests',
-    ...args.filter((arg) => arg !== '--restart'),
   ])
   rmSync(progress, { force: true })
 }
