@@ -79,11 +79,19 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     machine.screenshot(screenshot)
     expect.soft(await page.findAccessibilityViolations()).toEqual([])
   }
-  /** Clicks once with the real pointer, as soon as the button is enabled and in view without scrolling. */
-  const click = async (label: string): Promise<void> => {
-    await waitForCondition(label, async () => (await page.locate(label)) !== undefined)
-    machine.run('xdotool', 'mousemove', ...((await page.locate(label)) ?? []).map(String), 'click', '1')
-  }
+  /**
+   * Clicks once with the real pointer, as soon as the button is enabled and in view without scrolling. A page that is still
+   * loading may move the button from under the pointer. Such a click is discarded, and the pointer aims again.
+   */
+  const click = (label: string): Promise<void> =>
+    waitForCondition(label, async () => {
+      const position = await page.locate(label)
+      if (position === undefined) return false
+      await page.expectClick(label)
+      machine.run('xdotool', 'mousemove', ...position.map(String), 'click', '1')
+      await waitForCondition(`the click on ${label}`, async () => (await page.clickOutcome()) !== 'pending')
+      return (await page.clickOutcome()) !== 'missed'
+    })
   const closePrompt = async (label = 'Close this window'): Promise<void> => {
     await click(label)
     await waitForCondition('no window', async () => (await page.evaluate('1')) === undefined)
