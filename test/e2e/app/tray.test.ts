@@ -122,6 +122,11 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     onTestFailed(() => {
       hasFailed = true
       machine.screenshot('failure')
+      const log = path('home/.local/share/askee/agent.log')
+      console.error(
+        { app: appProcesses(), agent: agentProcesses() },
+        existsSync(log) && readFileSync(log, 'utf8'),
+      )
     })
   })
   afterAll(async () => {
