@@ -8,7 +8,7 @@ import { listPassedFiles } from './test/runner/progress.ts'
 const UNIT = ['{apps,packages}/*/test/**/*.test.ts', 'test/meta/**/*.test.ts']
 /** What `npm run test:e2e` runs. */
 const E2E = ['test/e2e/**/*.test.ts']
-/** What only `npm run test:soak` adds: end-to-end tests that CI has no time for, even at their smallest. */
+/** What only `npm run test:soak` adds: end-to-end tests that CI has no time for. */
 const SOAK = ['test/soak/**/*.test.ts']
 
 // The other patterns decide only how a file runs, not whether it does.
