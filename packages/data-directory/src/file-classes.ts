@@ -79,7 +79,7 @@ export const DATABASE_FILES: Readonly<Record<string, StoredFile>> = {
   'compute.db': restriction('your project’s jobs, admission and blocks', 'close-admission'),
   'trust.db': restriction('the reputation and exclusion of volunteers', 'close-admission'),
   'credit.db': replaceable('credit and interrupted tasks'),
-  'personality.db': replaceable('the history with partners'),
+  'personality.db': replaceable('the history with partners, and volunteers’ recovery fragments'),
 }
 
 /** The first pattern that matches a path applies. */

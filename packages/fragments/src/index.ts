@@ -18,5 +18,11 @@ export {
   signLastingFragment,
 } from './lasting/document.ts'
 export * from './lasting/holder.ts'
+export type { LastingFragmentRow, LastingFragmentTable } from './lasting/project-store.ts'
+export {
+  type FragmentProject,
+  MAX_PROJECT_FRAGMENT_BYTES,
+  MAX_PROJECT_LASTING_BYTES,
+} from './project-quota.ts'
 export { FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL } from './protocol.ts'
 export * from './publisher.ts'

@@ -33,4 +33,16 @@ export const PERSONALITY_MIGRATIONS: readonly Migration[] = [
       ${appendOnlyTriggersSql('interactions')}
     `,
   },
+  {
+    version: 2,
+    sql: `
+      -- a project's copy of each volunteer's lasting fragment
+      CREATE TABLE volunteer_fragments (
+        key TEXT PRIMARY KEY,
+        bytes BLOB NOT NULL,
+        sender TEXT NOT NULL,
+        overdue_hours INTEGER NOT NULL
+      ) STRICT;
+    `,
+  },
 ]

@@ -15,14 +15,20 @@ import {
 } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { z } from 'zod'
+import type { FragmentProject } from '../project-quota.ts'
 import { LastingFragmentClient, type LastingFragmentMesh } from './client.ts'
-import { isCurrent, type LastingFragment, lastingDhtKey, verifyLastingFragment } from './document.ts'
+import { isCurrent, type LastingFragment, verifyLastingFragment } from './document.ts'
+import {
+  type HeldFragment,
+  keyOf,
+  type LastingFragmentTable,
+  ProjectLastingStore,
+  sizeOf,
+} from './project-store.ts'
 import { FETCH_LIMITS, FETCH_PROTOCOL, STORE_LIMITS, STORE_PROTOCOL } from './protocol.ts'
 
 /** The quota on disk. The consent text states it. */
 export const MAX_HELD_LASTING_BYTES = 1024 * 1024
-/** An upper bound for what the file adds to each fragment. */
-const ENTRY_OVERHEAD_BYTES = 160
 const MAX_PER_SENDER = 16
 /** Each change rewrites the file, so this limits what peers can cause to about 3 GB a day, withdrawals included. */
 const WRITE_RATE = { burst: 200, perSecond: 1 / 60 }
@@ -47,8 +53,11 @@ export type HoldingPermission = 'granted' | 'lapsed' | 'none'
 export interface LastingHolderComponents {
   readonly mesh: LastingFragmentMesh & Pick<Mesh, 'handle'>
   readonly file: { read(): HeldFragments | undefined | 'damaged'; write(all: HeldFragments): void }
-  /** The permission to hold any fragment, or one from this sender. */
-  readonly permission: (sender?: NodeId) => HoldingPermission
+  readonly permission: () => HoldingPermission
+  /** A project stores its volunteers' fragments in a space of their own, whatever `permission` returns. */
+  readonly project?: FragmentProject & { readonly table: LastingFragmentTable }
+  /** The projects that this node helps. They get no replicas, which would use up this node's share there. */
+  readonly helpedProjects?: () => readonly NodeId[]
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -61,20 +70,17 @@ export interface LastingHolder extends Startable {
   enforcePermission(): void
 }
 
-interface Entry {
-  readonly fragment: LastingFragment
-  readonly sender: string
-  readonly overdueHours: number
+interface Entry extends HeldFragment {
   /** On the monotonic clock. */
   replicateAt: Milliseconds
 }
 
-const keyOf = ({ owner }: LastingFragment): string => toHex(lastingDhtKey(owner))
-const sizeOf = (entries: readonly Entry[]): number =>
-  entries.reduce((sum, { fragment }) => sum + fragment.bytes.byteLength + ENTRY_OVERHEAD_BYTES, 0)
+const totalSize = (entries: readonly HeldFragment[]): number =>
+  entries.reduce((sum, entry) => sum + sizeOf(entry), 0)
 
 export function createLastingHolder(components: LastingHolderComponents): LastingHolder {
-  const { mesh, file, permission, clock, timers, logger } = components
+  const { mesh, file, permission, project, clock, timers, logger } = components
+  const volunteers = project && new ProjectLastingStore(project.table, project, clock)
   const client = new LastingFragmentClient(mesh, clock)
   const mayWrite = createTokenBucket(clock, WRITE_RATE)
   const stopping = new AbortController()
@@ -104,49 +110,93 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
     }
   }
 
-  /** Stores a fragment, or returns the newer version that is stored. No current fragment is evicted for another. */
+  /** The newest current version in either space. */
+  function find(key: string): LastingFragment | undefined {
+    return [volunteers?.get(key), entries.get(key)]
+      .flatMap((entry) => (entry && isCurrent(entry.fragment, clock.now()) ? entry.fragment : []))
+      .sort((a, b) => b.at - a.at)[0]
+  }
+
+  /** Stores a fragment, or returns the newer version that is stored. A volunteer evicts no current fragment for another. */
   function store(fragment: LastingFragment, sender: NodeId): Uint8Array {
     const now = clock.now()
-    const before = entries.get(keyOf(fragment))
-    const isWithdrawal = fragment.sealed === null && before?.fragment.sealed != null
-    if (!isWithdrawal && permission(sender) !== 'granted')
+    const key = keyOf(fragment)
+    const before = entries.get(key)
+    const withdraws = (entry?: HeldFragment) => fragment.sealed === null && entry?.fragment.sealed != null
+    const isWithdrawal = withdraws(before)
+    const isForProject = project?.admits(sender) || withdraws(volunteers?.get(key))
+    if (!isWithdrawal && !isForProject && permission() !== 'granted')
       throw new AskeeError('fragments/declined', 'this machine keeps nothing on disk for others')
     if (!isCurrent(fragment, now))
       throw new AskeeError('fragments/stale', 'the fragment has expired, or a clock is wrong')
-    if (before !== undefined && isCurrent(before.fragment, now) && before.fragment.at >= fragment.at)
-      return bytesEqual(before.fragment.bytes, fragment.bytes) ? EMPTY : before.fragment.bytes
+    const held = find(key)
+    if (held !== undefined && held.at >= fragment.at)
+      return bytesEqual(held.bytes, fragment.bytes) ? EMPTY : held.bytes
     const others = all().filter((entry) => entry !== before)
+    if (isForProject) {
+      volunteers?.keep(fragment, sender)
+      if (before !== undefined) trySave(others)
+      return EMPTY
+    }
     if (before === undefined && others.filter((entry) => entry.sender === sender).length >= MAX_PER_SENDER)
       throw new AskeeError('fragments/too-many', `expected at most ${MAX_PER_SENDER} fragments from one node`)
     const replicateAt = clock.monotonic() + REPLICATION_PERIOD
     const next = [...others, { fragment, sender: before?.sender ?? sender, overdueHours: 0, replicateAt }]
-    if (sizeOf(next) > MAX_HELD_LASTING_BYTES || !(isWithdrawal || mayWrite()) || !trySave(next))
+    if (totalSize(next) > MAX_HELD_LASTING_BYTES || !(isWithdrawal || mayWrite()) || !trySave(next))
       throw new AskeeError('fragments/full', 'there is no room for more fragments')
     return EMPTY
   }
 
+  function tryWriteVolunteers(changed: readonly HeldFragment[], deleted: readonly HeldFragment[]): void {
+    try {
+      volunteers?.write(
+        changed,
+        deleted.map(({ fragment }) => keyOf(fragment)),
+      )
+    } catch (error) {
+      report(error)
+    }
+  }
+
   function enforcePermission(): void {
-    if (entries.size > 0 && permission() === 'none') trySave([])
+    const isProject = project?.admits() === true
+    if (!isProject) tryWriteVolunteers([], volunteers?.all() ?? [])
+    if (entries.size === 0 || permission() !== 'none') return
+    // Version 0.5.0 stored a project's copies in the file.
+    const copies = all().filter(({ fragment }) => isProject && !volunteers?.get(keyOf(fragment)))
+    tryWriteVolunteers(copies, [])
+    trySave([])
   }
 
   function expire(): void {
     // The clock has jumped, and may yet be corrected.
     if (confirmedTime(clock) < clock.now() - HOUR) return
+    const age = ({ fragment, overdueHours }: HeldFragment, isAllowed = true): number =>
+      isAllowed && isCurrent(fragment, clock.now()) ? 0 : overdueHours + 1
+    const isKept = ({ overdueHours }: HeldFragment): boolean => overdueHours < GRACE_HOURS
+    const changed = (volunteers?.all() ?? []).flatMap((entry) =>
+      age(entry) === entry.overdueHours ? [] : { ...entry, overdueHours: age(entry) },
+    )
+    tryWriteVolunteers(
+      changed.filter(isKept),
+      changed.filter((entry) => !isKept(entry)),
+    )
     const isAllowed = permission() === 'granted'
-    const isOverdue = ({ fragment }: Entry): boolean => !isAllowed || !isCurrent(fragment, clock.now())
-    if (!all().some((entry) => entry.overdueHours > 0 || isOverdue(entry))) return
-    const aged = all().map((entry) => ({
-      ...entry,
-      overdueHours: isOverdue(entry) ? entry.overdueHours + 1 : 0,
-    }))
-    trySave(aged.filter(({ overdueHours }) => overdueHours < GRACE_HOURS))
+    if (all().every((entry) => age(entry, isAllowed) === entry.overdueHours)) return
+    trySave(
+      all()
+        .map((entry) => ({ ...entry, overdueHours: age(entry, isAllowed) }))
+        .filter(isKept),
+    )
   }
 
   async function replicate(entry: Entry): Promise<void> {
     const { fragment, sender } = entry
     entry.replicateAt = clock.monotonic() + REPLICATION_PERIOD
-    const { newer } = await client.place(fragment, client.listCandidates(fragment.owner), stopping.signal)
-    if (!stopping.signal.aborted) for (const version of newer) store(version, sender as NodeId)
+    const helped = components.helpedProjects?.() ?? []
+    const candidates = client.listCandidates(fragment.owner).filter((node) => !helped.includes(node))
+    const { newer } = await client.place(fragment, candidates, stopping.signal)
+    if (!stopping.signal.aborted) for (const version of newer) store(version, sender)
   }
 
   function maintain(): void {
@@ -160,19 +210,21 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
   }
 
   return {
-    holds: () => ({
-      count: all().filter(({ fragment }) => fragment.sealed !== null).length,
-      bytes: sizeOf(all()),
-    }),
+    holds() {
+      const held = [...all(), ...(volunteers?.all() ?? [])]
+      return { count: held.filter(({ fragment }) => fragment.sealed !== null).length, bytes: totalSize(held) }
+    },
     enforcePermission,
     async start() {
+      volunteers?.load()
       const stored = file.read()
       const replicateAt = clock.monotonic()
       // Other holders replace the fragments of a damaged file.
       if (Array.isArray(stored))
         cache(
-          stored.map(({ bytes, ...rest }) => ({
-            ...rest,
+          stored.map(({ bytes, sender, overdueHours }) => ({
+            sender: sender as NodeId,
+            overdueHours,
             fragment: verifyLastingFragment(bytes),
             replicateAt,
           })),
@@ -181,10 +233,7 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
         mesh.handle(STORE_PROTOCOL, STORE_LIMITS, async ({ from, body }) =>
           store(verifyLastingFragment(body), from),
         ),
-        mesh.handle(FETCH_PROTOCOL, FETCH_LIMITS, async ({ body }) => {
-          const fragment = entries.get(toHex(body))?.fragment
-          return fragment !== undefined && isCurrent(fragment, clock.now()) ? fragment.bytes : EMPTY
-        }),
+        mesh.handle(FETCH_PROTOCOL, FETCH_LIMITS, async ({ body }) => find(toHex(body))?.bytes ?? EMPTY),
         timers.every(MINUTE, maintain),
         timers.every(HOUR, expire),
       ]

@@ -9,6 +9,7 @@ import {
   type HoldingPermission,
   heldFragmentsSchema,
   MAX_HELD_LASTING_BYTES,
+  MAX_PROJECT_LASTING_BYTES,
 } from '@askee/fragments'
 import type { Rules } from '@askee/governor/rules'
 import { recoverKeyFromShares } from '@askee/keys'
@@ -27,6 +28,8 @@ export interface RecoveryCodeComponents extends NodeContext, ProjectStores {
   readonly rules: { get(): Rules | null; set(rules: Rules): void }
   /** Whether this node runs a project, and whether that admits the given node. */
   readonly isProjectOf: (node?: NodeId) => boolean
+  /** Whether the project has invited the node, or has had work from it. Default: no node is known. */
+  readonly isKnownVolunteer?: (node: NodeId) => boolean
 }
 
 /** Brings a volunteer's projects, rules and partners to a new computer. `recoveryCodeRoutes` lists the errors. */
@@ -53,9 +56,9 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
   const { mesh, audit, personality, consents, invitations, rules, isProjectOf, random } = components
   const isOff = (): boolean => personality.diskSetting() === 'off'
 
-  function permission(sender?: NodeId): HoldingPermission {
+  function permission(): HoldingPermission {
     if (isOff()) return 'none'
-    if (personality.diskSetting() === 'on' || isProjectOf(sender)) return 'granted'
+    if (personality.diskSetting() === 'on') return 'granted'
     const covering = listProjects(consents).filter((entry) => entry.coversRecoveryFragments)
     if (covering.length === 0) return 'none'
     return covering.some(({ live }) => live) ? 'granted' : 'lapsed'
@@ -93,16 +96,30 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
   }
 
   const file = openStateFile(components, 'held-fragments', heldFragmentsSchema)
-  const holder = createLastingHolder({ ...components, file, permission })
   // In a home, a project may be the only node that a volunteer can reach.
   const preferredHolders = (): NodeId[] =>
     consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))
+  const project = personality.holdFor({
+    admits: isProjectOf,
+    knows: components.isKnownVolunteer ?? (() => false),
+  })
+  const holder = createLastingHolder({
+    ...components,
+    file,
+    permission,
+    project,
+    helpedProjects: preferredHolders,
+  })
+  const maxHeldBytes = (): number =>
+    project.admits()
+      ? MAX_PROJECT_LASTING_BYTES + (permission() === 'none' ? 0 : MAX_HELD_LASTING_BYTES)
+      : MAX_HELD_LASTING_BYTES
   const keys = () => deriveLastingKeys(personality.genesis().seed, random)
   const publisher = createLastingPublisher({ ...components, keys, content, preferredHolders })
   let unsubscribe = (): void => {}
 
   return {
-    view: () => ({ ...publisher.view(), others: { ...holder.holds(), maxBytes: MAX_HELD_LASTING_BYTES } }),
+    view: () => ({ ...publisher.view(), others: { ...holder.holds(), maxBytes: maxHeldBytes() } }),
     enable: publisher.enable,
     withdraw: publisher.withdraw,
     enforcePermission: holder.enforcePermission,

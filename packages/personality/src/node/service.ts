@@ -13,8 +13,11 @@ import { type NodeContext, openStateFile } from '@askee/data-directory'
 import {
   createFragmentHolder,
   FRAGMENT_KINDS,
+  type FragmentProject,
   fragmentDhtKey,
   LastingFragmentClient,
+  type LastingFragmentTable,
+  MAX_PROJECT_FRAGMENT_BYTES,
   MAX_STORED_FRAGMENT_BYTES,
 } from '@askee/fragments'
 import {
@@ -35,6 +38,7 @@ import {
   type PersonalityTraits,
 } from '../genesis.ts'
 import { createPartnerGreeter } from '../greeting.ts'
+import { openLastingFragmentTable } from '../lasting/table.ts'
 import {
   computePartnerFamiliarity,
   computePartnerTrust,
@@ -111,6 +115,8 @@ export interface PersonalityService extends Startable {
   recentRelationships(): readonly PartnerRelationship[]
   /** The setting for fragments on disk. An `on` that was chosen in 0.4.0 or earlier covers only memory. */
   diskSetting(): FragmentExchangeSettingRequest['setting']
+  /** Stores the core fragments of a project's volunteers from now on. Returns what is needed to store their lasting ones. */
+  holdFor(project: FragmentProject): FragmentProject & { readonly table: LastingFragmentTable }
 }
 
 interface SavedHistory {
@@ -178,7 +184,12 @@ export async function openPersonalityService(
   const isActive = (): boolean =>
     setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
 
-  const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive })
+  let ownProject: FragmentProject | undefined
+  const project: FragmentProject = {
+    admits: (node) => setting !== 'off' && ownProject?.admits(node) === true,
+    knows: (node) => ownProject?.knows(node) === true,
+  }
+  const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive, project })
   const fromGenesis = (genesis: PersonalityGenesis) =>
     createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
   let own = fromGenesis(first)
@@ -287,7 +298,7 @@ export async function openPersonalityService(
     }
     for (const partner of greeted.keys()) greet(partner)
     if (isActive()) own.refresh()
-    else holder.clear()
+    holder.enforcePermission()
   }
   const observe = (partner: NodeId, interaction: InteractionKind): void => {
     if (interaction === 'asked') workedAt = clock.monotonic()
@@ -338,7 +349,12 @@ export async function openPersonalityService(
           wanted: FRAGMENT_KINDS[kind].copies,
           at,
         })),
-        others: { ...holder.holds(), maxBytes: MAX_STORED_FRAGMENT_BYTES },
+        others: {
+          ...holder.holds(),
+          maxBytes: project.admits()
+            ? MAX_PROJECT_FRAGMENT_BYTES + (isActive() ? MAX_STORED_FRAGMENT_BYTES : 0)
+            : MAX_STORED_FRAGMENT_BYTES,
+        },
       },
     }),
     async of(node) {
@@ -383,6 +399,10 @@ export async function openPersonalityService(
     genesis: () => own.genesis,
     recentRelationships: () => relationships.recent(MAX_FRAGMENT_RELATIONSHIPS),
     diskSetting: () => (setting === 'on' && !coversDisk ? 'with-consent' : setting),
+    holdFor(next) {
+      ownProject = next
+      return { ...project, table: openLastingFragmentTable(database) }
+    },
     async start(signal) {
       await relationships.start()
       await holder.start(signal)

@@ -12,7 +12,7 @@ export const recoveryCodeFeature = defineFeature({
   needs: [invitationsFeature, governorFeature],
   create(
     context,
-    { stores, mesh, personality, consents, invitations, recoveryTerms, governorService, requester },
+    { stores, mesh, personality, consents, invitations, recoveryTerms, governorService, requester, trust },
   ) {
     const { rulesService } = governorService
     const getRules = (): Rules | null => {
@@ -32,6 +32,8 @@ export const recoveryCodeFeature = defineFeature({
       isProjectOf: (node) =>
         recoveryTerms.areOffered() &&
         (node === undefined || requester.admission.statusOf(node) === 'admitted'),
+      isKnownVolunteer: (node) =>
+        requester.admission.statusOf(node, 'invited') === 'admitted' || trust.countFinished(node) > 0,
     })
     return { recoveryCodes }
   },
