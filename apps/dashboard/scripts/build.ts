@@ -51,12 +51,12 @@ async function bundle(
     logLevel: 'warn',
     plugins: [dropRouteSummaries, ...plugins],
   })
-  // The only code that loads on demand is the manual's parser and search.
+  // The only code that loads on demand is the QR decoder, and the manual's parser and search. The agent serves these names.
   const { output } = await build.generate({
     format,
     minify: true,
     entryFileNames: 'app.js',
-    chunkFileNames: 'manual.js',
+    chunkFileNames: ({ name }) => (name === 'qr-decoder' ? 'qr-decoder.js' : 'manual.js'),
   })
   const sources = await build.watchFiles
   await build.close()

@@ -18,6 +18,7 @@ const FILES = new Map([
   ['/', { name: 'index.html', type: 'text/html; charset=utf-8' }],
   ['/app.js', { name: 'app.js', type: 'text/javascript; charset=utf-8' }],
   ['/manual.js', { name: 'manual.js', type: 'text/javascript; charset=utf-8' }],
+  ['/qr-decoder.js', { name: 'qr-decoder.js', type: 'text/javascript; charset=utf-8' }],
   ['/style.css', { name: 'style.css', type: 'text/css; charset=utf-8' }],
   ['/icon.svg', { name: 'icon.svg', type: 'image/svg+xml' }],
 ])

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { messages } from '../i18n/index.ts'
-import { decodeQrFrame } from '../invitation/read-code.ts'
+import type { decodeQrFrame } from '../invitation/qr-decoder.ts'
 
 /** Interval between scans. Each takes a few milliseconds, so the window stays responsive. */
 const SCAN_PERIOD_MS = 120
@@ -22,10 +22,10 @@ export function QrScanner(props: {
       clearInterval(scanTimer)
       for (const track of stream?.getTracks() ?? []) track.stop()
     }
-    const scanFrame = (): void => {
+    const scanFrame = (decode: typeof decodeQrFrame): void => {
       const player = video.current
       if (player === null || document.hidden || player.videoWidth === 0) return
-      const text = decodeQrFrame(player, player.videoWidth, player.videoHeight)
+      const text = decode(player, player.videoWidth, player.videoHeight)
       if (text === undefined) return
       stop()
       props.onText(text)
@@ -35,7 +35,8 @@ export function QrScanner(props: {
       if (isOver || video.current === null) return stop()
       video.current.srcObject = stream
       await video.current.play()
-      scanTimer = setInterval(scanFrame, SCAN_PERIOD_MS)
+      const decoder = await import('../invitation/qr-decoder.ts')
+      scanTimer = setInterval(() => scanFrame(decoder.decodeQrFrame), SCAN_PERIOD_MS)
       if (isOver) stop()
     }
     start().catch((error: unknown) => {

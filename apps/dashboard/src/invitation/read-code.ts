@@ -1,7 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { findAskeeCode, flattenPixels } from '@askee/core/pixels'
 import { decodeText } from '@askee/core/text'
-import { decodeQR } from 'qr/decode.js'
 
 /** Maximum size of an image file, the same as in `askee join`. */
 const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -28,6 +26,7 @@ export async function readInvitationFile(file: Blob): Promise<string> {
   })
   if (typeof picture === 'string') return picture
   try {
+    const { decodeQrFrame } = await import('./qr-decoder.ts')
     const longest = Math.max(picture.width, picture.height)
     for (const side of MAX_SIDES) {
       const scale = Math.min(1, side / longest)
@@ -57,26 +56,4 @@ async function pixelsOf(file: Blob): Promise<number> {
   })
   URL.revokeObjectURL(image.src)
   return image.naturalWidth * image.naturalHeight
-}
-
-const canvas = document.createElement('canvas')
-
-/** Decodes the QR code in one image or camera frame; undefined if there is none. */
-export function decodeQrFrame(
-  frame: CanvasImageSource,
-  width: number,
-  height: number,
-  effort: { effort?: number; timeLimit?: number } = {},
-): string | undefined {
-  canvas.width = Math.max(1, Math.round(width))
-  canvas.height = Math.max(1, Math.round(height))
-  const context = canvas.getContext('2d', { willReadFrequently: true })
-  if (context === null) return undefined
-  context.drawImage(frame, 0, 0, canvas.width, canvas.height)
-  const { data } = context.getImageData(0, 0, canvas.width, canvas.height)
-  flattenPixels(data)
-  const image = { width: canvas.width, height: canvas.height, data }
-  return findAskeeCode(image, (pointsOnDetect) =>
-    decodeQR(image, { format: 'RGBA', ...effort, pointsOnDetect }),
-  )
 }

@@ -5,7 +5,6 @@ import { Icon } from '../components/basics.tsx'
 import { drawCode } from '../components/qr-code.tsx'
 import { messages } from '../i18n/index.ts'
 import { practiceMessages as text } from '../i18n/practice.ts'
-import { decodeQrFrame } from '../invitation/read-code.ts'
 import { desktop } from '../prompt/desktop.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -74,7 +73,7 @@ function Instruction({
   }
   const act = async (agent: ControlClient): Promise<unknown> => {
     if (step === 'revoke') return agent.revoke(practice.consent, 'ended in the window')
-    const id = step === 'scan' ? (await agent.join(scanOwnCode(practice.code))).id : practice.consent
+    const id = step === 'scan' ? (await agent.join(await scanOwnCode(practice.code))).id : practice.consent
     return desktop ? desktop.openWindow(`prompt/${id}`) : navigateTo('prompt', id)
   }
   const trayItem =
@@ -94,7 +93,8 @@ function Instruction({
 }
 
 /** Reads the code from its image, because a page cannot take a screenshot. */
-function scanOwnCode(code: string): string {
+async function scanOwnCode(code: string): Promise<string> {
+  const { decodeQrFrame } = await import('../invitation/qr-decoder.ts')
   const image = drawCode(code, SCAN_PIXELS)
   return decodeQrFrame(image, image.width, image.height, { timeLimit: 5000 }) ?? ''
 }
