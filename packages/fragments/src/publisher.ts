@@ -63,6 +63,8 @@ export interface FragmentPlacement {
   readonly holders: readonly NodeId[]
   /** When a holder last accepted the fragment. Null if no node holds it. */
   readonly at: Timestamp | null
+  /** The nodes that were considered as holders at the last publication. Undefined until one has ended. */
+  readonly asked?: readonly NodeId[] | undefined
 }
 
 /** Keeps this node's fragments replicated on other nodes, and retrieves them. */
@@ -108,6 +110,7 @@ interface Publication {
   readonly kind: FragmentKind
   readonly fields: () => FragmentFields | null
   holders: readonly NodeId[]
+  asked?: readonly NodeId[]
   at: Timestamp | null
   lookedUp: Milliseconds
   retry: Milliseconds
@@ -213,6 +216,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
       }
     } finally {
       publication.holders = holders
+      publication.asked = [...asked]
       if (holders.length > 0) publication.at = at
     }
   }
@@ -281,9 +285,9 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     placements() {
       const now = clock.now()
       return FRAGMENT_KIND_NAMES.map((kind) => {
-        const { holders = [], at = null } = publicationOf(kind) ?? {}
+        const { holders = [], at = null, asked } = publicationOf(kind) ?? {}
         const isExpired = at === null || at + FRAGMENT_KINDS[kind].lifetime <= now
-        return isExpired ? { kind, holders: [], at: null } : { kind, holders, at }
+        return isExpired ? { kind, holders: [], at: null, asked } : { kind, holders, at, asked }
       })
     },
     async find(kind, schema) {
