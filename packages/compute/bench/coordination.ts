@@ -78,6 +78,7 @@ const openGate: ConsentGate = {
     consent: CONSENT_ID,
     requester: '' as Identity['id'],
     tokens: [CONSENT_ID],
+    clauses: ['saved-states', 'shared-data', 'program'],
     storageBytes: 1e9,
     bytesPerSecond: 125e6,
   }),

@@ -1,4 +1,5 @@
 import type { NodeId } from '@askee/core'
+import type { ConsentClause } from './life/lines.ts'
 import type { ConsentPermissions, TaskKind } from './terms.ts'
 import type { ConsentClaims } from './token/claims.ts'
 import type { VerifiedConsent } from './token/verify.ts'
@@ -53,6 +54,8 @@ export interface ConsentLimits {
   readonly requester: NodeId
   /** Ids of all the consent's tokens. Storage and traffic under any of them count toward the limits. */
   readonly tokens: readonly string[]
+  /** What the accepted text allows beyond running tasks. */
+  readonly clauses: readonly ConsentClause[]
   readonly storageBytes: number
   /** Limit on the average traffic to and from the requester, both directions combined. */
   readonly bytesPerSecond: number

@@ -2,13 +2,8 @@ import type { NodeId } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
-import { toOldestConsentText } from '../src/life/earlier-text.ts'
-import {
-  digestOfConsentText,
-  digestWithoutNotices,
-  renderConsentText,
-  resolveAcceptedTextDigest,
-} from '../src/life/text.ts'
+import { listRecentWordings, toOldestConsentText } from '../src/life/earlier-text.ts'
+import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
 import { arbitraryTerms, requester, SAMPLE_CONSENT_TERMS } from './support.ts'
 
@@ -169,8 +164,8 @@ describe('the consent text', () => {
     const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
     expect(agreed).toEqual([
       digestOfConsentText(text),
-      digestWithoutNotices(text),
-      digestWithoutNotices(text),
+      BEFORE_CHECKPOINTS,
+      BEFORE_CHECKPOINTS,
       BEFORE_REPORTS,
       BEFORE_REPORTS,
     ])
@@ -205,7 +200,7 @@ describe('the consent text', () => {
         .replace('(programs and shared', '(shared')
         .replaceAll('50 %', '100 %'),
     )
-    expect(resolveAcceptedTextDigest(text, released)).toBe(digestWithoutNotices(text))
+    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(listRecentWordings(text)[0]))
     expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()
   })
 

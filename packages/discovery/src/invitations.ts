@@ -145,6 +145,8 @@ export interface InvitationService extends Startable {
   ): OwnInvitation
   /** This node's unexpired invitations, newest first. */
   own(which?: LinkOptions): readonly OwnInvitation[]
+  /** Whether any is stored, even one that has ended. */
+  hasIssued(): boolean
   /** Whether the ID is one of them. Unlike `own`, this needs no network address. */
   isOffered(id: string): boolean
   /**
@@ -346,6 +348,7 @@ export function createInvitationService(components: InvitationServiceComponents)
         .filter(({ secret }) => secret === undefined || which?.includesPrivate)
         .map((one) => withLinks(one, which))
         .reverse(),
+    hasIssued: () => state.own.length > 0,
     isOffered: (id) => offered().some((one) => one.id === id),
     withdraw(prefix, before) {
       const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))

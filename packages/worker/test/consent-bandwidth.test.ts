@@ -128,6 +128,7 @@ describe('the bandwidth limit of a consent', () => {
           requester: 'boss' as NodeId,
           tokens: [`${consent}2`, `${consent}1`],
           storageBytes: 0,
+          clauses: [],
           bytesPerSecond: consent === 'x' ? 0 : RATE,
         }
       },
@@ -161,6 +162,7 @@ describe('the bandwidth limit of a consent', () => {
             requester: 'boss' as NodeId,
             tokens: [token],
             storageBytes: 0,
+            clauses: [],
             bytesPerSecond: RATE,
           }
     let over = ''
@@ -195,6 +197,7 @@ describe('the bandwidth limit of a consent', () => {
         requester: 'boss' as NodeId,
         tokens: [consent],
         storageBytes: 0,
+        clauses: [],
         bytesPerSecond: RATE,
       }),
       hasEnded: (token: string) => ended.has(token),

@@ -44,7 +44,7 @@ beforeAll(async () => {
 afterAll(() => executor.stop())
 
 /** Creates a trace service that holds the results of two tasks. After each replay, the service waits for `counted()`. */
-function volunteer(counted: () => Promise<void>) {
+function volunteer(counted: () => Promise<void>, clauses: string[] = []) {
   const leaseData = new LeaseDataStore()
   const manifest = { module: digestOf(module), resources: RESOURCES, requester: IDENTITY.id }
   for (const [index, bytes] of INPUTS.entries()) {
@@ -69,6 +69,7 @@ function volunteer(counted: () => Promise<void>) {
     runs,
     isPaused: () => false,
     leaseData,
+    consents: { limitsOf: () => ({ clauses }) },
     modules: { get: async () => ({ bytes: module, digest: digestOf(module) }) },
     gated: {
       limitsOf: () => ({ cpuTime: 60_000 }),
@@ -89,6 +90,18 @@ function volunteer(counted: () => Promise<void>) {
       const question = { v: 1, campaign: CAMPAIGN, lease: id, input: INPUTS[index], at, state: false }
       const { document } = await traceService.answer(lease, question as never)
       return verifyTrace(document as Uint8Array, IDENTITY.id).value.places
+    },
+    async stateAt(fuel: bigint): Promise<Uint8Array | null> {
+      const lease = { id: leaseOf(0), consent: 'c0', requester: IDENTITY.id } as never
+      const question = {
+        v: 1,
+        campaign: CAMPAIGN,
+        lease: leaseOf(0),
+        input: INPUTS[0],
+        at: [fuel],
+        state: true,
+      }
+      return (await traceService.answer(lease, question as never)).state
     },
     pause: () => traceService.abort(),
     forget(index: 0 | 1): void {
@@ -123,4 +136,9 @@ it('CMP-8 a worker answers a trace request again after a pause has aborted its r
   node.pause()
   expect(await aborted).toBe('consent/suspended')
   expect(await node.ask(0, [1n])).toHaveLength(1)
+})
+
+it('CON-3 a worker sends a task’s state in a dispute only if its consent names saved states', async () => {
+  expect(await volunteer(async () => {}, ['saved-states']).stateAt(1n)).toBeInstanceOf(Uint8Array)
+  expect(await volunteer(async () => {}).stateAt(1n)).toBeNull()
 })

@@ -2,12 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestWithoutRecovery } from '@askee/consent'
-import { systemRandom } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { LOST_RULES, Neighborhood } from '../../../apps/cli/src/simulate/design/lost-computer.ts'
 import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
-import { agentPaths, openSecrets } from '../../../packages/data-directory/src/index.ts'
 
 type Computer = Awaited<ReturnType<Neighborhood['start']>>
 
@@ -130,22 +128,4 @@ it('PER-8 a repair that finds no consents does not withdraw the fragment', async
   await client.checkRecovery({ code })
   await client.recoveryCode()
   expect((await client.checkRecovery({ code })).fragment?.projects).toHaveLength(1)
-})
-
-it('PER-8 a project that has invited only in version 0.4.0 keeps no fragment until its next invitation', async () => {
-  const { folder, computers } = createNeighborhood()
-  await computers.start('project')
-  const volunteer = await computers.start('volunteer')
-  await computers.join(volunteer, 'project')
-  await computers.stop(['project'])
-  const paths = agentPaths(join(folder, 'project'))
-  const { sealing } = await openSecrets({ provider: 'software' }, paths, systemRandom)
-  sealing.generations.recordStateDigest('recovery-terms', undefined)
-  for (const end of ['', '.copy'])
-    rmSync(join(paths.remembered, `recovery-terms.sealed${end}`), { force: true })
-  const project = await computers.start('project')
-  await volunteer.mesh.dial(project.mesh.addresses()[0] as string)
-  expect((await volunteer.client.recoveryCode()).holders).toEqual([])
-  await project.client.createInvitation({ purpose: 'A survey', kinds: ['scientific-compute'] })
-  expect((await volunteer.client.recoveryCode()).holders).toEqual([project.node])
 })

@@ -13,6 +13,7 @@ import type { AuditService } from '../features/audit/service.ts'
 import type { ComputeService } from '../features/compute/service.ts'
 import type { ActivityRecorder } from '../features/governor/activity.ts'
 import type { GovernorService } from '../features/governor/service.ts'
+import type { RecoveryTerms } from '../features/invitations/recovery-terms.ts'
 import type { JobService } from '../features/jobs/service.ts'
 import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
@@ -46,6 +47,7 @@ export interface SharedComponents
   readonly personality: PersonalityService
   readonly executor: Executor
   readonly invitations: InvitationService
+  readonly recoveryTerms: RecoveryTerms
   readonly inbox: Inbox
   readonly domains: DomainDiscovery
   readonly domainWatch: DomainWatcher

@@ -82,6 +82,7 @@ export function InvitationConsentForm(props: {
             manifest={manifest}
             review={review}
             choices={choices}
+            isPractice={isPractice}
             isContained={tier === 'contained'}
           />
         ) : (

@@ -57,6 +57,7 @@ function Code({ offer: { code, longCodes, name, expires } }: { offer: PairingOff
       <p class="pairing-note">
         {text.asks(requesterName(name))} {text.secret(expires)} {isOpen && text.isOpen}
       </p>
+      <p class="pairing-note quiet">{messages.invite.fragments}</p>
       <details class="pairing-note">
         <summary>{text.trouble}</summary>
         {longCodes.length > 0 && <p>{text.longCode}</p>}

@@ -86,7 +86,12 @@ export function PromptReview(props: {
           />
         )}
       </p>
-      <EssentialTerms manifest={manifest} review={review} isContained={tier === 'contained'} />
+      <EssentialTerms
+        isPractice={isPractice}
+        manifest={manifest}
+        review={review}
+        isContained={tier === 'contained'}
+      />
       <TranslationNote />
       {login.row}
       <ErrorAlert error={actions.error} />

@@ -24,8 +24,10 @@ export function EssentialTerms(props: {
   choices?: VolunteerChoices
   /** Whether the operating system isolates tasks on this computer. */
   isContained: boolean
+  /** The practice project has no network beyond this computer. */
+  isPractice: boolean
 }): JSX.Element {
-  const { manifest, review, choices = {}, isContained } = props
+  const { manifest, review, choices = {}, isContained, isPractice } = props
   const text = messages.prompt.terms
   const asked = requestedLimits(manifest)
   const limit = (name: keyof typeof asked): number => Math.min(choices[name] ?? asked[name], asked[name])
@@ -54,9 +56,9 @@ export function EssentialTerms(props: {
         <Term sign="warning">{text.notContained}</Term>
       )}
       {(choices.data ?? manifest.data).includes('personal') && <Term sign="warning">{text.personal}</Term>}
-      <Term sign="eye">{text.others}</Term>
+      <Term sign="eye">{isPractice ? text.othersInPractice : text.others}</Term>
       {servers.length > 0 && <Term sign="arrows">{text.servers(servers.join(', '))}</Term>}
-      <Term sign="note">{text.notes}</Term>
+      {!isPractice && <Term sign="note">{text.notes}</Term>}
     </ul>
   )
 }

@@ -170,7 +170,7 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
           onInput={setPlaces}
         />
       )}
-      <p class="quiet">{messages.prompt.terms.notes}</p>
+      <p class="quiet">{text.fragments}</p>
     </ActionForm>
   )
 }

@@ -4,13 +4,8 @@ import type { ConsentGate, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { assertConsentCoversWork } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
-import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
-import {
-  allowsReliabilityReports,
-  allowsZoneNotices,
-  getWorkRefusalCode,
-  isGrantedOrSuspended,
-} from './machine.ts'
+import { type Consent, type ConsentIndex, getClauses, getTokenIds } from './consents.ts'
+import { getWorkRefusalCode, isGrantedOrSuspended } from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
@@ -39,11 +34,12 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
         if (longest !== undefined && claims.expires <= longest.claims.expires) continue
         try {
           checkWork(consent, work)
+          const clauses = getClauses(consent)
           longest = {
             claims,
             token,
-            conduct: allowsReliabilityReports(consent.state) ? 'told' : 'kept',
-            allowsNotices: allowsZoneNotices(consent.state),
+            conduct: clauses.includes('reliability-reports') ? 'told' : 'kept',
+            allowsNotices: clauses.includes('zone-notices'),
           }
         } catch {
           // Another consent may cover the work.
@@ -69,6 +65,7 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
         consent: consent.id,
         requester: consent.manifest.requester,
         tokens: getTokenIds(consent.state),
+        clauses: getClauses(consent),
         storageBytes: (resources?.storageGbMax ?? 0) * GIGABYTE,
         bytesPerSecond: ((resources?.bandwidthMbpsMax ?? 0) * MEGABIT) / 8,
       }

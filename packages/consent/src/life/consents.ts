@@ -2,8 +2,10 @@ import { errorText, getOrInsert, type Logger, type NodeId, type Timestamp } from
 import { consentError } from '../errors.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { verifyTokenChain } from '../token/verify.ts'
+import { clausesOf } from './clauses.ts'
 import type { ConsentHistory } from './history.ts'
-import { allowsWork, coversRecoveryFragments } from './machine.ts'
+import type { ConsentClause } from './lines.ts'
+import { allowsWork } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentRow, ConsentTables, TokenRow } from './records.ts'
 import type { ConsentEntry } from './registry.ts'
@@ -115,6 +117,12 @@ export function getTokenIds(state: ConsentState): readonly string[] {
   return getGrantedTerms(state)?.tokens ?? []
 }
 
+/** Returns what the accepted text allows. Nothing is allowed before the grant. */
+export function getClauses({ state, manifest }: Consent): readonly ConsentClause[] {
+  const given = getGrantedTerms(state)
+  return given === null ? [] : clausesOf(given, manifest)
+}
+
 /** Whether the consent allows work now. */
 export function isLive({ newest, state }: Consent, now: Timestamp): boolean {
   return newest !== null && allowsWork(state, now)
@@ -124,6 +132,7 @@ export function isLive({ newest, state }: Consent, now: Timestamp): boolean {
 export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, newest, manifest, text, id, changed } = consent
   const given = getGrantedTerms(state)
+  const clauses = getClauses(consent)
   const restored = 'asked' in state && state.asked.isRestored ? state.asked : undefined
   const chosen = state.phase === 'reviewed' ? state.shown : (given ?? restored)
   return {
@@ -139,7 +148,8 @@ export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
     certificate: newest?.certificate ?? null,
     changed,
     ...(restored && { restored }),
-    ...(given && coversRecoveryFragments(given) && { coversRecoveryFragments: true }),
+    clauses,
+    ...(clauses.includes('recovery-fragments') && { coversRecoveryFragments: true }),
   }
 }
 

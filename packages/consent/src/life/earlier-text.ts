@@ -1,9 +1,30 @@
 /**
  * Replacements that turn the consent text into the text that an earlier release showed for the same terms. They keep the
- * hashes in users' scripts (`--accept-terms HASH`) valid. Any change of wording in text.ts needs a row here.
+ * hashes in users' scripts (`--accept-terms HASH`) valid. Any change of wording in lines.ts needs a row here.
  * Each pattern is anchored to the start or end of a line, where text from a requester cannot appear.
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
+
+/** The wordings that differ in what they allow, each named after what it added. */
+export const WORDING = {
+  first: 1,
+  reports: 2,
+  /** The last release of 0.1.0, and 0.2.0. */
+  savedTasks: 3,
+  /** 0.3.0 and 0.4.0. */
+  notices: 4,
+  /** Since 0.5.0. */
+  recovery: 5,
+} as const
+export type Wording = (typeof WORDING)[keyof typeof WORDING]
+
+/** Turns the current consent text into its sixth version, which gave the requester the same quota as a volunteer. */
+const TO_SIXTH: Rewording = [
+  [
+    /^(Recovery: +).*$/m,
+    "$1this computer and the requester each keep up to 1 MiB of volunteers' encrypted recovery fragments on disk, and pass them on",
+  ],
+]
 
 /** Removes the line that lets this machine store others' recovery fragments on disk. */
 const WITHOUT_RECOVERY: Rewording = [[/^Recovery: .*\n/m, '']]
@@ -91,13 +112,18 @@ export function omitRecoveryLine(text: string): string {
   return reword(text, WITHOUT_RECOVERY)
 }
 
-/** Returns a consent text as Askee 0.4.0 showed it. That wording grants the same, except for recovery fragments on disk. */
+/** Returns a consent text as Askee 0.5.0 showed it. */
+export function toSixthConsentText(text: string): string {
+  return reword(text, TO_SIXTH)
+}
+
+/** Returns a consent text as Askee 0.4.0 showed it. */
 export function toFifthConsentText(text: string): string {
   return reword(text, TO_FIFTH)
 }
 
 /** Returns a consent text as its fourth, third and second version read. */
-export function listRecentWordings(text: string): string[] {
+export function listRecentWordings(text: string): [string, string, string] {
   const fourth = reword(text, [...TO_FIFTH, ...TO_FOURTH])
   const third = reword(fourth, TO_THIRD)
   return [fourth, third, reword(third, TO_SECOND)]

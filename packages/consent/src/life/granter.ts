@@ -9,20 +9,14 @@ import {
 } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
+import { mapClausesByDigest } from './clauses.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
-import { listRecentWordings, toFifthConsentText } from './earlier-text.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
 import { allowsWork, INITIAL_CONSENT_STATE, isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentEntry, ConsentRegistry } from './registry.ts'
 import type { ConsentAction } from './state.ts'
-import {
-  digestOfConsentText,
-  digestWithoutNotices,
-  digestWithoutRecovery,
-  digestWithoutReliabilityReports,
-  renderConsentText,
-} from './text.ts'
+import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from './text.ts'
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
@@ -154,14 +148,8 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       )
       const text = renderConsentText(manifest, terms, containment, processor, domain, intermediaries)
       const textDigest = digestOfConsentText(text)
-      const shown = {
-        terms,
-        textDigest,
-        untold: digestWithoutReliabilityReports(text),
-        withoutNotices: digestWithoutNotices(text),
-        withoutRecovery: digestWithoutRecovery(text),
-      }
-      act(consent, { type: 'Review', now: clock.now(), shown })
+      const clauses = mapClausesByDigest({ manifest, terms, containment, processor, domain, intermediaries })
+      act(consent, { type: 'Review', now: clock.now(), shown: { terms, textDigest, clauses } })
       shownTexts.set(consent, text)
       const live = consents
         .ofRequester(manifest.requester)
@@ -173,11 +161,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     grant(id, accepted) {
       const consent = consents.find(id)
       const text = shownTexts.get(consent)
-      if (text !== undefined && accepted === digestOfConsentText(toFifthConsentText(text)))
-        return grant(consent, digestWithoutRecovery(text))
-      const isPrevious =
-        text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
-      return grant(consent, isPrevious ? digestWithoutNotices(text) : accepted)
+      return grant(consent, (text && resolveAcceptedTextDigest(text, accepted)) ?? accepted)
     },
 
     reinstate(id, choices = {}) {

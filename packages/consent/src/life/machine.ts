@@ -68,30 +68,6 @@ export function allowsWork(
   return (state.phase === 'granted' || state.phase === 'renewed') && now < state.given.expires
 }
 
-/** Whether the user agreed that the requester may report this node's reliability to others. */
-export function allowsReliabilityReports(state: ConsentState): boolean {
-  if (!isGrantedOrSuspended(state)) return false
-  const { untold, textDigest } = state.given
-  return untold !== undefined && textDigest !== untold
-}
-
-/** Whether the user also agreed that the requester may publish this node's wrong results. */
-export function allowsZoneNotices(state: ConsentState): boolean {
-  if (!isGrantedOrSuspended(state) || !allowsReliabilityReports(state)) return false
-  const { withoutNotices, textDigest } = state.given
-  return withoutNotices !== undefined && textDigest !== withoutNotices
-}
-
-/** Whether the text that the user agreed to lets this machine store others' recovery fragments on disk. */
-export function coversRecoveryFragments({
-  textDigest,
-  untold,
-  withoutNotices,
-  withoutRecovery,
-}: GrantedTerms): boolean {
-  return withoutRecovery !== undefined && ![untold, withoutNotices, withoutRecovery].includes(textDigest)
-}
-
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
 export function getWorkRefusalCode(
   state: ConsentState,
@@ -124,7 +100,10 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
   if (state.phase !== 'reviewed') return wrongPhase(state, action)
   const { asked, shown } = state
   const { now, textDigest, token, expires } = action
-  if (![shown.textDigest, shown.untold, shown.withoutNotices, shown.withoutRecovery].includes(textDigest)) {
+  const older = shown.clauses
+    ? Object.keys(shown.clauses)
+    : [shown.untold, shown.withoutNotices, shown.withoutRecovery]
+  if (textDigest !== shown.textDigest && !older.includes(textDigest)) {
     const text = `the text that was shown (${textDigest}) is not the one for these terms (${shown.textDigest})`
     return reject(state, 'consent/text', text)
   }

@@ -6,9 +6,9 @@ import type { ConsentChoices, TermDifference } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { ConsentHistory } from './history.ts'
+import type { ConsentClause, CpuLimitEnforcement, DomainConfirmation, Intermediaries } from './lines.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
-import type { CpuLimitEnforcement, DomainConfirmation, Intermediaries } from './text.ts'
 
 export interface ConsentRegistryComponents {
   /** A database that was migrated with `CONSENT_MIGRATIONS`. */
@@ -49,7 +49,9 @@ export interface ConsentEntry {
   readonly changed: Timestamp
   /** The widest terms and the deadline of an unanswered invitation that `reoffer` opened. */
   readonly restored?: { readonly terms: ConsentTerms; readonly until: Timestamp }
-  /** Set if the agreed text lets this machine store others' recovery fragments on disk. */
+  /** What the accepted text allows beyond running tasks. Empty before the grant. */
+  readonly clauses: readonly ConsentClause[]
+  /** @deprecated Use `clauses`. */
   readonly coversRecoveryFragments?: true
 }
 

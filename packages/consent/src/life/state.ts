@@ -1,5 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import type { ConsentTerms } from '../terms.ts'
+import type { ConsentClause } from './lines.ts'
 
 /** The requested terms, with the digest of their manifest. */
 export interface RequestedTerms {
@@ -15,14 +16,13 @@ export interface RequestedTerms {
 export interface ReviewedTerms {
   readonly terms: ConsentTerms
   readonly textDigest: string
-  /**
-   * The digest of the consent text in an old wording, which did not let the requester report this node's reliability to
-   * others. Absent if an older version of Askee stored these terms.
-   */
+  /** What each digest that can be granted allows. Absent if 0.5.0 or earlier stored these terms, with the fields below. */
+  readonly clauses?: Readonly<Record<string, readonly ConsentClause[]>>
+  /** The digest of the same text without the line on reliability reports. The first release did not store it. */
   readonly untold?: string
-  /** The digest of the same text without the line on zone notices. Absent if 0.2.0 or earlier stored these terms. */
+  /** The digest of the same text without the line on zone notices, since 0.3.0. */
   readonly withoutNotices?: string
-  /** The digest of the same text without the line on recovery fragments. Absent if 0.4.0 or earlier stored these terms. */
+  /** The digest of the same text without the line on recovery fragments, since 0.5.0. */
   readonly withoutRecovery?: string
 }
 

@@ -59,7 +59,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
   function permission(): HoldingPermission {
     if (isOff()) return 'none'
     if (personality.diskSetting() === 'on') return 'granted'
-    const covering = listProjects(consents).filter((entry) => entry.coversRecoveryFragments)
+    const covering = listProjects(consents).filter((entry) => entry.clauses.includes('recovery-fragments'))
     if (covering.length === 0) return 'none'
     return covering.some(({ live }) => live) ? 'granted' : 'lapsed'
   }

@@ -35,6 +35,7 @@ import type { WorkerContext } from '../context.ts'
 import { permitOf } from '../data/lease-data.ts'
 import { trackDownload } from '../data/track-download.ts'
 import type { Permit } from '../execution/gated-work.ts'
+import { isAllowed } from '../limits/clauses.ts'
 import {
   HANDOVER_POLL_PERIOD,
   HANDOVER_TIMEOUT,
@@ -162,8 +163,7 @@ export class CheckpointExchange {
   ): Promise<void> {
     const { index, chunks } = stored
     const bytes = totalBytes(chunks)
-    // A checkpoint would reveal the answer that the proof keeps secret.
-    if (requiresZkProof(permit.manifest) || signal.aborted) return
+    if (!this.#mayShare(permit) || signal.aborted) return
     if (this.acceptsProgress(permit)) {
       this.#share(permit, lease, stored)
       await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
@@ -191,7 +191,7 @@ export class CheckpointExchange {
     }: { readonly stored: StoredCheckpoint } & Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
   ): Promise<void> {
     const { supports, clock, timers, logger, stopping } = this.#context
-    if (requiresZkProof(permit.manifest) || !supports(permit.manifest.requester, 'work-buffer')) return
+    if (!this.#mayShare(permit) || !supports(permit.manifest.requester, 'work-buffer')) return
     const report = { lease, ...position, checkpoint: { index: stored.index, ...position } }
     const deadline = clock.monotonic() + HANDOVER_TIMEOUT
     this.#share(permit, lease, stored)
@@ -261,6 +261,11 @@ export class CheckpointExchange {
     for (const withdraw of this.#offered.get(lease)?.values() ?? []) withdraw()
     this.#offered.delete(lease)
     this.#uploading.delete(lease)
+  }
+
+  #mayShare(permit: Permit): boolean {
+    // A checkpoint would reveal the answer that a proof keeps secret.
+    return !requiresZkProof(permit.manifest) && isAllowed(this.#context.consents, permit, 'saved-states')
   }
 
   #share(permit: Permit, lease: LeaseId, stored: StoredCheckpoint): void {

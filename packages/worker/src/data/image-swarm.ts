@@ -24,6 +24,7 @@ import {
 import type { z } from 'zod'
 import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/gated-work.ts'
+import { isAllowed } from '../limits/clauses.ts'
 import { CHUNK_ACCESS_LIFETIME, SWARM_REQUEST_TIMEOUT } from '../timing.ts'
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
@@ -48,6 +49,14 @@ const MAX_PEERS = 16
 const MAX_VOID_TICKETS = 16_384
 /** Approximate size in bytes of a request and its response, excluding the bitmap of available chunks. */
 const MESSAGE_BYTES = 1024
+
+/** The sources under a consent whose text lets nothing travel between volunteers. */
+const REQUESTER_ONLY: ImageSourcesResponse = {
+  ticket: new Uint8Array(),
+  sources: [],
+  seed: true,
+  forward: false,
+}
 
 const PROTOCOLS = {
   'shared-data': { sources: 'directedSources', chunks: 'chunks' },
@@ -82,6 +91,7 @@ export class ImageSwarm {
 
   /** Starts serving the chunks in `digests` to the campaign's other volunteers. The caller may add to the set later. */
   seed(permit: Permit, chunks: readonly Digest[], digests: ReadonlySet<Digest>): void {
+    if (!isAllowed(this.#context.consents, permit, this.kind)) return
     const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
     this.#seeded.set(permit.campaign, { permit, chunks, digests, peers })
   }
@@ -110,6 +120,7 @@ export class ImageSwarm {
    * @throws AskeeError `mesh/*`, `consent/*`
    */
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
+    if (!isAllowed(this.#context.consents, permit, this.kind)) return REQUESTER_ONLY
     const request = { campaign: permit.campaign, missing }
     const image = this.#seeded.get(permit.campaign)
     const ask = (protocol: keyof typeof COMPUTE_PROTOCOL_IDS) =>

@@ -10,6 +10,7 @@ import { signTrace, type TracePoint } from '@askee/compute-protocol/trace'
 import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import type { LeaseData } from '../data/lease-data.ts'
 import type { WorkerLease } from '../leases/state.ts'
+import { isAllowed } from '../limits/clauses.ts'
 import { WORKER_PAUSED_CODE } from '../protocol/admitted.ts'
 import { TRACE_RESPONSE_TIMEOUT } from '../timing.ts'
 import { createLargeStateError, type ExecutionContext, prepareReplay } from './execution.ts'
@@ -106,7 +107,9 @@ export class TraceService {
     const { converted } = task
     const about = { campaign: data.signed.id, node: identity.id, input: data.input }
     const document = signTrace(identity, { v: 1, ...about, ...(converted && { converted }), places })
-    return { document, state: question.state ? state : null }
+    // Without this node's state, the requester uses the other party's.
+    const sendsState = question.state && isAllowed(this.#context.consents, data, 'saved-states')
+    return { document, state: sendsState ? state : null }
   }
 
   /** Replays the task up to `at`, starting from the nearest cached state. */

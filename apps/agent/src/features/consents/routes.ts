@@ -31,6 +31,7 @@ type Components = Uses<
   | 'invitations'
   | 'lookup'
   | 'membership'
+  | 'recoveryTerms'
   | 'requesterReputation'
   | 'revocations'
   | 'worker'

@@ -1,9 +1,9 @@
 import type { ManifestRequest, ParsedConsentTerms, VolunteerChoices } from '@askee/client'
 import { type ConsentChoices, type ConsentTerms, signConsentManifest } from '@askee/consent'
 import { buildPermissions, mapMonitoringFlags } from '@askee/consent/terms'
-import { AskeeError, type Clock, type Random, toHex } from '@askee/core'
+import { AskeeError, toHex } from '@askee/core'
 import { isDomainLike, parseDomainName } from '@askee/discovery'
-import type { Identity } from '@askee/keys'
+import type { Uses } from '../../http/components.ts'
 
 /** Converts consent terms from the flat form of the control API to the nested form of `@askee/consent`. */
 export function toConsentTerms(terms: Omit<ParsedConsentTerms, 'requester'>): ConsentTerms {
@@ -35,15 +35,15 @@ export function assertMinimumReputationMet(minimum: number | undefined, reputati
   )
 }
 
-/** Signs a manifest with the terms that this node asks of volunteers. */
+/** Signs a manifest with the terms that this node asks of volunteers, and takes on the requester's part of them. */
 export function signOwnManifest(
-  { identity, clock, random }: { identity: Identity; clock: Clock; random: Random },
+  { identity, clock, random, recoveryTerms }: Uses<'recoveryTerms'>,
   request: Omit<ParsedConsentTerms, 'requester'> & Pick<ManifestRequest, 'name' | 'domain' | 'validForMs'>,
 ): string {
   const { name, domain, validForMs, ...terms } = request
   // Volunteers cannot lower this minimum, and to most of them the requester is unknown.
   assertMinimumReputationMet(terms.minReputation, 0)
-  return signConsentManifest(identity, {
+  const manifest = signConsentManifest(identity, {
     id: toHex(random.bytes(16)),
     now: clock.now(),
     requester: identity.id,
@@ -53,4 +53,6 @@ export function signOwnManifest(
     terms: toConsentTerms(terms),
     validFor: validForMs,
   })
+  recoveryTerms.offer()
+  return manifest
 }

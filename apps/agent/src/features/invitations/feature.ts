@@ -10,9 +10,9 @@ import { withdrawUnlistedInvitations } from './service.ts'
 /** Creating and reading invitations, and the inbox. */
 export const invitationsFeature = defineFeature({
   needs: [computeFeature],
-  create: (context, { mesh, consents, invitations }) => ({
+  create: (context, { mesh, consents, invitations, trust }) => ({
     inbox: openInbox(context, mesh, consents, invitations),
-    recoveryTerms: openRecoveryTerms(context),
+    recoveryTerms: openRecoveryTerms({ ...context, invitations, trust }),
     domains: createDomainDiscovery(context),
   }),
   // Bootstrap peers are dialed only once the worker listens for their announcements.

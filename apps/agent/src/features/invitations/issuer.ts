@@ -19,7 +19,7 @@ export interface InvitationIssuer {
 }
 
 export function createInvitationIssuer(
-  components: Uses<'invitations' | 'requester' | 'trust'>,
+  components: Uses<'invitations' | 'recoveryTerms' | 'requester' | 'trust'>,
 ): InvitationIssuer {
   const { invitations, init, trust, clock } = components
   const { admission } = components.requester

@@ -13,13 +13,12 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { createInvitationIssuer } from './issuer.ts'
-import type { RecoveryTerms } from './recovery-terms.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
-  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'> & {
-    readonly recoveryTerms: RecoveryTerms
-  },
+  components: Uses<
+    'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'recoveryTerms' | 'requester' | 'trust'
+  >,
 ): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = components
   const { admission } = components.requester
@@ -27,11 +26,7 @@ export function createInvitationHandlers(
 
   return {
     ...createInboxHandlers(components),
-    createInvitation: ({ body }) => {
-      const invitation = issuer.create(body)
-      components.recoveryTerms.offer()
-      return invitation
-    },
+    createInvitation: ({ body }) => issuer.create(body),
     invitations: ({ query }) => issuer.list(query.which),
     withdrawInvitation: ({ params }) => ({
       id: invitations.withdraw(params.id, (id) => admission.withdrawInvitation(id)),

@@ -30,6 +30,8 @@ export async function forwardToPractice(
     })
     const body = JSON.parse(fromUtf8(await response.bytes()) || '{}')
     if (route === ROUTES.join.path) practice.setConsent(body.id)
+    // Its rules have a share for `here` only so that work resumes soon. Any input freezes the task.
+    if (route === ROUTES.review.path && body.processors) body.processors.here = 0
     return { ...body, isPractice: true }
   })
 }

@@ -129,7 +129,7 @@ describe('the terms of consents and invitations', () => {
       .replace(' and saved states', '')
     expect(await volunteer.agree(id, digestOfConsentText(previous))).toMatchObject({
       live: true,
-      textDigest: digestOfConsentText(withoutNotices),
+      textDigest: digestOfConsentText(previous),
     })
   })
 

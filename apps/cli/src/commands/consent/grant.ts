@@ -5,9 +5,11 @@ import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
+import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { collectOptionValues, createDecimalParser } from '../options.ts'
+import { describeProjectFragments } from '../project/fragments-note.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
   addConsentTermOptions,
@@ -73,6 +75,7 @@ export function createConsentOfferCommand(): Command {
       const validForMs = Math.round(options.validHours * 3_600_000)
       const manifest = await createClient(options).signManifest({ ...terms, name, domain, validForMs })
       for (const note of restrictiveTermsWarnings(terms)) printNote(note)
+      if (options.json !== true) printWrapped(describeProjectFragments())
       printResult(options, { manifest }, manifest)
     })
 }

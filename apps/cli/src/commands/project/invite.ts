@@ -39,6 +39,7 @@ import {
   writeInvitationPage,
 } from '../invitation-page/index.ts'
 import { collectOptionValues, createDecimalParser, createIntegerParser } from '../options.ts'
+import { describeProjectFragments } from './fragments-note.ts'
 import { createInviteSendCommand } from './invite-send.ts'
 import { readAdmissionMode, warnOfRefusedVolunteers } from './volunteers-admit.ts'
 
@@ -175,7 +176,7 @@ async function create(options: CreateOptions): Promise<void> {
   const isShortened = process.stdout.isTTY && pageUrl === undefined
   if (isShortened)
     printNote(`The full link, which opens even while this computer is off:\n${invitation.link}\n`)
-  printWrapped([...reachAdvice.map((line) => line.trim()), FRAGMENTS_NOTE].join('\n'))
+  printWrapped([...reachAdvice.map((line) => line.trim()), describeProjectFragments()].join('\n'))
   printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
   if (wasOpen) await warnOfRefusedVolunteers(client)
   printWrapped(summary.join('\n'))
@@ -199,8 +200,6 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   ].map((note) => makeCommandsPasteable(note))
 }
 
-const FRAGMENTS_NOTE =
-  "Under these terms this computer keeps up to 1 MiB of its volunteers' encrypted recovery fragments on disk."
 const NO_NAME = 'Without --name, volunteers read that a project without a name asks for their idle computer.'
 const MAX_NAME_LENGTH = 100
 

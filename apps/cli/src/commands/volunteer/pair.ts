@@ -7,6 +7,7 @@ import { escapeTerminalText, printJson, printNote, printToStdout } from '../../t
 import { confirm, isInteractive } from '../../terminal/prompt.ts'
 import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { describeProjectFragments } from '../project/fragments-note.ts'
 import { readAdmissionMode, warnOfRefusedVolunteers } from '../project/volunteers-admit.ts'
 
 interface PairOptions extends ClientOptions {
@@ -35,6 +36,7 @@ async function pair(options: PairOptions): Promise<void> {
   if ((await readAdmissionMode(client)) === 'anyone')
     printWrapped(makeCommandsPasteable(`warning: ${describeAdmission('anyone')}`))
   else await warnOfRefusedVolunteers(client)
+  printWrapped(`${describeProjectFragments()}\n`)
   printOffer(offer)
   const name = await waitForComputer(client, offer)
   printToStdout(`"${name}" has joined.`)

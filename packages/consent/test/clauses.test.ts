@@ -1,0 +1,79 @@
+import type { NodeId } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import type { ConsentClause, ConsentTerms } from '../src/index.ts'
+import { TEST_TERMS, testRegistry } from '../src/testing/index.ts'
+import { nodeIdentity } from './support.ts'
+
+const REQUESTER = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN' as NodeId
+const { permissions } = TEST_TERMS
+const TERMS: ConsentTerms = {
+  ...TEST_TERMS,
+  permissions: { ...permissions, resources: { ...permissions.resources, cpuPercentMax: 100 } },
+}
+
+const REPORTS: ConsentClause[] = ['reliability-reports']
+const SAVED_TASKS: ConsentClause[] = [...REPORTS, 'saved-states', 'shared-data']
+const NOTICES: ConsentClause[] = [...SAVED_TASKS, 'zone-notices']
+const IN_TAB: ConsentClause[] = [...NOTICES, 'program']
+const ALL: ConsentClause[] = [...IN_TAB, 'recovery-fragments']
+
+// The code of each release computed these digests for `TERMS`.
+const untold = '62d26c617c02091701283e08e1916e6517978bb7c001b7f6bf006a5ee7525b53'
+const withoutNotices = '7905b73bf4d28b7e352b1e0afef799928a1e10e822df320b8d56e6ad83567794'
+const withoutRecovery = '6b0f0404245443256dd3337a6d5a1ed69f559d8f0072662280f5ebf9c1b0e3c8'
+const OF_0_5 = { untold, withoutNotices, withoutRecovery }
+
+/** The hash that a release put into the token, the digests that it stored beside it, and what its text allowed. */
+const RELEASES: [string, string, object, ConsentClause[]][] = [
+  ['a6873c7', 'd3a4a1070e47f092b43f068576fc5eef32ffbb6b2e609890d8387c4aa467cbe4', {}, []],
+  ['e031970', '580c3f23549d559d29eea959b8f8edbcc36be11846ee1beabe706e7a0ad754bf', { untold }, REPORTS],
+  ['5ffb351b', '1b4e19b14fad38db8c3c82e888e9aee3068038bca7a44fea3bb5e45a73cdc0d9', { untold }, SAVED_TASKS],
+  ['0.2.0', withoutNotices, { untold }, SAVED_TASKS],
+  [
+    '0.3.0 and 0.4.0',
+    'f990ce7550b08ebb3143a321d9dc0c710630331b08b2fadcebcabe228b1aa84d',
+    { untold, withoutNotices },
+    NOTICES,
+  ],
+  ['0.5.0', '3f8d5ef0f02df2683f118e759b44890460cc22e550eb8cf3e737f2f7734781ce', OF_0_5, ALL],
+  ['0.5.0 for the hash of 0.4.0', withoutRecovery, OF_0_5, NOTICES],
+  ['0.5.0 for the hash of 0.2.0', withoutNotices, OF_0_5, SAVED_TASKS],
+  ['0.5.0 for the hash of a6873c7', untold, OF_0_5, []],
+]
+
+function grant(hash?: string, containment: 'contained' | 'browser' = 'contained') {
+  const parts = testRegistry(nodeIdentity.id)
+  const { id } = parts.registry.propose(REQUESTER, TERMS)
+  const { textDigest } = parts.registry.review(id, {}, containment, 'held')
+  return { ...parts, ...parts.registry.grant(id, hash ?? textDigest) }
+}
+
+describe.each(RELEASES)('the wording of %s', (_, textDigest, stored, allowed) => {
+  it('CON-2 CON-3 is accepted by its hash, and allows only what it named', () => {
+    const { registry, id, clauses } = grant(textDigest)
+    expect(new Set(clauses)).toEqual(new Set(allowed))
+    expect(registry.limitsOf(id)?.clauses).toEqual(clauses)
+  })
+
+  it('CON-3 allows the same in a consent that the release stored and renewed', () => {
+    const { registry, id, database, volunteer } = grant()
+    registry.renew(id)
+    const patch = JSON.stringify({ given: { clauses: null, textDigest, ...stored } })
+    database.prepare('UPDATE lives SET state = json_patch(state, ?)').run(patch)
+    const upgraded = testRegistry(nodeIdentity.id, { database, volunteer }).registry
+    expect(new Set(upgraded.show(id).clauses)).toEqual(new Set(allowed))
+  })
+})
+
+it('CON-3 the current wording allows every clause', () => {
+  expect(new Set(grant().clauses)).toEqual(new Set(ALL))
+})
+
+it.each([
+  ['0.2.0', 'a5bda7ea2854104b8e0aa6bd651316e28071de8f04a6ca7bc18693b9b11e1ed6', SAVED_TASKS],
+  ['0.3.0 and 0.4.0', '2c0d3a45683b00a60d106eea2e905dea3b0c72b7eb751cc2bc0f6ac78fbfa4a1', NOTICES],
+  ['0.5.0', '05c195445ce86511d84bdf6bf91f9123332ca19d3cff00c525bf8d9960b5a6db', IN_TAB],
+  ['today', undefined, IN_TAB],
+])('CON-3 a tab’s wording of %s allows only what it names', (_, hash, allowed) => {
+  expect(new Set(grant(hash, 'browser').clauses)).toEqual(new Set(allowed))
+})
