@@ -1,10 +1,18 @@
 import { type Mesh, type NodeId, sha256 } from '@askee/core'
-import type { PeerId } from '@libp2p/interface'
+import type { PeerId, PeerInfo } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_REPLICATION_FACTOR, DHT_TIMEOUT_MS } from './defaults.ts'
+import { DHT_PROTOCOL, DHT_REPLICATION_FACTOR, DHT_STEP_TIMEOUT_MS, DHT_TIMEOUT_MS } from './defaults.ts'
+import { withDialDeadline } from './dial-deadline.ts'
+import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
-import { getRoutingTable, sendFindNode } from './patches/dht-discovery.ts'
+import { getRoutingTable, MAX_ADDRESSES_PER_PEER, sendFindNode } from './patches/dht-discovery.ts'
+import { isDirect, sharePrivateRange } from './reach/addresses.ts'
+import { readAddresses } from './reach/stored-addresses.ts'
+
+interface Components extends MeshParts<'identity' | 'libp2p' | 'clock' | 'timers'> {
+  readonly trusted: TrustedAddresses
+}
 
 interface Candidate {
   readonly peer: PeerId
@@ -15,11 +23,15 @@ interface Candidate {
 /**
  * Finds the nodes closest to a key, nearest first. Distance is Kademlia's XOR of sha256(peer id) and sha256(key). A lookup ends
  * once the nearest `count` candidates have responded, whereas kad-dht's own lookup waits for twenty nodes.
+ *
+ * A node behind a router is found through its relay, whose routing table lists it. Such a node is asked for no further peers: the
+ * relay knows them all. Accepting a connection is its response, and the caller's request then uses that connection.
  */
 export function createPeerLookup(
   dht: KadDHT,
-  { identity, timers }: MeshParts<'identity' | 'timers'>,
+  components: Components,
 ): Pick<Mesh, 'closestKnown' | 'closestPeers'> {
+  const { identity, timers } = components
   const inTable = (key: Uint8Array, count: number) =>
     getRoutingTable(dht).closestPeers(sha256(key), { count })
   return {
@@ -54,8 +66,10 @@ export function createPeerLookup(
           pending.map(async (node) => {
             node.state = 'queried'
             const closer = await sendFindNode(dht, node.peer, key, limit)
-            node.state = closer === undefined ? 'failed' : 'answered'
-            for (const peer of closer ?? []) add(peer)
+            if (closer !== undefined) await storeLocalAddresses(components, node.peer, closer)
+            const isAlive = closer !== undefined || (await connectByRelay(components, node.peer, limit))
+            node.state = isAlive ? 'answered' : 'failed'
+            for (const { id } of closer ?? []) add(id)
             await queryNext(limit)
           }),
         )
@@ -74,4 +88,57 @@ export function createPeerLookup(
       return nearest(hasAnswered).map(({ peer }) => peer.toString() as NodeId)
     },
   }
+}
+
+/** Accepts the private addresses that a peer in the same private range has listed. That finds neighbors where multicast is blocked. */
+async function storeLocalAddresses(
+  { libp2p, trusted }: Components,
+  responder: PeerId,
+  listed: readonly PeerInfo[],
+): Promise<void> {
+  // Behind a TCP proxy, any peer's inbound connection looks local.
+  const dialed = libp2p.getConnections(responder).filter(({ direction }) => direction === 'outbound')
+  for (const { id, multiaddrs } of listed) {
+    const local = multiaddrs
+      .slice(0, MAX_ADDRESSES_PER_PEER)
+      .filter((address) => !trusted.allows(address, `${id}`))
+      .filter((address) => dialed.some(({ remoteAddr }) => sharePrivateRange(address, remoteAddr)))
+    if (local.length === 0 || id.equals(libp2p.peerId)) continue
+    for (const address of local) trusted.addHost(id, address)
+    await libp2p.peerStore.merge(id, { multiaddrs: local }).catch(() => undefined)
+  }
+}
+
+/** Returns whether a peer that has not answered a query is connected through a relay, or can be. */
+async function connectByRelay(components: Components, peer: PeerId, signal: AbortSignal): Promise<boolean> {
+  const { libp2p } = components
+  const connections = libp2p.getConnections(peer)
+  if (connections.length > 0) return !connections.some(isDirect)
+  const { relayed } = await readAddresses(libp2p, peer)
+  if (relayed.length === 0) return false
+  return withDialDeadline(
+    components,
+    (options) => libp2p.dial(relayed, options),
+    { signal },
+    DHT_STEP_TIMEOUT_MS,
+  ).then(
+    () => true,
+    () => false,
+  )
+}
+
+/**
+ * Keeps the peers that nobody can dial directly in the routing table exactly while they are connected. kad-dht admits no peer without an
+ * address, and would let a relay list volunteers who left long ago.
+ */
+export function trackUndialablePeers(dht: KadDHT, { libp2p }: MeshParts<'libp2p'>): void {
+  const table = getRoutingTable(dht)
+  libp2p.addEventListener('peer:identify', ({ detail: { peerId, listenAddrs, protocols } }) => {
+    if (listenAddrs.length === 0 && protocols.includes(DHT_PROTOCOL)) table.add(peerId).catch(() => undefined)
+  })
+  const forget = async (peer: PeerId): Promise<void> => {
+    const { direct } = await readAddresses(libp2p, peer)
+    if (direct.length === 0 && libp2p.getConnections(peer).length === 0) await table.remove(peer)
+  }
+  libp2p.addEventListener('peer:disconnect', ({ detail }) => void forget(detail).catch(() => undefined))
 }

@@ -4,11 +4,12 @@ import { withDeadline } from './deadline.ts'
 import {
   CONNECTION_PING_INTERVAL_MS,
   CONNECTION_PING_TIMEOUT_MS,
+  RARE_PING_ROUNDS,
   SUPERSEDED_PING_TIMEOUT_MS,
 } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
 import { observeTraffic } from './patches/connection-traffic.ts'
-import { isDirect } from './reach/addresses.ts'
+import { isDirect, isWebRTC } from './reach/addresses.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 /** Pings are sent in batches that are spread over the interval, so that thousands of them do not block the event loop. */
@@ -32,9 +33,15 @@ const pendingPings = new WeakMap<Connection, Promise<void>>()
 /**
  * Periodically pings all connections to detect dead ones and measure latency. libp2p's own monitor opens a stream per
  * ping, which would dominate the CPU use of an idle node.
+ *
+ * Two kinds are pinged rarely: connections on which nothing depends, and WebRTC, which detects a cut line by itself and needs a new data
+ * channel for each ping.
  * @returns a function that stops the monitor
  */
-export function monitorConnections(parts: MonitorParts): () => void {
+export function monitorConnections(
+  parts: MonitorParts,
+  isSpare: (connection: Connection) => boolean = () => false,
+): () => void {
   const { libp2p, timers } = parts
   let cancelBatch = (): void => {}
   const probe = (connections: Connection[], pause: number, timeout: number): void => {
@@ -43,9 +50,13 @@ export function monitorConnections(parts: MonitorParts): () => void {
     if (connections.length > 0) cancelBatch = timers.after(pause, () => probe(connections, pause, timeout))
   }
   let roundsToSkip = 0
+  let round = 0
   const cancel = timers.every(CONNECTION_PING_INTERVAL_MS, () => {
     if (roundsToSkip-- > 0) return
-    const connections = libp2p.getConnections()
+    const isRareRound = ++round % RARE_PING_ROUNDS === 0
+    const connections = libp2p
+      .getConnections()
+      .filter((one) => isRareRound || !(isWebRTC(one.remoteAddr) || isSpare(one)))
     const batches = Math.ceil(connections.length / PINGS_PER_BATCH)
     const slowdown = Math.min(batches, MAX_SLOWDOWN)
     roundsToSkip = slowdown - 1

@@ -11,7 +11,9 @@ export const REQUEST_PROTOCOL = '/askee/request/1'
 export const BULK_REQUEST_PROTOCOL = '/askee/request-bulk/1'
 /** Askee's own mDNS service name, so that other libp2p programs on the local network are not dialled. */
 export const MDNS_SERVICE = '_askee._udp.local'
-/** Rate limit for mDNS responses. Each node asks every 10 s, and all nodes receive each response. */
+/** The interval between mDNS queries doubles from 1 s up to this, because every node answers each query to all nodes. */
+export const MAX_MDNS_QUERY_INTERVAL_MS = 10 * MINUTE
+/** Rate limit for mDNS responses. */
 export const MDNS_RESPONSE_RATE = { burst: 10, perSecond: 0.2 }
 
 /** Machine memory per connection. A connection uses a small part of it, so that a full node leaves most memory to others. */
@@ -126,6 +128,8 @@ export const WAKE_PING_TIMEOUT_MS = 5 * SECOND
 export const WAKE_PING_TIMEOUT_PER_CONNECTION_MS = 10
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
+/** Connections that need no quick check are pinged in one of this many rounds: every 2 min, which keeps a router's mapping open. */
+export const RARE_PING_ROUNDS = 6
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
 export const MUXER_PING_INTERVAL_MS = DAY
 /** A pinged connection is dead if it delivers nothing for this long. That tolerates a stalled line or machine. */

@@ -2,8 +2,9 @@ import { BoundedMap, getOrInsert, type NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { FullPeers } from './connections/full-peers.ts'
+import { MAX_STORED_PEERS } from './defaults.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
-import { getTargetPeerId } from './reach/addresses.ts'
+import { getHost, getRelayPeerId, getTargetPeerId, isRelayed } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
 /** Maximum number of trusted addresses, and of trusted peers. A hostile host on the local network could announce any number. */
@@ -13,6 +14,14 @@ const MAX_TRUSTED = 1024
 export class TrustedAddresses {
   readonly #addresses = new BoundedMap<string, boolean>(MAX_TRUSTED)
   readonly #peers = new BoundedMap<string, boolean>(MAX_TRUSTED)
+  /** Each key is a peer's id and its host on the local network. */
+  readonly #hosts = new BoundedMap<string, boolean>(MAX_STORED_PEERS)
+  readonly #self: string | undefined
+
+  /** @param self this node. The addresses of peers at its own relay are trusted, so that it can pass them on */
+  constructor(self?: NodeId) {
+    this.#self = self
+  }
 
   /** Trusts an address supplied by the user or the configuration. */
   addAddress(address: Multiaddr): void {
@@ -22,6 +31,11 @@ export class TrustedAddresses {
   /** Trusts a peer discovered by mDNS. */
   addPeer(peer: PeerId): void {
     getOrInsert(this.#peers, peer.toString(), () => true)
+  }
+
+  /** Trusts one host for one peer, because the peer has connected from it, or a peer in the same network has named it. */
+  addHost(peer: PeerId, address: Multiaddr): void {
+    this.#hosts.set(`${peer} ${getHost(address)}`, true)
   }
 
   /** Whether the peer was discovered by mDNS, and is thus on the local network. */
@@ -34,7 +48,9 @@ export class TrustedAddresses {
   }
 
   allows(address: Multiaddr, peer: string | undefined): boolean {
-    return this.#addresses.has(withoutPeer(address)) || this.isNeighbor(peer)
+    if (this.#addresses.has(withoutPeer(address)) || this.isNeighbor(peer)) return true
+    if (!isRelayed(address)) return this.#hosts.has(`${peer} ${getHost(address)}`)
+    return this.#self !== undefined && getRelayPeerId(address) === this.#self
   }
 }
 

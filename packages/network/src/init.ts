@@ -52,7 +52,8 @@ export interface Libp2pMeshInit {
   /**
    * The kind of network:
    * - `local`: all hosts are trusted. Private addresses are used and announced.
-   * - `public`: a private address is dialled and stored only if mDNS found it, `bootstrap` lists it or it is passed to `dial`.
+   * - `public`: a private address is dialled and stored only if `bootstrap` lists it, it is passed to `dial`, or it comes from
+   *   the local network.
    */
   readonly network: 'local' | 'public'
   /** The gossip topics and their rules. The node relays no other topic. */
@@ -100,11 +101,11 @@ export interface Libp2pMeshInit {
     count: number,
     taken?: readonly RelayCandidate[],
   ) => readonly NodeId[]
-  /** Port mapping by UPnP. Default: on in public networks, off in local ones. */
+  /** Port mapping by UPnP. Default: on in public networks, unless the node listens only on loopback. */
   readonly upnp?: OnOffSetting
   /** Reachability probing by AutoNAT. Default: on in public networks, off in local ones. */
   readonly autonat?: OnOffSetting
-  /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
+  /** A `client` answers no DHT queries. `automatic` is a former name of the default, `server`. */
   readonly dht?: 'automatic' | 'server' | 'client'
   /** @deprecated Ignored. No address is exempt from the limits, which suit many nodes on one host. */
   readonly allowInbound?: readonly string[]
@@ -159,7 +160,9 @@ export interface Libp2pMesh extends Mesh {
   pathTo(peer: NodeId): PeerPath | undefined
   /** Returns the addresses at which this node has dialed a connected peer, or else the stored ones. Each ends with the peer's ID. */
   addressesOf?(peer: NodeId): Promise<string[]>
-  /** Returns the peers that mDNS has found, connected or not. */
+  /** Whether the last connection to the peer was closed because neither end needed it, so that the peer is probably online. */
+  wasReleased?(peer: NodeId): boolean
+  /** Returns the peers that mDNS has found, connected or not, and asks the local network again. */
   neighbors?(): NodeId[]
   /** Returns the number of connected peers, their limit, and how many were turned away. */
   connectionStats(): ConnectionStats

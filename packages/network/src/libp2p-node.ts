@@ -5,7 +5,7 @@ import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import type { GossipSub } from '@libp2p/gossipsub'
 import { identifyPush } from '@libp2p/identify'
 import type { ConnectionGater, Libp2p, Listener, PeerInfo, PrivateKey } from '@libp2p/interface'
-import { type KadDHT, kadDHT, passthroughMapper, removePrivateAddressesMapper } from '@libp2p/kad-dht'
+import { type KadDHT, kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import { type Ping, ping } from '@libp2p/ping'
 import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -30,6 +30,7 @@ import {
 import { createGossipService } from './gossip-service.ts'
 import { identifyWithRetries } from './identify.ts'
 import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
+import type { MulticastSchedule } from './multicast-schedule.ts'
 import { abandonSilentAddresses } from './patches/address-timeout.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
@@ -38,7 +39,13 @@ import { type AddressFilter, splitByAudience, withSharedReservations } from './p
 import { createRelayTransport } from './patches/relay-transport.ts'
 import { withSafeAbort } from './patches/yamux.ts'
 import { quietLogger } from './quiet-logger.ts'
-import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
+import {
+  createDialComparator,
+  isLoopback,
+  isPublished,
+  isRelayed,
+  lacksRelayHost,
+} from './reach/addresses.ts'
 import { createPrivateRelayFilter } from './reach/private-relays.ts'
 import { createRecordValidators } from './records/validator.ts'
 import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
@@ -74,6 +81,7 @@ export interface Libp2pNodeComponents {
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
   readonly direct?: TransportFactory | undefined
+  readonly multicast?: MulticastSchedule
   /** Called for every peer discovered by mDNS. */
   readonly onMulticast: (peer: PeerInfo) => void
   /** Called when a TCP or WebSocket address cannot be bound. */
@@ -95,9 +103,10 @@ export async function buildLibp2pOptions(
   const open = init.network === 'public'
   const on = (value: OnOffSetting | undefined, byDefault: boolean): boolean =>
     value === undefined ? byDefault : value === 'on'
-  const upnp = on(init.upnp, open) ? await createUpnpService() : undefined
+  const listen = init.listen ?? DEFAULT_LISTEN_ADDRESSES
+  // A router cannot forward a port to loopback.
+  const upnp = on(init.upnp, open && !listen.every(isLoopback)) ? await createUpnpService() : undefined
   const isRelay = init.relayServer === 'on'
-  const dht = init.dht ?? (open ? 'automatic' : 'server')
   const { identity, direct, onListenError } = components
   const { dialPolicy = () => ({ proxy: undefined, allowPrivate: false }) } = components
   const { limit: maxConnections } = resolveConnectionLimit(init.maxConnections)
@@ -111,11 +120,7 @@ export async function buildLibp2pOptions(
   const isUndialable = (address: Multiaddr): boolean =>
     lacksRelayHost(address) || `${address}`.includes('/udp/')
   // `filterPrivateRelays` has already decided on the relayed addresses.
-  const isShared: AddressFilter = (address) =>
-    !open ||
-    isRelayed(address) ||
-    !mayBePrivate(address) ||
-    announce.some((one) => `${address}/`.startsWith(`${one}/`))
+  const isShared: AddressFilter = (address) => !open || isRelayed(address) || isPublished(address, announce)
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -123,7 +128,7 @@ export async function buildLibp2pOptions(
     logger: quietLogger(),
     nodeInfo: { name: 'askee', version: '1' },
     addresses: {
-      listen: [...(init.listen ?? DEFAULT_LISTEN_ADDRESSES), ...(direct === undefined ? [] : ['/webrtc'])],
+      listen: [...listen, ...(direct === undefined ? [] : ['/webrtc'])],
       announceFilter(addresses) {
         const usable = addresses.filter((one) => !(isRelayed(one) ? isUndialable(one) : isReplaced(one)))
         return open ? filterPrivateRelays(usable) : usable
@@ -188,9 +193,10 @@ export async function buildLibp2pOptions(
           querySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
           initialQuerySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,
           allowQueryWithZeroPeers: true,
-          peerInfoMapper: open ? removePrivateAddressesMapper : passthroughMapper,
+          // The gater decides which addresses are stored, and `hidePrivateDhtAddresses` who is told of them.
+          peerInfoMapper: passthroughMapper,
           networkDialTimeout: { minTimeout: DHT_MESSAGE_TIMEOUT_MS, maxTimeout: DHT_MESSAGE_TIMEOUT_MS },
-          ...(dht === 'automatic' ? {} : { clientMode: dht === 'client' }),
+          clientMode: init.dht === 'client',
           ...createRecordValidators(components.clock),
         }),
       ),

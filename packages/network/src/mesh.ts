@@ -99,6 +99,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     testRelay: async (address, options) => started().testRelay(address, options),
     paths: () => running?.paths.list() ?? [],
     addressesOf: async (peer) => started().addressesOf(peer),
+    wasReleased: (peer) => running?.wasReleased(peer) ?? false,
     neighbors: () => running?.neighbors() ?? [],
     pathTo: (peer) => running?.paths.get(peer),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },

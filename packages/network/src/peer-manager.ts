@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import { BoundedMap, errorText, type Milliseconds, shuffled } from '@askee/core'
-import type { Address, Connection, PeerId } from '@libp2p/interface'
+import type { Connection, PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import {
@@ -22,7 +22,8 @@ import { explainDialFailure } from './dial-failures.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
-import { needsRelay, relayedDialBudget } from './reach/relayed-peers.ts'
+import { readAddresses } from './reach/stored-addresses.ts'
+import { mayBePrivate } from './special-addresses.ts'
 
 export interface PeerManagerInit {
   readonly bootstrap: readonly Multiaddr[]
@@ -40,14 +41,21 @@ export interface PeerManagerComponents
   readonly discoverPeers: () => Promise<void>
   /** Whether the node has just joined a large network. */
   readonly isSettling?: () => boolean
+  /** Whether the node listens at a relay. */
+  readonly listensAtRelay?: () => boolean
+  /** Called after the machine has slept or changed its addresses. */
+  readonly onMoved?: () => void
   /** Called when a peer has been pinned. */
   readonly onPinned?: () => void
 }
 
 /** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
-/** Rounds between dials of spare peers behind relays, unless the peers change. Failed dials would add to a relay's congestion. */
-const RELAY_PAUSE_ROUNDS = 60
+/** Rounds after which entries without a suitable address are read again, unless the peer store changes sooner. */
+const RESCAN_ROUNDS = 60
+
+/** A pinned peer, a bootstrap address, or the addresses of a spare peer. */
+type DialTarget = PeerId | Multiaddr | Multiaddr[]
 
 interface Backoff {
   failures: number
@@ -59,7 +67,8 @@ interface Backoff {
  * Keeps this node connected to peers, since libp2p 3 has no auto-dialer.
  * - Pinned peers (bootstrap or explicitly dialled) are redialled until they respond. The first attempt waits for the next
  *   round, so the peers of a restarted node arrive spread over one period.
- * - Other peers in the peer store are dialled while fewer than `minimumPeers` are connected.
+ * - Spare peers from the peer store are dialled while fewer than `minimumPeers` are connected, but never through a relay. A node that
+ *   listens at a relay seeks them only on its local network, or a crowd would besiege the few volunteers with a public address.
  * - If the peer store has too few peers, connected peers are asked for more, because a single peer may not forward all gossip.
  * - After sleep or an address change, dead connections are detected by ping and all backoffs are reset.
  */
@@ -76,9 +85,8 @@ export class PeerManager {
   #wall = 0
   #monotonic = 0
   #interfaces = ''
-  #relayPause = { state: '', rounds: 0 }
-  /** Peer store entries without a direct address, which are not read again during the pause. */
-  readonly #indirect = new Set<string>()
+  /** The peer store entries that had no suitable address, and for how many more rounds they are skipped. */
+  #unsuitable = { state: '', rounds: 0, entries: new Set<string>() }
 
   constructor(components: PeerManagerComponents, init: PeerManagerInit) {
     this.#components = components
@@ -140,7 +148,8 @@ export class PeerManager {
       logger.info({ slept, moved }, 'looking for peers again')
       this.#backoffs.clear()
       this.#discoveryBackoff.notBefore = 0
-      this.#relayPause.rounds = 0
+      this.#unsuitable.rounds = 0
+      this.#components.onMoved?.()
       void this.#dropDead()
     }
     this.#begin()
@@ -194,10 +203,13 @@ export class PeerManager {
     const more = missing === 0 ? [] : await this.#findSparePeers(connections, wanted, missing)
     if (missing === 0) this.#discoveryBackoff.failures = 0
     else if (more.length < missing && connected.size > 0) await this.#askForPeers()
-    const targets = [...(await this.#dialable(lost, REDIALS_PER_ROUND)), ...more]
+    const pinned = await this.#dialable(lost, REDIALS_PER_ROUND)
     await Promise.all([
       ...bootstrap.slice(0, REDIALS_PER_ROUND).map((address) => this.#dial(address.toString(), address)),
-      ...targets.slice(0, REDIALS_PER_ROUND).map((peer) => this.#dial(peer.toString(), peer)),
+      ...pinned.map((peer) => this.#dial(peer.toString(), peer)),
+      ...more
+        .slice(0, REDIALS_PER_ROUND - pinned.length)
+        .map(([peer, at]) => this.#dial(peer.toString(), at)),
     ])
   }
 
@@ -206,38 +218,37 @@ export class PeerManager {
     connections: readonly Connection[],
     wanted: (peer: PeerId) => boolean,
     missing: number,
-  ): Promise<PeerId[]> {
-    const { known, random } = this.#components
-    const budget = relayedDialBudget(connections)
-    const state = [connections.length, budget, known.size].join()
-    const isPaused = state === this.#relayPause.state && this.#relayPause.rounds-- > 0
-    if (!isPaused) this.#indirect.clear()
+  ): Promise<[PeerId, Multiaddr[]][]> {
+    const { libp2p, known, random, listensAtRelay } = this.#components
+    const isLocalOnly = listensAtRelay?.() ?? false
+    const state = [connections.length, isLocalOnly, known.size].join()
+    if (state !== this.#unsuitable.state || this.#unsuitable.rounds-- <= 0)
+      this.#unsuitable = { state, rounds: RESCAN_ROUNDS, entries: new Set() }
+    const { entries: unsuitable } = this.#unsuitable
     const candidates = [known.disconnected('reached'), known.disconnected('advertised')]
-      .map((entries) => entries.filter((entry) => !this.#indirect.has(entry)))
+      .map((entries) => entries.filter((entry) => !unsuitable.has(entry)))
       .flatMap((entries) => shuffled(entries, random))
       .slice(0, LOOKUPS_PER_ROUND)
       .map(peerIdFromDatastoreKey)
       .filter((peer) => wanted(peer) && (connections.length === 0 || !this.isAvoided(peer.toString())))
-    let relayed = 0
-    const isAffordable = (addresses: readonly Address[], peer: PeerId): boolean => {
-      if (addresses.length > 0 && !needsRelay(addresses)) return true
-      this.#indirect.add(peerDatastoreKey(peer))
-      return !isPaused && addresses.length > 0 && ++relayed <= budget
+    const found: [PeerId, Multiaddr[]][] = []
+    for (const peer of candidates) {
+      if (found.length >= Math.min(missing, REDIALS_PER_ROUND)) break
+      const { direct } = await readAddresses(libp2p, peer)
+      const addresses = isLocalOnly ? direct.filter(mayBePrivate) : direct
+      if (addresses.length > 0) found.push([peer, addresses])
+      else unsuitable.add(peerDatastoreKey(peer))
     }
-    const found = await this.#dialable(candidates, Math.min(missing, REDIALS_PER_ROUND), isAffordable)
-    if (relayed > 0) this.#relayPause = { state, rounds: RELAY_PAUSE_ROUNDS }
     return found
   }
 
   /** Asks connected peers for more peers to dial. It asks less and less often, because a small network may have no more peers. */
   async #askForPeers(): Promise<void> {
-    const { libp2p, clock, discoverPeers, logger } = this.#components
+    const { clock, discoverPeers, logger } = this.#components
     if (clock.monotonic() < this.#discoveryBackoff.notBefore) return
     const wait = Math.min(MAX_REDIAL_BACKOFF_MS, this.#init.period * 2 ** this.#discoveryBackoff.failures)
-    // A node that is stuck on relayed connections cannot use most of the peers that it would find.
-    const isStuck = relayedDialBudget(libp2p.getConnections()) <= 0
     this.#discoveryBackoff.failures++
-    this.#discoveryBackoff.notBefore = clock.monotonic() + (isStuck ? MAX_REDIAL_BACKOFF_MS : wait)
+    this.#discoveryBackoff.notBefore = clock.monotonic() + wait
     try {
       await discoverPeers()
     } catch (error) {
@@ -245,24 +256,21 @@ export class PeerManager {
     }
   }
 
-  /** Returns the first `count` peers whose addresses `accept` allows. By default any address will do. */
-  async #dialable(
-    peers: readonly PeerId[],
-    count: number,
-    accept: (addresses: readonly Address[], peer: PeerId) => boolean = ({ length }) => length > 0,
-  ): Promise<PeerId[]> {
+  /** Returns the first `count` peers that have an address. */
+  async #dialable(peers: readonly PeerId[], count: number): Promise<PeerId[]> {
     const found: PeerId[] = []
     for (const peer of peers) {
       if (found.length >= count) break
       const { addresses } = await this.#components.libp2p.peerStore.get(peer).catch(() => ({ addresses: [] }))
-      if (accept(addresses, peer)) found.push(peer)
+      if (addresses.length > 0) found.push(peer)
     }
     return found
   }
 
   /** Returns the address to show to the user for a dial: the bootstrap address, or a pinned peer's first address. */
-  async #reportedAddress(target: PeerId | Multiaddr): Promise<Multiaddr | undefined> {
+  async #reportedAddress(target: DialTarget): Promise<Multiaddr | undefined> {
     if (isMultiaddr(target)) return target
+    if (Array.isArray(target)) return undefined
     const { libp2p, known } = this.#components
     if (!known.priority(peerDatastoreKey(target)).kept) return undefined
     const { addresses } = await libp2p.peerStore.get(target).catch(() => ({ addresses: [] }))
@@ -281,7 +289,7 @@ export class PeerManager {
     return isOffline ? SHORT_OUTAGE_BACKOFF_MS : MAX_REDIAL_BACKOFF_MS
   }
 
-  async #dial(name: string, target: PeerId | Multiaddr): Promise<void> {
+  async #dial(name: string, target: DialTarget): Promise<void> {
     const { libp2p, firstPeers, clock, random } = this.#components
     const reported = await this.#reportedAddress(target)
     try {

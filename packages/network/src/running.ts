@@ -1,13 +1,13 @@
 import { errorText, type ListenerSet, type Mesh, type NodeId } from '@askee/core'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
-import type { PeerId, PeerInfo } from '@libp2p/interface'
+import type { Connection, PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, testRelay } from '#platform'
 import { BlockFetcher } from './blocks/fetching.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { createPeerLookup } from './closest-peers.ts'
+import { createPeerLookup, trackUndialablePeers } from './closest-peers.ts'
 import { monitorConnections, probeConnection, probeSuperseded } from './connection-monitor.ts'
 import { ConnectedPeers } from './connections/connected-peers.ts'
 import { FullPeers } from './connections/full-peers.ts'
@@ -32,6 +32,7 @@ import {
   type ListenFailure,
   unsupportedAddressFailure,
 } from './listen-failures.ts'
+import { MulticastSchedule } from './multicast-schedule.ts'
 import { createNeighborDialer } from './neighbors.ts'
 import { limitDhtConnections } from './patches/dht-connections.ts'
 import { createPeerDiscovery, limitAdvertisedPeers } from './patches/dht-discovery.ts'
@@ -43,7 +44,15 @@ import { PeerManager } from './peer-manager.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { createSaver } from './peer-store-saver.ts'
 import { startAddressAnnouncer } from './reach/address-announcer.ts'
-import { getTargetPeerId, isDirect, isPublicIPv4Listener, preferRelaysInUse } from './reach/addresses.ts'
+import {
+  getTargetPeerId,
+  isDirect,
+  isLocalConnection,
+  isPublicIPv4Listener,
+  isPublished,
+  isWebRTC,
+  preferRelaysInUse,
+} from './reach/addresses.ts'
 import { DirectConnectionUpgrader } from './reach/direct.ts'
 import type { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { createHolePunching } from './reach/hole-punching.ts'
@@ -85,6 +94,7 @@ export interface RunningMesh
   readonly node: AskeeLibp2pNode
   addressesOf(peer: NodeId): Promise<string[]>
   neighbors(): NodeId[]
+  wasReleased(peer: NodeId): boolean
   readonly requests: RequestService
   readonly blocks: BlockFetcher
   readonly blockServer: BlockServer
@@ -116,9 +126,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
   }
   try {
-    const trusted = new TrustedAddresses()
+    const trusted = new TrustedAddresses(identity.id)
     const bootstrap = (init.bootstrap ?? []).map((address) => multiaddr(address))
     for (const address of bootstrap) trusted.addAddress(address)
+    const announced = init.announce ?? []
     const firstPeers = new BootstrapPeerTracker(bootstrap, clock)
     const period = init.keepingPeriod ?? REDIAL_INTERVAL_MS
     const minimumPeers = Math.min(init.minimumPeers ?? MIN_CONNECTED_PEERS, context.limit.limit)
@@ -132,6 +143,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const listen = init.listen ?? DEFAULT_LISTEN_ADDRESSES
     await assertFixedPortsFree(listen)
     const listenFailures: ListenFailure[] = []
+    const multicast = new MulticastSchedule(timers, clock)
     let multicastFound: (peer: PeerInfo) => void = () => {}
     const holePunching = await createHolePunching(
       { ...components, namedServers: context.stunServers, ownAddresses: () => node.getMultiaddrs() },
@@ -154,6 +166,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           const failure = explainBindFailure(address.toString(), error)
           if (failure !== undefined) listenFailures.push(failure)
         },
+        multicast,
         onMulticast: (peer) => {
           trusted.addPeer(peer.id)
           multicastFound(peer)
@@ -174,9 +187,11 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
     const { isKnown = () => false, isDormant = () => false } = init
     const peers = new ConnectedPeers({ ...parts, known, isKnown, isDormant })
-    const lookup = createPeerLookup(dht, parts)
+    const lookup = createPeerLookup(dht, { ...parts, trusted })
     limitDhtConnections(dht, peers, parts)
-    if (init.network === 'public') hidePrivateDhtAddresses(dht)
+    trackUndialablePeers(dht, parts)
+    if (init.network === 'public')
+      hidePrivateDhtAddresses(dht, node, (address) => isPublished(address, announced))
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht, (peer) => peers.get(peer.toString() as NodeId) !== undefined)
     const maintenance = new RecordMaintenance({
@@ -211,7 +226,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       isConnected: (peer) => paths.isConnected(peer),
       busyTime: () => performance.eventLoopUtilization().active,
     })
-    const settling = new SettlingPeriod({ ...parts, known })
+    // A lookup from behind a router opens few connections, except in a large local network.
+    const countDialable = (): number => (peers.listensAtRelay ? trusted.neighbors().length : known.size)
+    const settling = new SettlingPeriod({ ...parts, countDialable })
     const discoverPeers = createPeerDiscovery(dht, lookup, parts)
     const peerManager = new PeerManager(
       {
@@ -219,14 +236,19 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         known,
         firstPeers,
         ping: (connection, timeout) => probeConnection(connection, parts, timeout),
-        discoverPeers: () => discoverPeers().then(() => settling.askedForPeers()),
+        async discoverPeers() {
+          if (!peers.listensAtRelay) await discoverPeers()
+          settling.askedForPeers()
+        },
+        listensAtRelay: () => peers.listensAtRelay,
         isSettling: () => settling.isRunning,
+        onMoved: () => multicast.restart(),
         onPinned: () => save.soon(),
       },
       { bootstrap, minimumPeers, period },
     )
     const named = new Set(bootstrap.map(getTargetPeerId))
-    const isDeclaredReachable = init.relayServer === 'on' || (init.announce ?? []).length > 0
+    const isDeclaredReachable = init.relayServer === 'on' || announced.length > 0
     const relays = new NamedRelays({ ...parts, trusted, known, firstPeers, peerManager }, bootstrap)
     const refreshRelays = createRelayRefresher({
       ...parts,
@@ -236,8 +258,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       isDeclaredReachable,
       choiceOf: (relay) => relays.choiceOf(relay) ?? (usesRelays(init) ? undefined : 'never'),
     })
+    const needsDirect = (one: Connection): boolean => isSignalingOnly(one) || peers.carriesWork(one)
     const diagnosis = new PathDiagnosis({
       ...parts,
+      needsDirect,
       paths,
       request,
       isKnown,
@@ -246,6 +270,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const direct = new DirectConnectionUpgrader({
       ...parts,
       diagnosis,
+      needsDirect,
       hasWebRTC: holePunching.transport !== undefined,
       onDirect: onSwitch,
       isUsed: (connection) => requests.usesConnection(connection),
@@ -254,7 +279,12 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
 
     multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
-    node.addEventListener('connection:open', ({ detail }) => probeSuperseded(detail, parts))
+    node.addEventListener('connection:open', ({ detail }) => {
+      // A node with an announced address may be behind a TCP proxy, through which every peer looks local.
+      if (announced.length === 0 && isLocalConnection(detail))
+        trusted.addHost(detail.remotePeer, detail.remoteAddr)
+      probeSuperseded(detail, parts)
+    })
     node.addEventListener('connection:close', ({ detail }) => {
       // A spare peer is not worth another circuit on a limited relay. Pinned peers are still redialled.
       if (isSignalingOnly(detail)) peerManager.avoid(detail.remotePeer.toString())
@@ -312,7 +342,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       { ...context.limit, minimumPeers, period },
     )
     stops.push(connections.stop)
-    stops.push(monitorConnections(parts))
+    stops.push(monitorConnections(parts, (connection) => peers.isSpare(connection)))
     const repairGossipStreams = createGossipStreamRepairer(node, pubsub)
     const refresh = (): void => {
       repairGossipStreams()
@@ -336,13 +366,17 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           .map((at) => `${at}/p2p/${identity.id}`)
         return [...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])]
       },
-      neighbors: () => trusted.neighbors(),
+      neighbors() {
+        multicast.queryNow()
+        return trusted.neighbors()
+      },
+      wasReleased: (peer) => peerManager.isAvoided(peer),
       async addressesOf(peer) {
         const id = peerIdFromString(peer)
         const dialed = node
           .getConnections(id)
           .flatMap(({ direction, remoteAddr }) =>
-            direction === 'outbound' && !`${remoteAddr}`.includes('/webrtc') ? [remoteAddr] : [],
+            direction === 'outbound' && !isWebRTC(remoteAddr) ? [remoteAddr] : [],
           )
         const stored = (await node.peerStore.get(id).catch(() => undefined))?.addresses ?? []
         const addresses = dialed.length > 0 ? dialed : stored.map(({ multiaddr }) => multiaddr)

@@ -1,11 +1,11 @@
 import type { Libp2p } from '@libp2p/interface'
 import { CROWDED_SPARE_PEERS, MIN_SETTLING_TIME_MS, SIZE_UNKNOWN_TIME_MS } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
-import type { PeerEvictionTracker } from './peer-eviction.ts'
 
 export interface SettlingPeriodComponents extends MeshParts<'clock' | 'random'> {
   readonly libp2p: Pick<Libp2p, 'addEventListener'>
-  readonly known: Pick<PeerEvictionTracker, 'size'>
+  /** Returns how many peers a lookup might dial directly. */
+  readonly countDialable: () => number
 }
 
 /**
@@ -32,9 +32,9 @@ export class SettlingPeriod {
   }
 
   get isRunning(): boolean {
-    const { clock, known } = this.#components
+    const { clock, countDialable } = this.#components
     const age = clock.monotonic() - this.#connectedAt
-    if (known.size > CROWDED_SPARE_PEERS) return age < this.#duration
+    if (countDialable() > CROWDED_SPARE_PEERS) return age < this.#duration
     return !this.#hasAskedForPeers && age < SIZE_UNKNOWN_TIME_MS
   }
 }

@@ -8,6 +8,7 @@ import { monitorConnections, probeConnection, probeSuperseded } from '../src/con
 import {
   CONNECTION_PING_INTERVAL_MS,
   CONNECTION_PING_TIMEOUT_MS,
+  RARE_PING_ROUNDS,
   REQUEST_PROTOCOL,
   SUPERSEDED_PING_TIMEOUT_MS,
 } from '../src/defaults.ts'
@@ -104,6 +105,17 @@ it('NET-7 the connection monitor of a crowd pings less often, and waits longer f
   await time.advance(4 * CONNECTION_PING_INTERVAL_MS - 1)
   expect(pings).toBe(300)
   expect(crowd.flatMap(({ aborted }) => aborted)).toEqual([])
+})
+
+it('NET-7 spare peers and WebRTC connections are pinged rarely', async () => {
+  const time = new VirtualTime()
+  const pings = [0, 0, 0]
+  const all = pings.map((_, i) => connection(async () => ++(pings[i] as number), 'muxer'))
+  Object.assign(all[2] as Connection, { remoteAddr: multiaddr('/webrtc') })
+  const parts = { libp2p: { getConnections: () => all }, timers: time, logger: silentLogger }
+  stops.push(monitorConnections(parts, (one) => one === all[1]))
+  await time.advance(2 * RARE_PING_ROUNDS * CONNECTION_PING_INTERVAL_MS)
+  expect(pings).toEqual([2 * RARE_PING_ROUNDS, 2, 2])
 })
 
 it('PER-2 a node opens a request stream as soon as a peer connects, before it has any request to send', async () => {

@@ -1,7 +1,9 @@
 import { VirtualTime } from '@askee/core/testing'
+import { HOUR, MINUTE } from '@askee/core/units'
 import { multiaddr } from '@multiformats/multiaddr'
-import { expect, it } from 'vitest'
-import { MDNS_RESPONSE_RATE, MDNS_SERVICE } from '../src/defaults.ts'
+import { expect, it, vi } from 'vitest'
+import { MAX_MDNS_QUERY_INTERVAL_MS, MDNS_RESPONSE_RATE, MDNS_SERVICE } from '../src/defaults.ts'
+import { MulticastSchedule } from '../src/multicast-schedule.ts'
 import { multicastDiscovery } from '../src/patches/mdns.ts'
 import { quietLogger } from '../src/quiet-logger.ts'
 import { randomNodeId } from './nodes.ts'
@@ -36,4 +38,22 @@ it('NET-9 mDNS advertises a public IPv4 address', () => {
 
 it('NET-1 mDNS answers only a few of many queries', () => {
   expect(discover('/ip4/192.168.1.2/tcp/4001', 100)).toHaveLength(MDNS_RESPONSE_RATE.burst)
+})
+
+it('NET-7 mDNS asks ever more rarely, but at once for a user, and often again after a move', async () => {
+  const time = new VirtualTime()
+  const schedule = new MulticastSchedule(time, time)
+  const query = vi.fn()
+  const countDuring = async (span: number, act = (): void => {}): Promise<number> => {
+    query.mockClear()
+    act()
+    await time.advance(span)
+    return query.mock.calls.length
+  }
+  expect(await countDuring(MINUTE, () => schedule.start(query))).toBe(5)
+  await time.advance(HOUR)
+  expect(await countDuring(HOUR)).toBe(HOUR / MAX_MDNS_QUERY_INTERVAL_MS)
+  expect(await countDuring(1, () => [1, 2].map(() => schedule.queryNow()))).toBe(1)
+  expect(await countDuring(MINUTE, () => schedule.restart())).toBe(5)
+  expect(await countDuring(HOUR, () => schedule.stop())).toBe(0)
 })

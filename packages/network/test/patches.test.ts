@@ -30,7 +30,7 @@ const PATCHES: Record<string, Record<string, string>> = {
   'mdns.ts': { '@libp2p/mdns@12.0.34': '_onMdnsQuery peerName mdns' },
   'noise.ts': { '@chainsafe/libp2p-noise@17.0.0': 'crypto decoder lengthDecoder' },
   'private-addresses.ts': {
-    [DHT]: 'rpc handlers',
+    [DHT]: 'rpc handleMessage',
     [RELAY]: 'makeReservation',
     '@libp2p/identify@4.1.19': 'getAddresses getConnections',
   },

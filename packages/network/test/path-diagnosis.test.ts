@@ -22,6 +22,7 @@ it('NET-9 a released agent, which reports no failed upgrade, is not shown as con
     request: vi.fn(),
     findObstacle: async () => 'routers',
     isKnown: () => true,
+    needsDirect: () => true,
   })
   time.every(5000, () => diagnosis.refresh())
   await time.advance(30_000)
@@ -42,6 +43,7 @@ it.for([
     request: vi.fn(),
     findObstacle: async () => 'routers',
     isKnown: () => isKnown,
+    needsDirect: () => true,
   }).open({ handle })
   const handler: RequestHandler = handle.mock.lastCall?.[2]
   await handler({ from, body: Uint8Array.of(0), signal: new AbortController().signal })

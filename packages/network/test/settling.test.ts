@@ -10,7 +10,7 @@ async function connectAfterAnHour(size: number) {
     clock,
     random: seededRandom(1),
     libp2p: libp2p as never,
-    known: { size },
+    countDialable: () => size,
   })
   await clock.advance(3_600_000)
   libp2p.dispatchEvent(new Event('peer:connect'))

@@ -10,45 +10,57 @@ import { PeerEvictionTracker, peerDatastoreKey } from '../src/peer-eviction.ts'
 import { PeerManager } from '../src/peer-manager.ts'
 import { randomNodeId } from './nodes.ts'
 
-it('NET-7 keeps redialling a direct peer while dials through a relay are paused', async () => {
-  const time = new VirtualTime()
-  const [relay, direct] = [peerIdFromString(randomNodeId()), peerIdFromString(randomNodeId())]
-  const relayed = Array.from({ length: 10 }, () => peerIdFromString(randomNodeId()))
-  const known = new PeerEvictionTracker(randomNodeId())
-  for (const peer of [direct, ...relayed]) known.add(peerDatastoreKey(peer))
-  const address = multiaddr('/ip4/127.0.0.1/tcp/1')
-  const counts = { direct: 0, relayed: 0, relayedLookups: 0 }
-  const libp2p = {
-    getConnections: () => [{ remotePeer: relay, remoteAddr: address }],
-    peerStore: {
-      async get(peer: PeerId) {
-        if (peer.equals(direct)) return { addresses: [{ multiaddr: address }] }
-        counts.relayedLookups++
-        return { addresses: [{ multiaddr: address.encapsulate(`/p2p/${relay}/p2p-circuit`) }] }
+it.for([false, true])(
+  'NET-7 dials spare peers only directly, and only local ones if it listens at a relay (%s)',
+  async (listensAtRelay) => {
+    const time = new VirtualTime()
+    const [relay, direct, distant] = [0, 1, 2].map(() => peerIdFromString(randomNodeId())) as [
+      PeerId,
+      PeerId,
+      PeerId,
+    ]
+    const relayed = Array.from({ length: 10 }, () => peerIdFromString(randomNodeId()))
+    const known = new PeerEvictionTracker(randomNodeId())
+    for (const peer of [direct, distant, ...relayed]) known.add(peerDatastoreKey(peer))
+    const address = multiaddr('/ip4/127.0.0.1/tcp/1')
+    const counts = { direct: 0, distant: 0, relayed: 0, relayedLookups: 0 }
+    const libp2p = {
+      getConnections: () => [{ remotePeer: relay, remoteAddr: address }],
+      peerStore: {
+        async get(peer: PeerId) {
+          const circuit = { multiaddr: address.encapsulate(`/p2p/${relay}/p2p-circuit`) }
+          if (peer.equals(direct)) return { addresses: [{ multiaddr: address }, circuit] }
+          if (peer.equals(distant)) return { addresses: [{ multiaddr: multiaddr('/ip4/20.0.0.1/tcp/1') }] }
+          counts.relayedLookups++
+          return { addresses: [circuit] }
+        },
       },
-    },
-    async dial(peer: PeerId) {
-      counts[peer.equals(direct) ? 'direct' : 'relayed']++
-      throw new Error('refused')
-    },
-  } as unknown as Libp2p
-  const manager = new PeerManager(
-    {
-      libp2p,
-      clock: time,
-      timers: time,
-      random: systemRandom,
-      logger: silentLogger,
-      known,
-      firstPeers: new BootstrapPeerTracker([], time),
-      ping: async () => {},
-      discoverPeers: async () => {},
-    },
-    { bootstrap: [], minimumPeers: 8, period: REDIAL_INTERVAL_MS },
-  )
-  manager.start()
-  await time.advance(120_000)
-  await manager.stop()
-  expect(counts).toMatchObject({ relayed: 1, relayedLookups: relayed.length })
-  expect(counts.direct).toBeGreaterThan(3)
-})
+      async dial(addresses: unknown) {
+        const text = String(addresses)
+        counts[text.includes('circuit') ? 'relayed' : text.includes('20.0.0.1') ? 'distant' : 'direct']++
+        throw new Error('refused')
+      },
+    } as unknown as Libp2p
+    const manager = new PeerManager(
+      {
+        libp2p,
+        clock: time,
+        timers: time,
+        random: systemRandom,
+        logger: silentLogger,
+        known,
+        firstPeers: new BootstrapPeerTracker([], time),
+        ping: async () => {},
+        discoverPeers: async () => {},
+        listensAtRelay: () => listensAtRelay,
+      },
+      { bootstrap: [], minimumPeers: 8, period: REDIAL_INTERVAL_MS },
+    )
+    manager.start()
+    await time.advance(120_000)
+    await manager.stop()
+    expect(counts).toMatchObject({ relayed: 0, relayedLookups: relayed.length })
+    expect(counts.distant > 0).toBe(!listensAtRelay)
+    expect(counts.direct).toBeGreaterThan(3)
+  },
+)

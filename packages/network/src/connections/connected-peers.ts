@@ -2,11 +2,12 @@ import type { Clock, NodeId } from '@askee/core'
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { DHT_PROTOCOL } from '../defaults.ts'
 import { type PeerEvictionTracker, peerDatastoreKey } from '../peer-eviction.ts'
-import { getRelayPeerId } from '../reach/addresses.ts'
+import { crossesRouters, getRelayPeerId } from '../reach/addresses.ts'
 import { sourceOf } from './inbound-gate.ts'
 import { countsAsActivity } from './protocols.ts'
 
 const CIRCUIT_PROTOCOL_PREFIX = '/libp2p/circuit/relay/'
+const BLOCK_PROTOCOL_PREFIX = '/askee/block/'
 
 /**
  * Why this node needs a peer:
@@ -30,6 +31,8 @@ export interface ConnectedPeer {
   readonly since: number
   /** When the last request in either direction ended, on the monotonic clock. */
   lastActive: number
+  /** Whether either end has requested a block. */
+  transfersBlocks?: boolean
 }
 
 export interface ConnectedPeersComponents {
@@ -46,7 +49,7 @@ export class ConnectedPeers {
   readonly #peers = new Map<NodeId, ConnectedPeer>()
   /** The number of running requests by peer. A request begins before its peer is connected. */
   readonly #requests = new Map<NodeId, number>()
-  #relays = new Set<string | undefined>()
+  #relays = new Set<string>()
 
   constructor(components: ConnectedPeersComponents) {
     this.#components = components
@@ -57,12 +60,17 @@ export class ConnectedPeers {
       known.setConnected(peerDatastoreKey(detail), false)
     })
     libp2p.addEventListener('self:peer:update', () => {
-      this.#relays = new Set(libp2p.getMultiaddrs().map(getRelayPeerId))
+      this.#relays = new Set(libp2p.getMultiaddrs().flatMap((address) => getRelayPeerId(address) ?? []))
     })
   }
 
   get size(): number {
     return this.#peers.size
+  }
+
+  /** Whether this node listens at a relay, and so is probably behind a router. */
+  get listensAtRelay(): boolean {
+    return this.#relays.size > 0
   }
 
   get(node: NodeId): ConnectedPeer | undefined {
@@ -84,6 +92,23 @@ export class ConnectedPeers {
     return relay?.reservations.has(id) ? 'reserved' : 'none'
   }
 
+  /** Whether the other end of a connection has no role. */
+  isSpare({ remotePeer }: Connection): boolean {
+    const peer = this.#peers.get(remotePeer.toString() as NodeId)
+    return peer !== undefined && this.roleOf(peer) === 'none'
+  }
+
+  /** Whether a connection may carry enough to be worth a direct path, which costs traffic even while it is idle. */
+  carriesWork(connection: Connection): boolean {
+    const peer = this.#peers.get(connection.remotePeer.toString() as NodeId)
+    return peer?.transfersBlocks === true || !this.isSpare(connection)
+  }
+
+  /** Whether the peer is connected only through a relay or by WebRTC. */
+  isBehindRouter({ id }: ConnectedPeer): boolean {
+    return this.#components.libp2p.getConnections(id).every(crossesRouters)
+  }
+
   countCircuits({ id }: ConnectedPeer): number {
     return this.#countStreams(id, CIRCUIT_PROTOCOL_PREFIX)
   }
@@ -103,7 +128,9 @@ export class ConnectedPeers {
       if (running === 0) this.#requests.delete(node)
       else this.#requests.set(node, running)
       const peer = this.#peers.get(node)
-      if (peer !== undefined) peer.lastActive = this.#components.clock.monotonic()
+      if (peer === undefined) return
+      peer.lastActive = this.#components.clock.monotonic()
+      peer.transfersBlocks ||= protocol.startsWith(BLOCK_PROTOCOL_PREFIX)
     }
   }
 

@@ -24,7 +24,8 @@ export interface ConnectionTrimmerInit {
 }
 
 /**
- * Closes idle connections to spare peers, which are those that neither end needs for anything but gossip.
+ * Closes idle connections to spare peers, which are those that neither end needs for anything but gossip. A few plain ones
+ * stay open for that. Those to peers behind routers all close, because a relayed one carries no gossip and WebRTC is never silent.
  *
  * A node does not know whether it is somebody's requester, relay or bootstrap peer, so it asks the peer before it closes a
  * connection. Both ends then know that the connection was not lost, and neither redials.
@@ -56,14 +57,15 @@ export class ConnectionTrimmer {
       .filter((peer) => peers.roleOf(peer) === 'none')
     let remaining = spare.length
     for (const peer of spare.reverse()) {
-      if (remaining <= Math.max(TARGET_SPARE_PEERS, minimumPeers)) break
       if (this.#releasing.size >= MAX_CONCURRENT_RELEASES) break
+      const isBehindRouter = peers.isBehindRouter(peer)
+      if (!isBehindRouter && remaining <= Math.max(TARGET_SPARE_PEERS, minimumPeers)) continue
       const isCrowded = remaining > CROWDED_SPARE_PEERS
       const idleTime = period * (isCrowded ? RELEASE_PERIODS.idleWhenCrowded : RELEASE_PERIODS.idle)
       if (declineOf(peer) !== undefined || peers.idleTime(peer) < idleTime) continue
       remaining--
       this.#releasing.add(peer)
-      void this.#release(peer, isCrowded).finally(() => this.#releasing.delete(peer))
+      void this.#release(peer, isCrowded || isBehindRouter).finally(() => this.#releasing.delete(peer))
     }
     return spare.length > CROWDED_SPARE_PEERS
   }
@@ -88,9 +90,10 @@ export class ConnectionTrimmer {
     return isCrowded || peers.size > this.#init.minimumPeers ? 'agreed' : 'later'
   }
 
-  async #release(peer: ConnectedPeer, isCrowded: boolean): Promise<void> {
+  /** @param isUrgent whether the peer should agree even if it has few other peers */
+  async #release(peer: ConnectedPeer, isUrgent: boolean): Promise<void> {
     const { libp2p, peers, clock, onReleased } = this.#components
-    const response = await this.#ask(peer, isCrowded)
+    const response = await this.#ask(peer, isUrgent)
     if (response === RELEASE_RESPONSES.agreed && peers.idleTime(peer) > 0 && peers.roleOf(peer) === 'none') {
       onReleased(peer.node)
       return libp2p.hangUp(peer.id).catch(() => undefined)
@@ -102,9 +105,9 @@ export class ConnectionTrimmer {
     this.#declined.set(peer, { isNeeded, until: now + Math.max(pause, (now - peer.since) / 2) })
   }
 
-  async #ask(peer: ConnectedPeer, isCrowded: boolean): Promise<number | undefined> {
+  async #ask(peer: ConnectedPeer, isUrgent: boolean): Promise<number | undefined> {
     const { peers, request } = this.#components
-    const body = Uint8Array.of(RELEASE_REQUESTS[isCrowded ? 'crowded' : 'surplus'])
+    const body = Uint8Array.of(RELEASE_REQUESTS[isUrgent ? 'crowded' : 'surplus'])
     try {
       const options = { timeout: CONNECTION_NOTICE_TIMEOUT_MS, maxResponseBytes: 1 }
       return (await request(peer.node, RELEASE_PROTOCOL, body, options))[0]

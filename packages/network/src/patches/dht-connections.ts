@@ -11,7 +11,7 @@ import {
 } from '../defaults.ts'
 import { startDialDeadline } from '../dial-deadline.ts'
 import type { MeshParts } from '../parts.ts'
-import { needsRelay } from '../reach/relayed-peers.ts'
+import { readAddresses } from '../reach/stored-addresses.ts'
 
 /** kad-dht internals that are not part of its public interface. */
 interface DhtInternals {
@@ -78,8 +78,9 @@ export function limitDhtConnections(
   }
   network.sendRequest = async function* (to, message, options) {
     if (isConnected(to)) return yield* send(to, message, options)
-    const { addresses } = await libp2p.peerStore.get(to).catch(() => ({ addresses: [] }))
-    if (needsRelay(addresses)) return
+    if (libp2p.getConnections(to).length > 0) return
+    const { direct, relayed } = await readAddresses(libp2p, to)
+    if (direct.length === 0 && relayed.length > 0) return
     if (freeSlots > 0) freeSlots--
     else await new Promise<void>((resolve) => waiting.push(resolve))
     try {

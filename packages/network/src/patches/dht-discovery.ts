@@ -7,7 +7,7 @@ import type { MeshParts } from '../parts.ts'
 
 const KEY_BYTES = 32
 /** Maximum addresses accepted for each peer in a DHT response. An honest node has only a few: IPv4 and IPv6 for each network. */
-const MAX_ADDRESSES_PER_PEER = 8
+export const MAX_ADDRESSES_PER_PEER = 8
 /** The `path` argument that kad-dht requires, filled in for a lookup that sends a single message. */
 const SINGLE_PATH = { index: 0, queued: 0, running: 1, total: 1 }
 
@@ -104,10 +104,10 @@ export async function sendFindNode(
   to: PeerId,
   key: Uint8Array,
   signal: AbortSignal,
-): Promise<PeerId[] | undefined> {
+): Promise<PeerInfo[] | undefined> {
   const message = { type: MessageType.FIND_NODE, key }
   for await (const event of networkOf(dht).sendRequest(to, message, { path: SINGLE_PATH, signal })) {
-    if (event.name === 'PEER_RESPONSE') return event.closer.map(({ id }) => id)
+    if (event.name === 'PEER_RESPONSE') return event.closer
   }
   return undefined
 }
@@ -115,6 +115,8 @@ export async function sendFindNode(
 interface DhtTable {
   /** Returns the closest peers in the routing table. @param key the SHA-256 of the lookup key */
   closestPeers(key: Uint8Array, options: { count: number }): PeerId[]
+  add(peer: PeerId): Promise<void>
+  remove(peer: PeerId): Promise<void>
 }
 
 /** Returns kad-dht's routing table, which is not part of its public interface. */

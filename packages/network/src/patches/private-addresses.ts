@@ -1,11 +1,10 @@
 /** libp2p sends the same addresses to every peer. These wrappers withhold the private ones from peers outside the local network. */
 
 import type { IdentifyPushComponents } from '@libp2p/identify'
-import type { Connection, PeerId, Startable, StreamHandler } from '@libp2p/interface'
+import type { Connection, Libp2p, PeerId, Startable, StreamHandler } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { isLocalConnection } from '../reach/addresses.ts'
-import { mayBePrivate } from '../special-addresses.ts'
+import { isLocalConnection, isRelayed, sharePrivateRange } from '../reach/addresses.ts'
 import { withOverrides } from './components.ts'
 
 /** Whether one of this node's addresses may leave the local network. */
@@ -67,22 +66,36 @@ export function withSharedReservations<C extends Pick<IdentifyPushComponents, 'c
   }
 }
 
-interface DhtInternals {
-  readonly rpc: {
-    handlers: {
-      GET_VALUE: { handle(...args: unknown[]): Promise<{ closer: { multiaddrs: Uint8Array[] }[] }> }
-    }
-  }
+interface DhtResponse {
+  closer?: { multiaddrs: Uint8Array[] }[]
 }
 
-/** Filters the peers in GET_VALUE responses, the only ones to which kad-dht does not apply `peerInfoMapper`. */
-export function hidePrivateDhtAddresses(dht: KadDHT): void {
-  const handler = (dht as unknown as DhtInternals).rpc.handlers.GET_VALUE
-  const handle = handler.handle.bind(handler)
-  handler.handle = async (...args) => {
-    const response = await handle(...args)
+interface DhtInternals {
+  readonly rpc: { handleMessage(from: PeerId, message: unknown): Promise<DhtResponse | undefined> }
+}
+
+/**
+ * Names a peer's private address only to peers in the same private range, and a private relay only to local ones. kad-dht's
+ * `peerInfoMapper` cannot do that, because it does not know who asks.
+ * @param isPublished whether anybody may learn an address
+ */
+export function hidePrivateDhtAddresses(
+  dht: KadDHT,
+  libp2p: Pick<Libp2p, 'getConnections'>,
+  isPublished: AddressFilter,
+): void {
+  const { rpc } = dht as unknown as DhtInternals
+  const handleMessage = rpc.handleMessage.bind(rpc)
+  rpc.handleMessage = async (from, message) => {
+    const response = await handleMessage(from, message)
+    if (response?.closer === undefined) return response
+    const local = libp2p.getConnections(from).filter(isLocalConnection)
+    const mayLearn: AddressFilter = (address) =>
+      isPublished(address) ||
+      local.some(({ remoteAddr }) => isRelayed(address) || sharePrivateRange(address, remoteAddr))
     for (const peer of response.closer)
-      peer.multiaddrs = peer.multiaddrs.filter((bytes) => !mayBePrivate(multiaddr(bytes)))
+      peer.multiaddrs = peer.multiaddrs.filter((bytes) => mayLearn(multiaddr(bytes)))
+    response.closer = response.closer.filter(({ multiaddrs }) => multiaddrs.length > 0)
     return response
   }
 }

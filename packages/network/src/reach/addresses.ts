@@ -46,8 +46,41 @@ export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolea
 
 /** Whether the other end of a connection is on this machine or its local network. */
 export function isLocalConnection({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
-  const host = /^\/(?:ip[46]|dns[46]?)\/([^/]+)/.exec(`${remoteAddr}`)?.[1]
+  const host = getHost(remoteAddr)
   return host !== undefined && !isRelayed(remoteAddr) && isLocalHost(host)
+}
+
+/** Whether a connection is relayed or uses WebRTC. Either costs traffic that a plain connection does not. */
+export function crossesRouters({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
+  return isRelayed(remoteAddr) || isWebRTC(remoteAddr)
+}
+
+export function isWebRTC(address: Multiaddr): boolean {
+  return `${address}`.includes('/webrtc')
+}
+
+/** Returns the IP address or name with which an address begins. */
+export function getHost(address: Multiaddr): string | undefined {
+  return /^\/(?:ip[46]|dns[46]?)\/([^/]+)/.exec(`${address}`)?.[1]
+}
+
+export function isLoopback(address: Multiaddr | string): boolean {
+  return /^\/ip(4\/127\.|6\/::1\/)/.test(`${address}`)
+}
+
+/**
+ * Whether two direct addresses lie in the same private range, such as 10.0.0.0/8 or loopback. That tells a home network from a VPN,
+ * and still spans the subnets of a campus.
+ */
+export function sharePrivateRange(one: Multiaddr, other: Multiaddr): boolean {
+  const rangeOf = (remoteAddr: Multiaddr): string | undefined =>
+    isLocalConnection({ remoteAddr }) ? /^\/ip(?:4\/\d+|6\/[^:]*)/.exec(`${remoteAddr}`)?.[0] : undefined
+  return rangeOf(one) !== undefined && rangeOf(one) === rangeOf(other)
+}
+
+/** Whether an address is public, or begins with one that the operator has announced. */
+export function isPublished(address: Multiaddr, announced: readonly string[]): boolean {
+  return !mayBePrivate(address) || announced.some((one) => `${address}/`.startsWith(`${one}/`))
 }
 
 /** Whether a listen address is a plain TCP port on a public IPv4 address. */
@@ -107,11 +140,11 @@ export function createDialComparator(
 
 function rank(address: Multiaddr): number {
   const text = address.toString()
-  if (text.includes('/webrtc')) return 4
+  if (isWebRTC(address)) return 4
   // Try every relay's first address before any second one: each stalled address costs a third of the dial timeout.
   // A secure WebSocket comes first: a firewall drops other ports silently, and that would use up the timeout.
   if (isPublicWssAddress(address)) return isRelayed(address) ? 2.5 : -1
   if (isRelayed(address)) return text.startsWith('/ip6/') ? 3.5 : 3
-  if (/^\/ip(4\/127\.|6\/::1\/)/.test(text)) return 2
+  if (isLoopback(text)) return 2
   return mayBePrivate(address) ? 1 : 0
 }

@@ -1,13 +1,14 @@
 import { errorText } from '@askee/core'
 import type { Connection, PeerId } from '@libp2p/interface'
-import { CODE_P2P, multiaddr } from '@multiformats/multiaddr'
+import { multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
-import { CIRCUIT_SUFFIX_PATTERN, isDirect, isRelayed } from './addresses.ts'
+import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
 import { isSignalingOnly } from './limited-relays.ts'
 import type { PathDiagnosis } from './path-diagnosis.ts'
+import { readAddresses } from './stored-addresses.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -30,12 +31,14 @@ export interface DirectConnectionUpgraderComponents
   readonly hasWebRTC: boolean
   /** Called when requests to the peer should move to the direct connection. */
   readonly onDirect: (peer: PeerId) => void
+  /** Whether a relayed connection should become a direct one. It is asked again at each `refresh`. */
+  readonly needsDirect: (connection: Connection) => boolean
   /** Whether requests still run over a connection. */
   readonly isUsed: (connection: Connection) => boolean
 }
 
 /**
- * Upgrades each outbound relayed connection to a direct one, and closes the relayed connection once it is idle. If NAT
+ * Upgrades each outbound relayed connection that needs it to a direct one, and closes the relayed connection once it is idle. If NAT
  * traversal fails, the relay stays in use.
  */
 export class DirectConnectionUpgrader {
@@ -49,7 +52,7 @@ export class DirectConnectionUpgrader {
 
   /** Starts the upgrade to a direct connection, if possible, once libp2p's identify exchange has completed. */
   async identified(connection: Connection, protocols: readonly string[]): Promise<void> {
-    const { libp2p, onDirect, diagnosis, hasWebRTC } = this.#components
+    const { libp2p, onDirect, diagnosis, hasWebRTC, needsDirect } = this.#components
     const peer = connection.remotePeer
     const others = libp2p.getConnections(peer).filter((other) => other !== connection)
     if (isDirect(connection)) {
@@ -58,6 +61,7 @@ export class DirectConnectionUpgrader {
     }
     const isPeerCapable = protocols.includes(SIGNALING_PROTOCOL)
     if (!hasWebRTC || !isPeerCapable) diagnosis.unsupported(connection)
+    else if (!needsDirect(connection)) diagnosis.notNeeded(connection)
     if (connection.direction !== 'outbound' || !isPeerCapable) return
     // A peer is identified again when its addresses change, which is a reason to retry.
     if (this.#upgrades.get(connection)?.after !== Number.POSITIVE_INFINITY) await this.#begin(connection)
@@ -65,9 +69,9 @@ export class DirectConnectionUpgrader {
 
   /** Restarts all upgrades. Call it when the node has a new STUN server. */
   restart(): void {
-    const { libp2p, diagnosis } = this.#components
+    const { libp2p, diagnosis, needsDirect } = this.#components
     for (const connection of libp2p.getConnections()) {
-      if (!this.#upgrades.has(connection)) continue
+      if (!this.#upgrades.has(connection) || !needsDirect(connection)) continue
       diagnosis.reset(connection)
       void this.#begin(connection)
     }
@@ -89,11 +93,11 @@ export class DirectConnectionUpgrader {
   }
 
   async #try(connection: Connection): Promise<void> {
-    const { libp2p, clock, logger, diagnosis } = this.#components
+    const { libp2p, clock, logger, diagnosis, needsDirect } = this.#components
     const peer = connection.remotePeer
     const upgrade = this.#upgrades.get(connection)
     const now = clock.monotonic()
-    if (upgrade === undefined || now < upgrade.after) return
+    if (upgrade === undefined || now < upgrade.after || !needsDirect(connection)) return
     if (libp2p.getConnections(peer).some(isOpenDirect)) return
     upgrade.after = Number.POSITIVE_INFINITY
     const { signal } = upgrade.cancel
@@ -129,10 +133,7 @@ export class DirectConnectionUpgrader {
   async #dialPublicAddresses(peer: PeerId): Promise<boolean> {
     const { libp2p, timers } = this.#components
     try {
-      const addresses = (await libp2p.peerStore.get(peer)).addresses
-        .map((known) => known.multiaddr)
-        .filter((address) => !isRelayed(address) && !mayBePrivate(address))
-        .map((address) => address.decapsulateCode(CODE_P2P).encapsulate(`/p2p/${peer}`))
+      const addresses = (await readAddresses(libp2p, peer)).direct.filter((address) => !mayBePrivate(address))
       if (addresses.length === 0) return false
       const dial = (signal: AbortSignal): Promise<Connection> => libp2p.dial(addresses, { signal })
       return isDirect(await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, undefined, dial))

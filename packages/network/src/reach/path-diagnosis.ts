@@ -25,6 +25,8 @@ export interface PathDiagnosisComponents extends MeshParts<'libp2p' | 'clock'>, 
   readonly findObstacle: (isLimitedRelay: boolean) => Promise<RelayReason>
   /** Whether one of the two nodes works for the other. */
   readonly isKnown: (peer: NodeId) => boolean
+  /** Whether a relayed connection should become a direct one. */
+  readonly needsDirect: (connection: Connection) => boolean
 }
 
 /** Finds out why a relayed connection did not become direct. The cause may be on either side, so both exchange theirs. */
@@ -62,6 +64,13 @@ export class PathDiagnosis {
     this.#components.paths.setReason(nodeOf(connection), 'unsupported')
   }
 
+  /** Explains a connection that is left on its relay, unless the other end has tried to upgrade it. */
+  notNeeded(connection: Connection): void {
+    const { paths } = this.#components
+    if (paths.get(nodeOf(connection))?.reason === 'connecting')
+      paths.setReason(nodeOf(connection), 'not-needed')
+  }
+
   reset(connection: Connection): void {
     if (this.#states.get(connection) === 'unsupported') return
     this.#states.delete(connection)
@@ -74,7 +83,7 @@ export class PathDiagnosis {
 
   /** Call it periodically. */
   refresh(): void {
-    const { libp2p, clock, isKnown } = this.#components
+    const { libp2p, clock, isKnown, needsDirect } = this.#components
     const overdue = clock.now() - REPORT_TIMEOUT_MS
     for (const connection of libp2p.getConnections()) {
       const state = this.#states.get(connection)
@@ -83,7 +92,8 @@ export class PathDiagnosis {
         connection.direction === 'inbound' &&
         connection.timeline.open < overdue &&
         !isDirect(connection) &&
-        !this.#reported.has(nodeOf(connection))
+        !this.#reported.has(nodeOf(connection)) &&
+        needsDirect(connection)
       if (isUnreported || (state === 'tentative' && isKnown(nodeOf(connection)))) this.failed(connection)
     }
   }

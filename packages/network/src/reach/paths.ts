@@ -8,6 +8,7 @@ export const RELAY_REASONS = [
   'no-stun',
   'stun-unreachable',
   'routers',
+  'not-needed',
 ] as const
 export type RelayReason = (typeof RELAY_REASONS)[number]
 
@@ -33,6 +34,7 @@ const REASONS: Readonly<Record<PeerPath['reason'], string>> = {
   'no-stun': 'one side has no STUN server',
   'stun-unreachable': 'one side gets no answer from its STUN server',
   routers: 'the routers allow no direct connection',
+  'not-needed': 'it carries too little to need a direct connection',
 }
 
 const USE_ASKEE_RELAY =
