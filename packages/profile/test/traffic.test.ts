@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { otherProgramsMbps } from '../src/load/traffic.ts'
-import { createOwnTrafficCounter, isRemoteAddress } from '../src/own-traffic.ts'
+import { createOwnTrafficCounter, isRemoteAddress, meterSocket } from '../src/own-traffic.ts'
 
 describe('the traffic of other programs', () => {
   it('GOV-1 is the total minus our own traffic, and never negative', () => {
@@ -33,4 +33,25 @@ describe('the traffic of other programs', () => {
     server.close()
     traffic.close()
   })
+})
+
+it('NET-7 our own traffic includes packet headers, which outweigh small messages but not large ones', async () => {
+  const server = createServer({ noDelay: true }, (socket) => socket.pipe(socket)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const socket = connect({ port: (server.address() as AddressInfo).port, host: '127.0.0.1', noDelay: true })
+  await once(socket, 'connect')
+  const read = meterSocket(socket)
+  const echo = async (size: number, times: number): Promise<number> => {
+    const before = read()
+    for (let i = 0; i < times; i++) {
+      const expected = socket.bytesRead + size
+      socket.write(Buffer.alloc(size))
+      while (socket.bytesRead < expected) await once(socket, 'data')
+    }
+    return (read() - before) / (2 * size * times)
+  }
+  expect(await echo(30, 20)).toBeGreaterThan(3)
+  expect(await echo(1e6, 1)).toBeCloseTo(1.07, 1)
+  socket.destroy()
+  server.close()
 })
