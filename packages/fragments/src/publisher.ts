@@ -31,7 +31,12 @@ import { FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL } from './protocol.
 import { searchForFragment } from './search.ts'
 
 interface PublisherMesh
-  extends Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'isConnected' | 'onPeer'> {
+  extends Pick<
+    Mesh,
+    'self' | 'request' | 'closestPeers' | 'closestKnown' | 'peers' | 'isConnected' | 'onPeer'
+  > {
+  /** Whether a peer was disconnected only because the connection was idle. */
+  wasReleased?(node: NodeId): boolean
   /** Quarantined nodes. They are not chosen as holders, and are replaced if they hold a fragment. */
   readonly excluded?:
     | { has(node: NodeId): boolean; onAdded(listener: (node: NodeId) => void): () => void }
@@ -46,6 +51,8 @@ export interface FragmentPublisherComponents {
   readonly secret: Uint8Array
   /** For each kind of fragment, a function that returns its content. Null pauses publishing until `changed` is called. */
   readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
+  /** The owner's projects. Each gets a copy of the core fragment, because a new computer reaches them first. */
+  readonly projects?: () => readonly NodeId[]
   /** Whether to publish only to connected nodes for now, because looking for closer ones would add to a burst of joins. */
   readonly isSettling?: () => boolean
   readonly clock: Clock
@@ -88,7 +95,7 @@ const LOOKUP_PERIOD: Milliseconds = 7_200_000
  * a peer connected. Both open connections, which would otherwise trigger more of the same.
  */
 const REPAIR_RATE = { burst: 12, perSecond: 1 / 1200 }
-/** How often a holder's disconnection causes a republication. Usually only an idle connection was closed. */
+/** How often a holder's disconnection causes a republication. */
 const REPLACEMENT_RATE = { burst: 3, perSecond: 1 / 7200 }
 /** How soon a fragment is published again if the lookup of its holders was postponed. */
 const POSTPONED_LOOKUP_RETRY: Milliseconds = 300_000
@@ -113,6 +120,8 @@ interface Publication {
   asked?: readonly NodeId[]
   at: Timestamp | null
   lookedUp: Milliseconds
+  /** The projects to which the fragment was last offered. */
+  projects: readonly NodeId[]
   retry: Milliseconds
   due: Milliseconds
   cancel: () => void
@@ -124,6 +133,7 @@ const UNPUBLISHED = {
   holders: [],
   at: null,
   lookedUp: Number.NEGATIVE_INFINITY,
+  projects: [],
   retry: FIRST_RETRY,
   due: Number.POSITIVE_INFINITY,
   cancel: () => {},
@@ -136,7 +146,8 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     const fields = components.fields[kind]
     return fields === undefined ? [] : [{ kind, fields, ...UNPUBLISHED }]
   })
-  const declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
+  /** By kind and node, because a project accepts only core fragments. */
+  const declined = new BoundedMap<string, Milliseconds>(MAX_DECLINED)
   const mayLookUp = createTokenBucket(clock, REPAIR_RATE)
   const mayReact = {
     connected: createTokenBucket(clock, REPAIR_RATE),
@@ -147,6 +158,10 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
   let unsubscribeExcluded: (() => void) | undefined
 
   const publicationOf = (kind: FragmentKind) => publications.find((one) => one.kind === kind)
+  const projectsFor = (kind: FragmentKind): readonly NodeId[] =>
+    kind === 'core' ? [...new Set(components.projects?.())] : []
+  /** Where no lookup finds enough nodes, these stand in. Agents up to 0.5.0 answer no DHT queries in a private network. */
+  const connected = (): NodeId[] => mesh.peers().slice(0, CANDIDATES)
   const cipherOf = (field: string) => createFileCipher(random, secret, `fragment-${field}`)
 
   function schedule(publication: Publication, delay: Milliseconds): void {
@@ -176,7 +191,8 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     await replicate(publication, fields).catch((error: unknown) => {
       logger.debug({ kind, error: errorText(error) }, 'a fragment could not be placed')
     })
-    const needsHolders = publication.holders.length < copies
+    const { holders, projects } = publication
+    const needsHolders = holders.length < copies || projects.some((node) => !holders.includes(node))
     const isAgain = (publication.placing as Publication['placing']) === 'again'
     const refresh = Math.min(lifetime / 2, isSettling() ? POSTPONED_LOOKUP_RETRY : lifetime)
     const delay = needsHolders ? Math.min(publication.retry, refresh) : refresh
@@ -185,10 +201,9 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     publication.retry = needsHolders ? 2 * publication.retry : FIRST_RETRY
   }
 
-  /** Sends the fragment to its current holders or the closest known nodes, then to any closer nodes that a lookup finds. */
+  /** Sends the fragment to the projects and to its current holders or the closest known nodes, then to any closer nodes that a lookup finds. */
   async function replicate(publication: Publication, content: FragmentFields): Promise<void> {
     const { kind } = publication
-    const { copies } = FRAGMENT_KINDS[kind]
     const address = fragmentDhtKey(owner.id, kind)
     const at = Math.max(clock.now(), (publication.at ?? -1) + 1)
     const fields = mapValues(content, (value, name) => cipherOf(name).seal(`${kind}/${at}`, encode(value)))
@@ -196,53 +211,69 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     const isPostponed = isSettling()
     const isUsable = (node: NodeId): boolean => !isPostponed || mesh.isConnected(node)
     const closestKnown = (count: number): NodeId[] => mesh.closestKnown(address, count).filter(isUsable)
-    const likely =
-      publication.holders.length > 0 ? publication.holders.filter(isUsable) : closestKnown(copies)
-    const asked = new Set(likely)
-    let holders = await offer(fragment, likely, copies)
+    const asked = new Set<NodeId>()
+    const offerTo = (nodes: readonly NodeId[], copies: number): Promise<NodeId[]> => {
+      const others = nodes.filter((node) => !asked.has(node))
+      for (const node of others) asked.add(node)
+      return offer(kind, fragment, others, copies)
+    }
+    publication.projects = projectsFor(kind)
+    const projects = await offerTo(publication.projects, publication.projects.length)
+    const copies = Math.max(0, FRAGMENT_KINDS[kind].copies - projects.length)
+    const present = publication.holders.filter((node) => !asked.has(node))
+    const likely = (
+      present.length > 0 ? present.filter(isUsable) : closestKnown(FRAGMENT_KINDS[kind].copies)
+    ).filter((node) => !asked.has(node))
+    let holders = await offerTo(likely.slice(0, copies), copies)
     try {
-      for (const count of [copies, CANDIDATES]) {
+      // A project or a relay may be among the closest nodes.
+      for (const count of [FRAGMENT_KINDS[kind].copies + 1, CANDIDATES]) {
         const isLookupFresh = clock.monotonic() - publication.lookedUp < LOOKUP_PERIOD
         if ((isLookupFresh || isPostponed) && holders.length >= copies) break
         const isLookup = !isPostponed && mayLookUp()
         const near = isLookup ? await mesh.closestPeers(address, count) : closestKnown(count)
         if (!isPostponed) publication.lookedUp = clock.monotonic()
-        const others = near.filter((node) => !asked.has(node))
-        for (const node of others) asked.add(node)
-        const close = holders.filter((node) => near.includes(node))
-        const far = holders.filter((node) => !near.includes(node))
-        const more = await offer(fragment, others, copies - close.length)
-        holders = [...close, ...more, ...far].slice(0, copies)
+        const nearest = near.filter((node) => !asked.has(node) || holders.includes(node)).slice(0, copies)
+        const close = holders.filter((node) => nearest.includes(node))
+        const far = holders.filter((node) => !nearest.includes(node))
+        holders = [...close, ...(await offerTo(near, copies - close.length)), ...far].slice(0, copies)
       }
+      if (holders.length < copies) holders.push(...(await offerTo(connected(), copies - holders.length)))
     } finally {
-      publication.holders = holders
       publication.asked = [...asked]
-      if (holders.length > 0) publication.at = at
+      publication.holders = [...projects, ...holders]
+      if (publication.holders.length > 0) publication.at = at
     }
   }
 
   /** Offers the fragment to the nodes in order until `copies` of them accept. Returns those that did. */
-  async function offer(fragment: Uint8Array, nodes: readonly NodeId[], copies: number): Promise<NodeId[]> {
+  async function offer(
+    kind: FragmentKind,
+    fragment: Uint8Array,
+    nodes: readonly NodeId[],
+    copies: number,
+  ): Promise<NodeId[]> {
     const now = clock.monotonic()
     const queue = nodes.filter(
-      (node) => !mesh.excluded?.has(node) && (declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now,
+      (node) =>
+        !mesh.excluded?.has(node) && (declined.get(`${kind} ${node}`) ?? Number.NEGATIVE_INFINITY) <= now,
     )
     const holders: NodeId[] = []
     while (holders.length < copies && queue.length > 0) {
       const asked = queue.splice(0, copies - holders.length)
-      const answers = await Promise.all(asked.map((node) => storeAt(node, fragment)))
+      const answers = await Promise.all(asked.map((node) => storeAt(node, kind, fragment)))
       holders.push(...asked.filter((_, i) => answers[i]))
     }
     return holders
   }
 
-  async function storeAt(node: NodeId, fragment: Uint8Array): Promise<boolean> {
+  async function storeAt(node: NodeId, kind: FragmentKind, fragment: Uint8Array): Promise<boolean> {
     try {
       await mesh.request(node, FRAGMENT_STORAGE_PROTOCOL, fragment, { timeout: TIMEOUT, maxResponseBytes: 0 })
       return true
     } catch (error) {
       if (errorCode(error) === 'mesh/unsupported-protocol' || errorCode(error) === 'mesh/refused')
-        declined.set(node, clock.monotonic() + DECLINE_BACKOFF)
+        declined.set(`${kind} ${node}`, clock.monotonic() + DECLINE_BACKOFF)
       return false
     }
   }
@@ -253,7 +284,10 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
       unsubscribe = mesh.onPeer((peer, state) => {
         for (const publication of publications) {
           const needsHolders = publication.holders.length < FRAGMENT_KINDS[publication.kind].copies
-          const isAffected = state === 'connected' ? needsHolders : publication.holders.includes(peer)
+          // A project may have restarted and lost its copy. It is not replaced meanwhile, as all of its volunteers would do so at once.
+          const isProject = publication.projects.includes(peer)
+          const isLost = !isProject && publication.holders.includes(peer) && !mesh.wasReleased?.(peer)
+          const isAffected = state === 'connected' ? needsHolders || isProject : isLost
           if (isIdle(publication) || !isAffected) continue
           const isImminent =
             publication.placing === 'again' || publication.due <= clock.monotonic() + DEBOUNCE
@@ -280,7 +314,10 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     },
     changed(kind) {
       const publication = publicationOf(kind)
-      if (publication !== undefined && isIdle(publication)) schedule(publication, DEBOUNCE)
+      if (publication === undefined) return
+      const hasJoined =
+        publication.placing === 'no' && projectsFor(kind).some((node) => !publication.projects.includes(node))
+      if (isIdle(publication) || hasJoined) schedule(publication, DEBOUNCE)
     },
     placements() {
       const now = clock.now()
@@ -305,10 +342,18 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
       const wanted = kind === 'core' ? 'first' : 'newest'
       const width = wanted === 'first' ? copies : CANDIDATES
       const lookup = (count: number) => () => mesh.closestPeers(address, count)
-      const quickRounds = wanted === 'first' ? [() => mesh.closestKnown(address, copies), lookup(copies)] : []
+      // A new computer is connected to little more than the project, which has a core fragment.
+      const rounds =
+        wanted === 'first'
+          ? [
+              () => [...mesh.closestKnown(address, copies), ...connected()],
+              lookup(copies),
+              lookup(CANDIDATES),
+            ]
+          : [lookup(CANDIDATES), connected]
       const asked = new Set<NodeId>()
-      for (const nearest of [...quickRounds, lookup(CANDIDATES)]) {
-        const candidates = (await nearest()).filter((node) => !asked.has(node))
+      for (const nearest of rounds) {
+        const candidates = [...new Set(await nearest())].filter((node) => !asked.has(node))
         for (const node of candidates) asked.add(node)
         const found = await searchForFragment({ candidates, width, wanted, ask }, timers)
         if (found === undefined) continue

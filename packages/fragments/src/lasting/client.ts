@@ -49,7 +49,7 @@ export class LastingFragmentClient {
     this.#clock = clock
   }
 
-  /** The closest nodes in the routing table, and then connected ones, because nodes behind a router are not in the DHT. */
+  /** The closest nodes in the routing table, and then connected ones, because the table lacks nodes behind a relay. */
   listCandidates(owner: NodeId): NodeId[] {
     const key = lastingDhtKey(owner)
     const connected = this.#mesh.peers().map((node) => ({ node, rank: toHex(sha256(key, node)) }))

@@ -4,7 +4,7 @@ import type { RecoveryCode } from '@askee/discovery'
 import { isCurrentFragment, LastingFragmentClient } from '@askee/fragments'
 import { deriveLastingKeys, type LastingContent } from './content.ts'
 
-/** A new peer enters the routing table only after it has identified itself. A peer behind a router never does. */
+/** A new peer enters the routing table only after it has identified itself. A peer behind a relay never does. */
 const ROUTING_TABLE_WAIT: Milliseconds = 3000
 const POLL_INTERVAL: Milliseconds = 100
 

@@ -1,5 +1,5 @@
 import type { PersonalityView } from '@askee/client'
-import { AskeeError, errorText, type Mesh, type Milliseconds } from '@askee/core'
+import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import { type NodeContext, PERSONALITY_SECRET_NAME } from '@askee/data-directory'
 import { createFragmentPublisher, type FragmentPlacement } from '@askee/fragments'
 import { z } from 'zod'
@@ -37,6 +37,7 @@ import type { RelationshipStore } from '../relationships.ts'
 export interface PersonalityMesh extends Mesh {
   /** Whether the node has just joined a large network, so that the announcement and the lookups of holders should wait. */
   isSettling?(): boolean
+  wasReleased?(node: NodeId): boolean
 }
 
 export interface OwnPersonalityComponents
@@ -45,6 +46,8 @@ export interface OwnPersonalityComponents
   readonly relationships: RelationshipStore
   /** Whether fragments may leave this machine. */
   readonly isActive: () => boolean
+  /** The projects that hold a live consent. */
+  readonly projects?: () => readonly NodeId[]
 }
 
 /** This node's own personality, with the fragments of it that peers store. */

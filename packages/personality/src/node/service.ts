@@ -190,8 +190,10 @@ export async function openPersonalityService(
     knows: (node) => ownProject?.knows(node) === true,
   }
   const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive, project })
+  const projects = (): NodeId[] =>
+    consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))
   const fromGenesis = (genesis: PersonalityGenesis) =>
-    createOwnPersonality({ ...base, mesh, relationships, isActive }, genesis)
+    createOwnPersonality({ ...base, mesh, relationships, isActive, projects }, genesis)
   let own = fromGenesis(first)
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
