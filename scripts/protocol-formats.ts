@@ -47,9 +47,11 @@ import * as greeting from '../packages/personality/src/greeting.ts'
 import * as project from '../packages/projects/src/protocol.ts'
 import * as backups from '../packages/recovery/src/protocol.ts'
 import * as notices from '../packages/trust/src/notices/exchange.ts'
+import * as issuerNames from '../packages/trust/src/notices/issuer-names.ts'
 import * as notice from '../packages/trust/src/notices/notice.ts'
 import * as proofs from '../packages/trust/src/proofs/exchange.ts'
 import * as proof from '../packages/trust/src/proofs/proof.ts'
+import * as reportExchange from '../packages/trust/src/reports/exchange.ts'
 import * as report from '../packages/trust/src/reports/report.ts'
 
 /** The schema of a dag-cbor body, or a description of a body in another form. */
@@ -161,6 +163,8 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
   ],
   trust: [
     ['trust/zones/1', notices.LIMITS, notices.requestSchema, notices.responseSchema],
+    ['trust/name/1', issuerNames.LIMITS, 'empty', issuerNames.responseSchema],
+    ['trust/report/1', reportExchange.LIMITS, 'empty', reportExchange.responseSchema],
     ['trust/proofs/1', proofs.LIMITS, proofs.requestSchema, proofs.responseSchema],
     ['trust/fraud-proof/1', FRAUD_PROOF_LIMITS, "the accused node's id in UTF-8", 'the fraud proof'],
   ],

@@ -61,6 +61,7 @@ export const STATE_FILES = {
   activity: replaceable('the chart of recent activity'),
   clock: irreplaceable('the last known time'),
   'dismissed-expiries': replaceable('dismissed reminders'),
+  'dismissed-warnings': replaceable('dismissed warnings about volunteers'),
   'held-fragments': replaceable('the recovery fragments of other computers'),
   'key-use': replaceable('statistics of key use'),
   partners: replaceable('the partners’ usual behavior'),

@@ -28,6 +28,7 @@ export type NoticeCode =
   | 'lost-campaign'
   | 'lowered-verification'
   | 'replaced-campaign'
+  | 'reported-volunteer'
   | 'missing-file'
   | 'missing-import'
   | 'module'

@@ -34,6 +34,7 @@ export {
   warnAboutOtherCampaigns,
 } from './campaign/send.ts'
 export { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign/terms.ts'
+export { reportVolunteerWarnings } from './campaign/volunteer-warnings.ts'
 export { SAMPLING } from './comparison/rules.ts'
 export { compareValues } from './comparison/values.ts'
 export { createUnreadableFileError } from './errors.ts'

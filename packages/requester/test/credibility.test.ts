@@ -90,6 +90,33 @@ describe('a result in doubt', () => {
   })
 })
 
+describe('a node that an unfollowed notice names', () => {
+  const watching = (names: string) => ({
+    notices: { watched: setOf(names), readmitted: setOf(''), onProbation: setOf('') },
+  })
+  const answer = (driver: CoordinatorDriver, names: string): void => {
+    commitAndReveal(driver, assign(driver, watching(names)), () => 'right')
+    finishRefereeRun(driver)
+  }
+
+  it.each([...'abcdef'])('TRU-6 has its first result audited, with the secret %s', (secret) => {
+    const driver = createRefereedCampaign('a', { f: 0, count: 5, referee: { secret, share: 0.03 } })
+    answer(driver, 'a')
+    expect(driver.state.referee.extraAudits).toBe(1)
+    runToEnd(driver, watching('a'))
+    expect(driver.state.referee.extraAudits).toBe(1)
+  })
+
+  it('TRU-3 TRU-6 gets that audit although slander of another node has drawn on the budget', () => {
+    const driver = createRefereedCampaign('ab', { f: 0, count: 400 })
+    while (driver.state.nextFresh < 130) answer(driver, 'a')
+    const spent = driver.state.referee.extraAudits ?? 0
+    for (let round = 0; round < 2; round++) answer(driver, 'ab')
+    expect(driver.state.nodes['b' as NodeId]?.hasExtraAudit).toBe(true)
+    expect([spent, driver.state.referee.extraAudits]).toEqual([6, 7])
+  })
+})
+
 describe('a small job of short tasks', () => {
   it('CMP-19 is finished by the referee after one of its two volunteers has lied', () => {
     const driver = createRefereedCampaign('aB', { count: 20, audited: true })

@@ -71,7 +71,7 @@ export interface TrustStore extends Startable {
   reputation(node: NodeId, reported?: Evidence): number
   /**
    * The higher of `reputation` and the reputation of the node's lifetime totals, which a slow node can reach too. It is cached
-   * until the node's next observation, and for a day at most.
+   * until the node's next observation or a new report, and for a day at most.
    */
   bestReputation(node: NodeId): number
   mayWork(node: NodeId): boolean

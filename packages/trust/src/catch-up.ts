@@ -35,7 +35,7 @@ interface CatchUpComponents {
 }
 
 interface CatchUp extends Startable {
-  /** Asks one node now, outside the rate limit. The returned promise never rejects. */
+  /** Asks one node now, outside the rate limit, and retries even if it is not connected. The returned promise never rejects. */
   ask(peer: NodeId): Promise<void>
 }
 
@@ -49,7 +49,7 @@ export function createCatchUp(
   const running = new Set<Promise<void>>()
   let unsubscribe = (): void => {}
 
-  async function fetchWithRetry(peer: NodeId): Promise<void> {
+  async function fetchWithRetry(peer: NodeId, mayDial: boolean): Promise<void> {
     for (let delay = INITIAL_RETRY_DELAY; delay <= MAX_RETRY_DELAY; delay *= 2) {
       try {
         return await fetch(peer, stopping.signal)
@@ -57,12 +57,12 @@ export function createCatchUp(
         logger.debug({ peer, error: errorText(error) }, 'a peer did not answer a request for missed gossip')
       }
       await timers.sleep(delay, stopping.signal)
-      if (!mesh.isConnected(peer)) return
+      if (!mayDial && !mesh.isConnected(peer)) return
     }
   }
 
-  function ask(peer: NodeId): Promise<void> {
-    const done = fetchWithRetry(peer)
+  function ask(peer: NodeId, mayDial: boolean): Promise<void> {
+    const done = fetchWithRetry(peer, mayDial)
       .catch(() => undefined)
       .finally(() => running.delete(done))
     running.add(done)
@@ -70,11 +70,11 @@ export function createCatchUp(
   }
 
   function sample(peer: NodeId): void {
-    if (mayFetch?.() !== false) void ask(peer)
+    if (mayFetch?.() !== false) void ask(peer, false)
   }
 
   return {
-    ask,
+    ask: (peer) => ask(peer, true),
     async start() {
       unsubscribe = mesh.onPeer((peer, state) => {
         if (state === 'connected') sample(peer)

@@ -27,6 +27,8 @@ export {
   NOTICES_TOPIC,
   type NoticeExchange,
 } from './notices/exchange.ts'
+export { createIssuerNames } from './notices/issuer-names.ts'
+export { VolunteerWarnings } from './notices/warnings.ts'
 export { REQUIRED_AUDITS } from './probation.ts'
 export {
   createProofExchange,

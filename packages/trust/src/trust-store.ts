@@ -73,7 +73,7 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
     writeLate: createDeferredSync(database).late,
     nodes: openNodeTable(database),
     proofs: openProofTable(database),
-    openReports: (trusted, followed) => openReportStore(database, components.clock, trusted, followed),
+    openReports: (...parts) => openReportStore(database, components.clock, ...parts),
   })
   return { ...store, volunteers: openVolunteerTable(database), notices: openNoticeTable(database) }
 }
@@ -103,7 +103,11 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   readonly writeLate: (write: () => void) => void
   readonly nodes: NodeTable
   readonly proofs: ProofTable
-  readonly openReports: (trusted: ReadonlySet<NodeId>, followed: ReadonlySet<NodeId>) => Reports
+  readonly openReports: (
+    trusted: ReadonlySet<NodeId>,
+    followed: ReadonlySet<NodeId>,
+    onChange: () => void,
+  ) => Reports
 }): Omit<TrustStore, 'reports' | 'volunteers' | 'notices'> & { readonly reports: Reports } {
   const { clock, timers, logger, writeLate, nodes, proofs, openReports } = components
   const trusted = new Set<NodeId>()
@@ -114,7 +118,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   const audited = new Set<NodeId>()
   const followed = new Set<NodeId>()
   const reputations = new Map<NodeId, number>()
-  const reports = openReports(trusted, followed)
+  const reports = openReports(trusted, followed, () => reputations.clear())
   const stopListeners = new ListenerSet<[NodeId]>()
   const exposeListeners = new ListenerSet<[NodeId]>()
   const restrictionListeners = new ListenerSet<[NodeId]>()
@@ -419,6 +423,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
     setFollowed(requesters) {
       followed.clear()
+      reputations.clear()
       for (const requester of requesters) followed.add(requester)
       for (const { node, standing } of [...nodes.all(), ...dirty.values()]) {
         if (standing.probation !== undefined && !followed.has(standing.probation.issuer))

@@ -4,17 +4,20 @@ import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { createIdentity, type Identity, signDocument } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import {
+  createIssuerNames,
   createNoticeExchange,
   createNoticeTopicRules,
   createTrustStore,
   REQUIRED_AUDITS,
   TRUST_MIGRATIONS,
+  VolunteerWarnings,
 } from '../src/index.ts'
 import { NOTICES_TOPIC } from '../src/notices/exchange.ts'
 import { signNotice, verifyNotice } from '../src/notices/notice.ts'
 import { NOTICE_QUOTA, NoticeStore } from '../src/notices/notice-store.ts'
+import type { Dismissals } from '../src/notices/warnings.ts'
 import { signReport } from '../src/reports/report.ts'
 
 const [LIAR, HONEST] = ['liar', 'honest'] as [NodeId, NodeId]
@@ -211,6 +214,86 @@ describe('a zone notice', () => {
     await issuer.mesh.publish(NOTICES_TOPIC, noticeAbout(HONEST, issuer.identity, time.now() + HOUR))
     await time.advance(MINUTE)
     expect(follower.notices.store.list()).toEqual([])
+  })
+})
+
+describe('a warning about a volunteer', () => {
+  async function joinProject(...names: NodeId[]) {
+    const project = await join()
+    const volunteers = new Set(names)
+    const warn = vi.fn()
+    let stored: Dismissals | undefined
+    const open = () =>
+      new VolunteerWarnings({
+        ...{ store: project.notices.store, trust: project.trust, clock: time, timers: time },
+        logger: { ...silentLogger, warn },
+        selectVolunteers: (nodes) => [...nodes.intersection(volunteers)],
+        dismissals: {
+          read: () => stored,
+          write: (all) => {
+            stored = all
+          },
+        },
+      })
+    const warnings = open()
+    await warnings.start()
+    return { ...project, volunteers, warn, warnings, open }
+  }
+
+  it('TRU-6 lasts while the notice is valid and names a volunteer', async () => {
+    const [{ warnings, volunteers, warn }, issuer] = [await joinProject(), await join()]
+    for (const node of [LIAR, HONEST])
+      await issuer.mesh.publish(NOTICES_TOPIC, noticeAbout(node, issuer.identity))
+    await time.advance(MINUTE)
+    expect(warnings.list()).toEqual([])
+    volunteers.add(LIAR)
+    warnings.recordOffer(LIAR)
+    await time.advance(MINUTE)
+    expect(warnings.list()).toMatchObject([{ issuer: issuer.id, source: 'other', volunteers: [LIAR] }])
+    expect(warn.mock.calls).toEqual([
+      [expect.anything(), expect.stringContaining(`trust follow ${issuer.id}`)],
+    ])
+    await time.advance(HOUR)
+    expect(warnings.list()).toEqual([])
+  })
+
+  it('TRU-3 TRU-6 from new identities is logged once, and stays dismissed after a restart, unlike a followed one', async () => {
+    const [project, colleague] = [await joinProject(HONEST), await join()]
+    const slander = async () => (await join()).expose(HONEST)
+    for (let i = 0; i < 3; i++) await slander()
+    expect([project.warnings.list().length, project.warn.mock.calls.length]).toEqual([3, 1])
+    project.warnings.dismiss()
+    await slander()
+    expect([...project.open().list(), ...project.trust.watched]).toEqual([HONEST])
+    project.notices.follow(colleague.id)
+    await colleague.expose(HONEST)
+    expect(project.warnings.list()).toMatchObject([{ issuer: colleague.id, source: 'followed' }])
+    for (let passed = 0; passed < REQUIRED_AUDITS; passed++) project.trust.passAudit(HONEST)
+    expect(project.warnings.list()).toEqual([])
+  })
+
+  it('TRU-3 TRU-6 has the name of its issuer, which only projects request, and at a limited rate', async () => {
+    const withNames = async (isProject: boolean) => {
+      const node = await join()
+      const names = createIssuerNames({
+        ...{ mesh: node.mesh, store: node.notices.store, clock: time, timers: time, logger: silentLogger },
+        ownName: () => 'Tides',
+        isProject: () => isProject,
+      })
+      await names.start()
+      return { ...node, names }
+    }
+    const [project, volunteer] = [await withNames(true), await withNames(false)]
+    const issuers = await Array.fromAsync({ length: 12 }, () => withNames(false))
+    for (const { allowReports, trust } of issuers) {
+      allowReports(LIAR)
+      trust.accuse(LIAR, LIE)
+    }
+    const known = ({ names }: typeof project) => issuers.flatMap(({ id }) => names.get(id) ?? [])
+    await time.advance(MINUTE / 2)
+    expect(known(project)).toEqual(Array(8).fill('Tides'))
+    await time.advance(10 * MINUTE)
+    expect([known(project).length, known(volunteer).length]).toEqual([12, 0])
   })
 })
 

@@ -3,7 +3,7 @@ import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/
 import { createIdentity, type Identity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   aggregateReports,
   createEmptyEvidence,
@@ -154,6 +154,58 @@ describe('the report exchange', () => {
     publisher.book.reports.withdraw(agreed, 'a')
     await time.advance(2 * HOUR)
     expect(published).toHaveLength(2)
+  })
+
+  async function joinObserver() {
+    const observer = await join()
+    observer.book.reports.agree(NEWCOMER, { consent: 'a', expires: time.now() + 10 * HOUR })
+    times(4, () => observer.book.observe(NEWCOMER, 'right'))
+    return observer
+  }
+
+  async function follow(
+    { book, exchange }: Awaited<ReturnType<typeof join>>,
+    observer: NodeId,
+  ): Promise<number> {
+    book.setFollowed(new Set([observer]))
+    exchange.fetch(observer)
+    await time.advance(1000)
+    return Math.round(book.reports.heard().of(NEWCOMER).accuracy.good)
+  }
+
+  it('TRU-6 gives a new follower the latest report, which counts at once, until the consent ends', async () => {
+    const [observer, first, second, third] = [await joinObserver(), await join(), await join(), await join()]
+    first.book.setFollowed(new Set([observer.identity.id]))
+    const before = first.book.bestReputation(NEWCOMER)
+    first.exchange.fetch(observer.identity.id)
+    await time.advance(1000)
+    expect(first.book.bestReputation(NEWCOMER)).toBeGreaterThan(before + 0.05)
+    observer.book.observe(NEWCOMER, 'right')
+    expect(await follow(second, observer.identity.id)).toBe(4)
+    observer.book.reports.withdraw(NEWCOMER, 'a')
+    expect(await follow(third, observer.identity.id)).toBe(0)
+  })
+
+  it('TRU-6 applies the gossiped report of an observer that cannot be asked, once it is followed', async () => {
+    const [observer, follower] = [await joinObserver(), await join()]
+    observer.exchange.news()
+    await time.advance(1000)
+    await observer.exchange.stop()
+    expect(follower.book.reports.heard().observers).toBe(0)
+    expect(await follow(follower, observer.identity.id)).toBe(4)
+  })
+
+  it('TRU-6 does not equivocate when it serves and publishes a report in the same instant', async () => {
+    const [observer, follower] = [await joinObserver(), await join()]
+    const stamps: number[] = []
+    follower.mesh.subscribe(REPORTS_TOPIC, ({ body }) => stamps.push(verifyReport(body).at))
+    const now = time.now()
+    vi.spyOn(time, 'now').mockReturnValue(now)
+    onTestFinished(() => void vi.restoreAllMocks())
+    await follow(follower, observer.identity.id)
+    observer.exchange.news()
+    await time.advance(1000)
+    expect(stamps).toEqual([now + 1])
   })
 
   it('TRU-2 TRU-3 isolates an observer that signs two different reports with one timestamp', async () => {

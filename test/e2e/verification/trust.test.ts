@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
@@ -26,6 +26,7 @@ const mesh = new AgentMeshFixture()
 let modules: CompiledTestModules
 let requester: InProcessAgent
 let liar: InProcessAgent
+let honest: InProcessAgent[]
 
 const at = ['--data', join(mesh.directory, 'requester')]
 const trust = (...args: string[]) => runAskeeInReusedProcess(['trust', ...args, ...at])
@@ -36,10 +37,7 @@ describe('trust in volunteers', () => {
     requester = await mesh.host('requester')
     expect((await trust('list')).stdout).toBe('nobody has computed for this node yet\n')
     liar = await mesh.hostLiar('liar', requester.addresses)
-    const honest = [
-      await mesh.host('anna', requester.addresses),
-      await mesh.host('bert', requester.addresses),
-    ]
+    honest = [await mesh.host('anna', requester.addresses), await mesh.host('bert', requester.addresses)]
     for (const volunteer of [...honest, liar]) await grantTestConsent(volunteer, requester)
     const { id } = await requester.client.submit({
       purpose: TEST_CONSENT_PURPOSE,
@@ -125,6 +123,51 @@ describe('trust in volunteers', () => {
       } finally {
         await browser.close()
       }
+    },
+  )
+
+  it.skipIf(!isChromiumInstalled)(
+    'TRU-6 warns a second project of its liar everywhere, until it follows the first (needs Chromium at /usr/bin/chromium)',
+    async () => {
+      const second = await mesh.host('second')
+      const run = (...args: string[]) => askee([...args, '--data', join(mesh.directory, 'second')])
+      const terms = ['--purpose', TEST_CONSENT_PURPOSE, '--kinds', 'scientific-compute']
+      expect(await askee(['invite', 'create', '--name', 'Tides <b>', ...terms, ...at])).toMatchObject({
+        code: 0,
+      })
+      await run('invite', 'create', '--name', 'Second', ...terms)
+      for (const peer of [requester, liar, ...honest]) await second.client.dial(peer.addresses[0] ?? '')
+      await expect.poll(async () => (await second.client.zoneNotices()).total).toBe(1)
+      expect(await second.client.volunteerWarnings()).toEqual({ total: 0, warnings: [] })
+      for (const volunteer of [liar, ...honest]) await grantTestConsent(volunteer, second)
+
+      const input = join(mesh.directory, 'input')
+      writeFileSync(input, 'x')
+      const work = ['--purpose', TEST_CONSENT_PURPOSE, '--kind', 'scientific-compute', '--input', input]
+      const job = await run('submit', modules.path('echo'), ...work, '--wait')
+      const offer = new RegExp(
+        `${liar.node.slice(-8)}[^]*calls itself "Tides <b>" \\(unchecked\\)[^]*askee trust follow --data \\S+ ${requester.node}`,
+      )
+      expect(job.stderr).toMatch(offer)
+      for (const command of ['status', 'volunteers']) expect((await run(command)).stdout).toMatch(offer)
+
+      const browser = await openChromium()
+      try {
+        const page = await openDashboardPage(second, browser, 'volunteers')
+        await page.locator('.warnings').getByText('“Tides <b>”').waitFor()
+        await saveScreenshot(page, 'volunteer-warning')
+        expect(await findAccessibilityViolations(page)).toEqual([])
+        await page.click('.warnings button:text-is("Follow")')
+        await page.waitForSelector('.warnings', { state: 'detached' })
+      } finally {
+        await browser.close()
+      }
+      expect((await second.client.status()).volunteerWarnings).toBeUndefined()
+      const reported = async () => (await second.client.trustHistory(honest[0]?.node ?? '')).heard?.right
+      await expect.poll(reported).toBe(5)
+      expect((await run('trust', 'unfollow', requester.node.slice(-8))).stdout).toContain(requester.node)
+      await run('trust', 'follow', requester.node.slice(-8))
+      expect((await second.client.zoneNotices()).following).toMatchObject([{ requester: requester.node }])
     },
   )
 })

@@ -20,6 +20,7 @@ import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
 import type { RelaySettings } from '../features/network/relay-settings.ts'
 import type { PracticeService } from '../features/practice/service.ts'
 import type { ThroughputLog } from '../features/progress/throughput.ts'
+import type { WarningService } from '../features/trust/warnings.ts'
 import type { ZoneService } from '../features/trust/zones.ts'
 import type { UpdateService } from '../features/updates/service.ts'
 import type { VolunteerRoster } from '../features/volunteers/roster.ts'
@@ -43,6 +44,7 @@ export interface SharedComponents
   readonly sentinel: Sentinel
   readonly trust: TrustStore
   readonly zones: ZoneService
+  readonly warnings: WarningService
   readonly routes: Router
   readonly personality: PersonalityService
   readonly executor: Executor

@@ -22,7 +22,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
     REMOTE_OPTIONS,
   ],
   [
-    'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
+    'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:dismiss|follow|history|list|notices|proof|publish|show|unfollow)',
     REMOTE_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],

@@ -9,6 +9,7 @@ import { describeTransfer } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { InvitationCard } from '../volunteers/invitation.tsx'
 import { describeFaultyHosts, WaitingVolunteers } from '../volunteers/manage.tsx'
+import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskBar } from './task-bar.tsx'
 import { type ReplaceInput, TaskList } from './task-list.tsx'
@@ -33,7 +34,12 @@ export function ProgressHeadline({ name, work }: { name: string; work: Campaigns
   const failed = countTasksInStates(work, 'failed')
   const waiting = useWaitingCount(work)
   const because = `${failed > 0 ? text.failures.total(failed) : ''} ${outlook(work, waiting)}`.trim()
-  return <Headline say={text.done({ name: messages.quoted(name), percent })} because={because} />
+  return (
+    <>
+      <Headline say={text.done({ name: messages.quoted(name), percent })} because={because} />
+      <VolunteerWarnings />
+    </>
+  )
 }
 
 /** How many computers wait for approval while the job runs. */

@@ -18,6 +18,7 @@ import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 import { volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
+import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 
 const PAGE_SIZE = 25
 
@@ -56,6 +57,7 @@ export function VolunteersScreen(): JSX.Element {
   return (
     <>
       <Headline say={text.say(totals.volunteers)} />
+      <VolunteerWarnings />
       <BlockedPeersAlert />
       <ConnectionLimitAlert connections={status.value?.connections} />
       <AdmissionSetting />

@@ -5,6 +5,7 @@ import { Icon, ShellCommand } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { messages } from '../i18n/index.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
+import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 
 /** The problems of this computer that its owner must act on. */
 export function StatusAlerts(props: {
@@ -14,6 +15,8 @@ export function StatusAlerts(props: {
 }): JSX.Element {
   const { status, actions, reload } = props
   const { upgradedTo, keyAlarms = [], backups, connections, firstPeers, certificateProblem } = status
+  const { running, over } = status.campaigns
+  const isProject = running.length + over > 0 || status.volunteerWarnings !== undefined
   return (
     <>
       {upgradedTo !== undefined && (
@@ -61,6 +64,7 @@ export function StatusAlerts(props: {
           <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
+      {isProject && <VolunteerWarnings />}
       <BlockedPeersAlert />
       <ConnectionLimitAlert connections={connections} />
       {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (

@@ -9,6 +9,7 @@ import { damageSchema } from './damage.ts'
 import { deviceKeySchema } from './keys.ts'
 import { peerPathSchema } from './network.ts'
 import { transfersSchema } from './transfers.ts'
+import { volunteerWarningsSchema } from './trust.ts'
 import { workStateSchema } from './work.ts'
 
 const usageSchema = z.object({ used: z.number(), allowed: z.number() })
@@ -28,6 +29,8 @@ export const statusSchema = z.object({
   listenProblems: z.array(z.string()).optional(),
   /** On a project's server: why its certificate was not renewed, or that it is about to expire. */
   certificateProblem: z.string().optional(),
+  /** Other requesters' notices about this node's volunteers. Omitted if there are none. */
+  volunteerWarnings: volunteerWarningsSchema.optional(),
   /** The connected peers, or as many of them as the query's `peers` asks for. */
   peers: z.array(z.string()),
   /** The number of connected peers, and the limit. Older agents omit it. */

@@ -102,6 +102,29 @@ const zoneNoticesSchema = z.object({
 })
 export type ZoneNoticesView = z.output<typeof zoneNoticesSchema>
 
+export const volunteerWarningsSchema = z.object({
+  /** The number of issuers with a warning. */
+  total: z.number().int(),
+  /** The first few warnings, one for each issuer. Those of followed requesters come first. */
+  warnings: z.array(
+    z.object({
+      issuer: z.string(),
+      /** The name that the issuer gives for itself, if known. It is untrusted text, and nobody has checked it. */
+      name: z.string().nullable(),
+      source: z.enum(['followed', 'fleet', 'other']),
+      /** The first few volunteers that the issuer accuses. `count` is the number of all. */
+      volunteers: z.array(z.string()),
+      count: z.number().int(),
+      /** Whether any of them still gets work here. */
+      isWorking: z.boolean(),
+      until: z.number(),
+      /** The warning in English for a terminal, with the commands that act on it. */
+      message: z.string(),
+    }),
+  ),
+})
+export type VolunteerWarningsView = z.output<typeof volunteerWarningsSchema>
+
 /** Routes for the trust records of volunteers that computed for this node. `node` is an ID or a unique part of one. */
 export const trustRoutes = {
   /** Lists the volunteers, most recently seen first. */
@@ -121,9 +144,17 @@ export const trustRoutes = {
     response: zoneNoticesSchema,
     client: (send) => (limit?: number) => send({ query: { limit } }),
   }),
+  volunteerWarnings: get('/v1/volunteer-warnings', {
+    summary: 'Other requesters’ notices about this node’s volunteers, on which the user has not acted',
+    response: volunteerWarningsSchema,
+    client: (send) => (signal?: AbortSignal) => send({ signal }),
+  }),
+  dismissWarnings: post('/v1/volunteer-warnings/dismiss', {
+    summary: 'Hides the present warnings about volunteers; their notices keep their effect',
+  }),
   /** @throws AskeeError `trust/node-id`, `trust/self` */
   follow: post('/v1/trust/:node/follow', {
-    summary: 'Lets a requester’s notices quarantine nodes here; needs its whole ID',
+    summary: 'Lets a requester’s notices quarantine nodes here, and fetches its report; needs its whole ID',
   }),
   /** @throws AskeeError `trust/node-id`, `trust/not-followed`, `trust/fleet` */
   unfollow: post('/v1/trust/:node/unfollow', {

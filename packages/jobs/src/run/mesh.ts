@@ -13,6 +13,7 @@ import {
   toAwaitedCampaigns,
   warnAboutOtherCampaigns,
 } from '../campaign/send.ts'
+import { reportVolunteerWarnings } from '../campaign/volunteer-warnings.ts'
 import type { NativeCheck } from '../comparison/check.ts'
 import { readCreatedFiles } from '../comparison/native-run.ts'
 import { type Emit, type JobContext, note } from '../events.ts'
@@ -103,6 +104,7 @@ class MeshRun {
   readonly #client: ControlClient
   readonly #plan: MeshRunPlan
   readonly #record: RunRecord
+  readonly #warnedIssuers = new Set<string>()
   readonly #tasks: readonly PlannedTask[]
   readonly #emit: Emit
   readonly #collector: ResultCollector
@@ -392,6 +394,7 @@ class MeshRun {
       const following = [...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names))
       await Promise.all(following).finally(() => this.#emit({ type: 'step-ended' }))
     }
+    await using _warnings = reportVolunteerWarnings(client, this.#emit, this.#warnedIssuers)
     using _repairs = resendLostBlocks(client, awaited.ids, this.#plan, this.#tasks, this.#emit)
     await retryAcrossAgentRestarts(client, followAll, this.#emit)
     for (const [id, names] of this.#awaited) {

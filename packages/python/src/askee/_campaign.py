@@ -21,6 +21,7 @@ from ._queue import Queued
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
+_MAX_VOLUNTEER_WARNINGS = 3
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
 _STORAGE_REMEDIES = {
@@ -124,6 +125,7 @@ class Campaign(Iterator[Result], Queued):
         self._resend: Callable[[], object] | None = None
         self._lost_blocks: list[str] = []
         self._given: set[int] = set()
+        self._warned_issuers: set[str] = set()
         self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
@@ -206,6 +208,7 @@ class Campaign(Iterator[Result], Queued):
                     # An older agent lacks the route. Without the mark, an agent only keeps the results longer.
                     with contextlib.suppress(AskeeError):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
+                    self._warn_about_volunteers()
                     return
                 version = line["index"], line.get("digest")
                 is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
@@ -253,6 +256,7 @@ class Campaign(Iterator[Result], Queued):
                 campaigns = self._agent.ask("GET", "/v1/campaigns")
             except AskeeError:
                 return
+            self._warn_about_volunteers()
             for one in campaigns:
                 if one["id"] != self.id or one["state"] != "running":
                     continue
@@ -263,6 +267,18 @@ class Campaign(Iterator[Result], Queued):
                         if self.progress is not None:
                             self.progress.clear()
                         _LOG.warning("%s", text)
+
+    def _warn_about_volunteers(self) -> None:
+        """Logs other projects' warnings about this project's volunteers. Anybody can issue one, so only a few are logged."""
+        # An older agent lacks the route.
+        with contextlib.suppress(AskeeError):
+            for warning in self._agent.ask("GET", "/v1/volunteer-warnings")["warnings"]:
+                if warning["issuer"] in self._warned_issuers or len(self._warned_issuers) >= _MAX_VOLUNTEER_WARNINGS:
+                    continue
+                self._warned_issuers.add(warning["issuer"])
+                if self.progress is not None:
+                    self.progress.clear()
+                _LOG.warning("%s", warning["message"])
 
     def _repair(self, lost_blocks: list[str]) -> None:
         is_new, self._lost_blocks = lost_blocks != self._lost_blocks, lost_blocks

@@ -19,6 +19,7 @@ import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import { createCatchUp, SHORT_ID_BYTES, shortIdSchema } from '../catch-up.ts'
+import type { ReportExchange } from '../reports/exchange.ts'
 import {
   isNoticeCurrent,
   MAX_NOTICE_BYTES,
@@ -76,12 +77,14 @@ export interface NoticeExchangeComponents extends Omit<NoticeStoreComponents, 's
   readonly identity: Identity
   readonly clock: Clock
   readonly timers: Timers
+  /** Fetches a followed requester's report, whenever its notices are fetched. */
+  readonly reports?: Pick<ReportExchange, 'fetch'>
 }
 
 /** Publishes a notice for each node that this one finds lying, and collects the notices of others. */
 export interface NoticeExchange extends Startable {
   readonly store: Pick<NoticeStore, 'list' | 'about' | 'sourceOf' | 'following' | 'added'>
-  /** @throws AskeeError `trust/self` */
+  /** Applies the requester's stored notices, and fetches the rest and its report. @throws AskeeError `trust/self` */
   follow(requester: NodeId): void
   /** Also ends the quarantines that the requester caused. @throws AskeeError `trust/not-followed`, `trust/fleet` */
   unfollow(requester: NodeId): void
@@ -147,7 +150,10 @@ export function createNoticeExchange(components: NoticeExchangeComponents): Noti
   }
 
   function ask(issuers: Iterable<NodeId>): void {
-    for (const issuer of issuers) void catchUp.ask(issuer)
+    for (const issuer of issuers) {
+      void catchUp.ask(issuer)
+      components.reports?.fetch(issuer)
+    }
   }
 
   const refresh = (): void => ask(store.refresh())
@@ -160,7 +166,7 @@ export function createNoticeExchange(components: NoticeExchangeComponents): Noti
       if (requester === identity.id)
         throw new AskeeError('trust/self', 'that is the id of this node; give the id of another requester')
       trust.notices.followed.add(requester)
-      refresh()
+      ask(new Set([...store.refresh(), requester]))
     },
     unfollow(requester) {
       if (!store.following.has(requester))

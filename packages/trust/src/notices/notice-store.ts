@@ -87,9 +87,13 @@ export class NoticeStore {
   }
 
   /** The unexpired entries about one node. */
-  about(node: NodeId): (NoticeEntry & { readonly issuer: NodeId })[] {
+  about(node: NodeId): (NoticeEntry & Pick<ZoneNotice, 'issuer' | 'at'>)[] {
     const now = this.#components.clock.now()
-    const entries = [...(this.#byNode.get(node) ?? [])].map(([{ issuer }, entry]) => ({ ...entry, issuer }))
+    const entries = [...(this.#byNode.get(node) ?? [])].map(([{ issuer, at }, entry]) => ({
+      ...entry,
+      issuer,
+      at,
+    }))
     return entries.filter(({ until }) => now < until)
   }
 

@@ -44,12 +44,14 @@ export interface ReportStore {
  * Opens the report store in a database that was opened with `TRUST_MIGRATIONS`.
  * @param trusted the nodes whose reports count. Only correct results earn trust, so fake reporters cost an attacker work.
  * @param followed the requesters whose reports count by the choice of the user or the fleet
+ * @param onChange called after a report has been stored
  */
 export function openReportStore(
   database: Database,
   clock: Clock,
   trusted: ReadonlySet<NodeId>,
   followed: ReadonlySet<NodeId>,
+  onChange: () => void,
 ): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()
   const put = database.prepare('INSERT OR REPLACE INTO reports (observer, at, bytes) VALUES (?, ?, ?)')
@@ -85,6 +87,7 @@ export function openReportStore(
       for (const [name, { report: old }] of latest) if (old.at < oldest) latest.delete(name)
       deleteOld.run(oldest)
       latest.set(observer, { report, bytes })
+      onChange()
       put.run(observer, at, bytes)
       return undefined
     },

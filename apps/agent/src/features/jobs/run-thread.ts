@@ -23,9 +23,14 @@ const MAX_LOG_LENGTH = 8 * 1024
 const BYTES_PER_CHARACTER = 3
 /**
  * Notices that are left out of the log. `missing-file` would reveal which files exist on this machine. `skipped-folders` is
- * irrelevant, because a job names every input folder. The window lists written files itself.
+ * irrelevant, because a job names every input folder. The window shows written files and reported volunteers itself.
  */
-const HIDDEN_NOTICES: readonly NoticeCode[] = ['missing-file', 'skipped-folders', 'written-files']
+const HIDDEN_NOTICES: readonly NoticeCode[] = [
+  'missing-file',
+  'reported-volunteer',
+  'skipped-folders',
+  'written-files',
+]
 
 const { folder, program, inputFolders, shared, args, mesh, gate: memory } = workerData as JobThreadInput
 const gate = new StopGate(memory)

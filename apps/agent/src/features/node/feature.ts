@@ -6,6 +6,7 @@ import { createMetricsHandler } from '../metrics/routes.ts'
 import { practiceFeature } from '../practice/feature.ts'
 import { projectsFeature } from '../projects/feature.ts'
 import { recoveryFeature } from '../recovery/feature.ts'
+import { trustFeature } from '../trust/feature.ts'
 import { createNodeHandlers } from './routes.ts'
 
 // The control server answers these two itself.
@@ -13,7 +14,7 @@ const { openApi: _openApi, openWindow: _openWindow, ...routes } = nodeRoutes
 
 /** The node's status, events and metrics, and stopping it. */
 export const nodeFeature = defineFeature({
-  needs: [keysFeature, practiceFeature, projectsFeature, recoveryFeature],
+  needs: [keysFeature, practiceFeature, projectsFeature, recoveryFeature, trustFeature],
   routes,
   handlers: (components) => ({
     ...createNodeHandlers(components, components.requestStop),

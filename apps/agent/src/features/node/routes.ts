@@ -31,6 +31,7 @@ export function createNodeHandlers(
     | 'relaySettings'
     | 'requester'
     | 'contributions'
+    | 'warnings'
     | 'worker'
   >,
   stop: (request: 'stop' | 'restart') => void,
@@ -44,6 +45,7 @@ export function createNodeHandlers(
       const campaigns = summarizeCampaigns(listCampaignsWithTransfers(components.requester))
       const entries = components.consents.list()
       const needsPath = createPathFilter(entries, campaigns.running.length > 0)
+      const volunteerWarnings = components.warnings.view()
       return {
         version: AGENT_VERSION,
         features: [...AGENT_FEATURES],
@@ -54,6 +56,7 @@ export function createNodeHandlers(
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
         certificateProblem: init.certificateProblem?.(),
+        ...(volunteerWarnings.total > 0 && { volunteerWarnings }),
         peers: query.peers === 0 ? [] : mesh.peers().slice(0, query.peers),
         connections: mesh.connectionStats(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],

@@ -17,8 +17,9 @@ export function createTrustHandlers({
   requester,
   routes,
   zones: zoneService,
+  warnings,
   identity,
-}: Uses<'requester' | 'routes' | 'trust' | 'zones'>): RouteHandlers<typeof trustRoutes> {
+}: Uses<'requester' | 'routes' | 'trust' | 'warnings' | 'zones'>): RouteHandlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const isListed = ({ counts, standing }: KnownNode): boolean =>
     Object.keys(counts).length > 0 || standing.zone === 'quarantined'
@@ -52,8 +53,18 @@ export function createTrustHandlers({
         notices: all.slice(0, limit).map((entry) => ({ ...entry, effect: effectOn(entry.node) })),
       }
     },
-    follow: ({ params }) => void zoneService.notices.follow(parseNodeId(params.node)),
-    unfollow: ({ params }) => void zoneService.notices.unfollow(parseNodeId(params.node)),
+    volunteerWarnings: () => warnings.view(),
+    dismissWarnings: () => void warnings.dismiss(),
+    follow: ({ params }) => {
+      const requester = parseNodeId(params.node)
+      zoneService.notices.follow(requester)
+      warnings.dismiss(requester)
+    },
+    unfollow: ({ params }) => {
+      const requester = parseNodeId(params.node)
+      zoneService.notices.unfollow(requester)
+      warnings.dismiss(requester)
+    },
     publishProofs: ({ params }) => zoneService.publishProofs(requester.find(params.id)),
     trustHistory: ({ params }) => {
       const known = trust.find(params.node)

@@ -1,7 +1,7 @@
 import type { Requester } from '@askee/compute'
 import { type Mesh, type Startable, startAll } from '@askee/core'
 import type { FleetMembership } from '@askee/fleet/membership'
-import { createNoticeExchange, type NoticeExchange, type TrustStore } from '@askee/trust'
+import { createNoticeExchange, type NoticeExchange, type ReportExchange, type TrustStore } from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import { createProofChecker } from './proof-checker.ts'
 import { createProofPublisher, type ProofPublisher } from './proof-publisher.ts'
@@ -15,6 +15,7 @@ export interface ZoneService extends Startable {
 interface ZoneComponents {
   readonly mesh: Mesh
   readonly trust: TrustStore
+  readonly reports: Pick<ReportExchange, 'fetch'>
   readonly requester: Requester
   readonly membership: Pick<FleetMembership, 'requesters'>
 }

@@ -34,6 +34,9 @@ export interface Volunteer extends Readonly<VolunteerRecord> {
 export interface VolunteerRoster extends Startable {
   /** All volunteers, with their time counted up to now. */
   list(): Volunteer[]
+  count(): number
+  /** When the consent of a node's last offer ends. Undefined if the node has made no offer. */
+  consentEndOf(node: NodeId): Timestamp | undefined
   /** Adds a volunteer's time to that of its successor, and returns the successor's total. */
   move(from: NodeId, to: NodeId): Milliseconds
 }
@@ -171,6 +174,9 @@ export function createVolunteerRoster(
   }
 
   return {
+    count: () => entries.size,
+    consentEndOf: (node) => entries.get(node)?.record.consentEnds,
+
     list() {
       const [now, monotonic] = [clock.now(), clock.monotonic()]
       return Array.from(entries.values(), (entry) => {

@@ -9,6 +9,7 @@ import { formatTransfer } from '../../terminal/transfers.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
 import { STALL_LABELS } from '../jobs/waiting.ts'
+import { formatVolunteerWarnings } from '../trust/volunteer-warnings.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { describeBlockedPeers } from './peer-paths.ts'
 
@@ -73,6 +74,7 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
+    ...formatVolunteerWarnings(status.volunteerWarnings),
   ]
 }
 

@@ -11,12 +11,17 @@ import {
 } from '@askee/jobs'
 import { tailorTo } from '../../terminal/details.ts'
 import { extractAgentOptions, printHint, withNpxPrefix } from '../../terminal/hints.ts'
-import { printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
+import { printNote, redrawStderrLine, supportsAnsi, writeStderr, writeStdout } from '../../terminal/output.ts'
 import { ProgressLine } from '../../terminal/progress-line.ts'
 import { shortId } from './waiting.ts'
 
 /** The notices that suggest a command for the same agent. */
-const WITH_COMMANDS: readonly NoticeCode[] = ['admission', 'agent-outdated', 'agent-stopped']
+const WITH_COMMANDS: readonly NoticeCode[] = [
+  'admission',
+  'agent-outdated',
+  'agent-stopped',
+  'reported-volunteer',
+]
 
 /**
  * Returns the context of a job that runs in the current folder and prints its events.
@@ -34,6 +39,8 @@ export function createTerminalContext(
     switch (event.type) {
       case 'note':
       case 'warning':
+        // It can arrive while the job's progress line is shown.
+        if (event.code === 'reported-volunteer' && supportsAnsi(process.stderr)) redrawStderrLine('')
         if (WITH_COMMANDS.includes(event.code)) printHint(formatNotice(event))
         // The Python package sets this variable, and spells the options as keyword arguments.
         else if (event.phrase && process.env.ASKEE_PHRASES) printNote(`\x1e${JSON.stringify(event.phrase)}`)

@@ -10,6 +10,7 @@ import {
   formatTaskList,
   formatUndecidedReasons,
   loadJobPart,
+  reportVolunteerWarnings,
 } from '@askee/jobs'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
@@ -94,6 +95,7 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   const notice = new InterruptNotice()
   using _listener = notice.listen()
   notice.onEvent({ type: 'waiting', awaited })
+  await using _warnings = reportVolunteerWarnings(client, createTerminalContext().emit)
   const reporting = <T>(work: Promise<T>): Promise<T> =>
     work.finally(reportWhileWaiting(client, { ...awaited, onPoll: notice.onPoll }))
   const parts = await reporting(loadParts())

@@ -11,6 +11,7 @@ import {
   readAndPrepareModule,
   readCheckerModule,
   readInputs,
+  reportVolunteerWarnings,
   resendLostBlocks,
   resolveCampaignTerms,
   sendCampaign,
@@ -105,6 +106,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   const id = await sendCampaign(client, plan, inputs, emit, { status, idempotencyKey })
   await folder?.belongTo(id)
   await warnAboutOtherCampaigns(client, emit, new Set([id]))
+  await using _warnings = reportVolunteerWarnings(client, emit)
   if (options.wait !== true) {
     printResult(options, { campaign: id }, id)
     // Standard output stays the id alone, for scripts.

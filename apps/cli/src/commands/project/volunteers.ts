@@ -19,6 +19,7 @@ import { formatUtcMinute } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { createIntegerParser } from '../options.ts'
+import { formatVolunteerWarnings } from '../trust/volunteer-warnings.ts'
 import { createAdmissionCommands } from './volunteers-admit.ts'
 import { describeStanding } from './volunteers-standing.ts'
 
@@ -57,8 +58,13 @@ export function createVolunteersCommand(): Command {
     .option('--offset <count>', 'skip this many', count, 0)
     .action(async (search: string | undefined, options: Options) => {
       const { state, sort, offset, limit } = options
-      const page = await createClient(options).volunteers({ search, state, sort, offset, limit })
-      printResult(options, page, () => formatVolunteers(page, offset))
+      const client = createClient(options)
+      const page = await client.volunteers({ search, state, sort, offset, limit })
+      const { volunteerWarnings } = await client.status(undefined, 0)
+      const warnings = formatVolunteerWarnings(volunteerWarnings).map((line) => makeCommandsPasteable(line))
+      printResult(options, { ...page, volunteerWarnings }, () =>
+        [formatVolunteers(page, offset), ...warnings].join('\n'),
+      )
     })
   const command = new Command('volunteers')
     .description('list the volunteers of this node, and decide who may take part')

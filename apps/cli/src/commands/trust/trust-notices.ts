@@ -1,5 +1,6 @@
-import type { ZoneNoticesView } from '@askee/client'
+import type { ControlClient, ZoneNoticesView } from '@askee/client'
 import type { Command } from 'commander'
+import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printResult } from '../../terminal/output.ts'
@@ -10,7 +11,11 @@ import { selectJobs } from '../jobs/job-selection.ts'
 
 const MAX_PRINTED = 50
 const MAX_IN_JSON = 100_000
-const REQUESTER = "its whole id, from 'askee status' on that computer"
+const REQUESTER =
+  "its id, from 'askee status' on that computer, or the short id in a warning or in 'askee trust notices'"
+const SHORT_ID_LENGTH = 8
+/** No whole id is shorter. */
+const MIN_ID_LENGTH = 46
 const EFFECTS = {
   isolated: 'isolated',
   quarantined: 'quarantined',
@@ -36,7 +41,7 @@ function formatNotices({ following, notices, total }: ZoneNoticesView): string {
   const rows = notices.map(({ node, zone, issuer, source, until, effect }) => [
     node,
     zone,
-    source === 'own' ? 'this node' : `${issuer.slice(-8)} (${source})`,
+    source === 'own' ? 'this node' : `${issuer.slice(-SHORT_ID_LENGTH)} (${source})`,
     formatUtcMinute(until),
     EFFECTS[effect],
   ])
@@ -45,12 +50,41 @@ function formatNotices({ following, notices, total }: ZoneNoticesView): string {
   return lines.join('\n')
 }
 
+/** Expands the end of the id of an issuer or a followed requester. Other text is left for the agent to judge. */
+async function expandRequesterId(client: ControlClient, given: string): Promise<string> {
+  const end = given.slice(given.lastIndexOf('…') + 1)
+  if (end.length < SHORT_ID_LENGTH || end.length >= MIN_ID_LENGTH) return given
+  const { following, notices } = await client.zoneNotices(MAX_IN_JSON)
+  const known = new Set([
+    ...following.map(({ requester }) => requester),
+    ...notices.map(({ issuer }) => issuer),
+  ])
+  const [match = given, ...others] = [...known].filter((id) => id.endsWith(end))
+  if (others.length > 0)
+    throw usageError(
+      `the ids of ${others.length + 1} projects end in ${end}. Ask the project for its whole id`,
+    )
+  return match
+}
+
+export function createDismissCommand(): Command {
+  return createClientCommand('dismiss')
+    .description("hide other requesters' present warnings about your volunteers")
+    .action(async (options: ClientOptions) => {
+      await createClient(options).dismissWarnings()
+      const text = 'the warnings are hidden. Their notices keep their effect: askee trust notices'
+      printResult(options, { dismissed: true }, makeCommandsPasteable(text))
+    })
+}
+
 export function createFollowCommand(): Command {
   return createClientCommand('follow')
     .description('quarantine the nodes that another requester finds lying, until they pass audits here')
     .argument('<requester>', REQUESTER)
-    .action(async (requester: string, options: ClientOptions) => {
-      await createClient(options).follow(requester)
+    .action(async (given: string, options: ClientOptions) => {
+      const client = createClient(options)
+      const requester = await expandRequesterId(client, given)
+      await client.follow(requester)
       const text = `following ${requester}: a node that it finds lying gets no work here until it passes audits`
       printResult(options, { requester, followed: true }, text)
     })
@@ -60,8 +94,10 @@ export function createUnfollowCommand(): Command {
   return createClientCommand('unfollow')
     .description('stop following a requester, and end the quarantines that it caused')
     .argument('<requester>', REQUESTER)
-    .action(async (requester: string, options: ClientOptions) => {
-      await createClient(options).unfollow(requester)
+    .action(async (given: string, options: ClientOptions) => {
+      const client = createClient(options)
+      const requester = await expandRequesterId(client, given)
+      await client.unfollow(requester)
       printResult(options, { requester, followed: false }, `no longer following ${requester}`)
     })
 }

@@ -26,6 +26,7 @@ import { readFileArgument, writeFileArgument } from '../files.ts'
 import { SYSTEM_COMPONENTS, withExecutor } from '../jobs/local-executor.ts'
 import { createExecutorOption, defaultDataDirectory } from '../options.ts'
 import {
+  createDismissCommand,
   createFollowCommand,
   createNoticesCommand,
   createPublishCommand,
@@ -44,6 +45,7 @@ export function createTrustCommand(): Command {
     .addCommand(createNoticesCommand())
     .addCommand(createFollowCommand())
     .addCommand(createUnfollowCommand())
+    .addCommand(createDismissCommand())
     .addCommand(createPublishCommand())
     .addCommand(createExportProofCommand())
     .addCommand(createVerifyProofCommand())

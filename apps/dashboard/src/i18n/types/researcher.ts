@@ -87,6 +87,9 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     retry: (tasks: number) => string
   }
   volunteers: {
+    warning: {
+      say: (count: number) => string
+    }
     say: (volunteers: number) => string
     busy: (values: { all: number; busy: number }) => string
     position: (values: { all: number; first: number; last: number }) => string

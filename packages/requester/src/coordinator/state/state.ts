@@ -292,6 +292,8 @@ export interface NodeRecord {
   readonly lastProbe?: number
   /** Set while a zone notice names the node. */
   readonly isWatched?: true
+  /** Set once a result of the watched node has been drawn for an extra audit. */
+  readonly hasExtraAudit?: true
   /** Set while the node is on probation: after a repair, or while a followed requester's notice names it. */
   readonly isReadmitted?: true
   /**

@@ -6,7 +6,7 @@ import { SeededIdGenerator } from '../state/entropy.ts'
 import type { EventOf } from '../state/events.ts'
 import type { NodeRecord } from '../state/state.ts'
 import type { TaskRecord } from '../state/task.ts'
-import { updateReferee } from '../state/updates.ts'
+import { updateNode, updateReferee } from '../state/updates.ts'
 import type { Leases } from '../state/votes.ts'
 
 /** Zone notices cause at most one extra audit for this many started tasks, however many nodes they name. */
@@ -33,15 +33,21 @@ function probe(ctx: StepContext, node: NodeRecord): void {
 }
 
 /**
- * Draws an extra audit for half of the results of watched nodes, while the budget lasts. These audits are no random sample of
- * all results, so they do not count toward the bound on wrong results.
+ * Draws an extra audit for the first result of each watched node, and for half of its later ones, while the budget lasts. These
+ * audits are no random sample of all results, so they do not count toward the bound on wrong results.
  */
 export function drawExtraAudit(ctx: StepContext, votes: Leases): boolean {
   const { nodes, referee, nextFresh, config } = ctx.state
   const { extraAudits = 0 } = referee
-  const watched = votes.find(({ node }) => nodes[node]?.isWatched)
-  if (watched === undefined || extraAudits * TASKS_PER_EXTRA_AUDIT >= nextFresh) return false
-  if (sha256(`${config.referee?.secret}/watch/${watched.id}`).readUInt8(0) % 2 === 0) return false
+  const watched = votes.filter(({ node }) => nodes[node]?.isWatched)
+  if (watched[0] === undefined) return false
+  const unaudited = watched.map(({ node }) => nodes[node] as NodeRecord).filter((node) => !node.hasExtraAudit)
+  // Later results leave one audit for the next node that a notice names.
+  const reserve = unaudited.length > 0 ? 0 : 1
+  if ((extraAudits + reserve) * TASKS_PER_EXTRA_AUDIT >= nextFresh) return false
+  if (reserve > 0 && sha256(`${config.referee?.secret}/watch/${watched[0].id}`).readUInt8(0) % 2 === 0)
+    return false
+  for (const node of unaudited) updateNode(ctx, node, { hasExtraAudit: true })
   updateReferee(ctx, { extraAudits: extraAudits + 1 })
   return true
 }

@@ -30,7 +30,7 @@ export function markNodes(ctx: StepContext, event: EventOf<'assign'>): void {
     const isDisowned = node.isOwn && !marks.isOwn && disowned?.has(id)
     if (hasReferee && (isDisowned || (marks.isStopped && !node.isStopped))) scheduleReview(ctx)
     if (hasReferee && marks.isStopped) markSiteFaulty(ctx, node.site)
-    updateNode(ctx, node, marks)
+    updateNode(ctx, node, { ...marks, hasExtraAudit: marks.isWatched && node.hasExtraAudit })
   }
 }
 

@@ -1,0 +1,29 @@
+import type { VolunteerWarningsView } from '@askee/client'
+import { describe, expect, it } from 'vitest'
+import { reportVolunteerWarnings } from '../src/campaign/volunteer-warnings.ts'
+import type { JobEvent } from '../src/events.ts'
+
+/** Returns the messages that a job emits if the agent gives these responses. */
+async function report(...responses: (string[] | Error)[]): Promise<unknown[]> {
+  const events: JobEvent[] = []
+  const volunteerWarnings = async (): Promise<VolunteerWarningsView> => {
+    const issuers = responses.shift() ?? []
+    if (issuers instanceof Error) throw issuers
+    return {
+      total: issuers.length,
+      warnings: issuers.map((issuer) => ({ issuer, message: issuer }) as never),
+    }
+  }
+  await reportVolunteerWarnings({ volunteerWarnings }, (event) => events.push(event))[Symbol.asyncDispose]()
+  return events.map((event) => 'message' in event && event.message)
+}
+
+describe('warnings about volunteers in a job', () => {
+  it('TRU-6 include those that appear at its end, each once, and at most three', async () => {
+    expect(await report(['a', 'b'], ['b', 'c', 'd'])).toEqual(['a', 'b', 'c'])
+  })
+
+  it('TRU-6 do not fail it if the agent cannot answer', async () => {
+    expect(await report(new Error('no such route'), ['a'])).toEqual(['a'])
+  })
+})
