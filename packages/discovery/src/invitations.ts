@@ -149,8 +149,6 @@ export interface InvitationService extends Startable {
   hasIssued(): boolean
   /** Whether the ID is one of them. Unlike `own`, this needs no network address. */
   isOffered(id: string): boolean
-  /** Whether this node has any invitation of its own, even an ended one. */
-  hasIssued(): boolean
   /**
    * Withdraws the invitation whose ID begins with `prefix`, and returns its ID. Consents that were granted remain.
    * @param before called first with the ID, so that a crash cannot leave an invitation unlisted but usable
@@ -352,7 +350,6 @@ export function createInvitationService(components: InvitationServiceComponents)
         .reverse(),
     hasIssued: () => state.own.length > 0,
     isOffered: (id) => offered().some((one) => one.id === id),
-    hasIssued: () => state.own.length > 0,
     withdraw(prefix, before) {
       const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))
       if (found === undefined || others.length > 0) {
