@@ -128,8 +128,8 @@ export const WAKE_PING_TIMEOUT_MS = 5 * SECOND
 export const WAKE_PING_TIMEOUT_PER_CONNECTION_MS = 10
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
-/** Connections that need no quick check are pinged in one of this many rounds: every 2 min, which keeps a router's mapping open. */
-export const RARE_PING_ROUNDS = 6
+/** Connections that need no quick check are pinged in one of this many rounds: every 4 min. */
+export const RARE_PING_ROUNDS = 12
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
 export const MUXER_PING_INTERVAL_MS = DAY
 /** A pinged connection is dead if it delivers nothing for this long. That tolerates a stalled line or machine. */

@@ -138,7 +138,7 @@ export interface Libp2pMesh extends Mesh {
   scoreOf(peer: NodeId): number
   /** Whether the peer is blocked for misbehavior. */
   isBlocked(peer: NodeId): boolean
-  /** Bytes sent and received over WebRTC since the start. Node's socket counters do not include them. */
+  /** Bytes sent and received over WebRTC since the start, with estimated overhead. Node's socket counters do not include them. */
   directBytes(): number
   /** The highest recent rate at which this node has served large blocks, in bytes per second, or 0. */
   uploadRate(): number

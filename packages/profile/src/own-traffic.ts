@@ -75,13 +75,18 @@ export function createOwnTrafficCounter(): OwnTrafficCounter {
  */
 export function meterSocket(socket: Socket): () => number {
   let chunks = 0
-  for (const name of ['push', '_write', '_writev'] as const) {
-    const method = socket[name] as (...args: unknown[]) => boolean
-    socket[name] = (...args: unknown[]) => {
-      chunks++
-      return method.apply(socket, args)
+  const countChunks = (stream: Socket): void => {
+    for (const name of ['push', '_write', '_writev'] as const) {
+      const method = stream[name] as (...args: unknown[]) => boolean
+      stream[name] = (...args: unknown[]) => {
+        chunks++
+        return method.apply(stream, args)
+      }
     }
   }
+  countChunks(socket)
+  // @askee/network emits this when it starts TLS on the socket.
+  socket.once('wrapped', countChunks)
   const isIPv6 = socket.remoteFamily === 'IPv6' && !socket.remoteAddress?.startsWith('::ffff:')
   const header = HEADER_BYTES[isIPv6 ? 'IPv6' : 'IPv4']
   const record = 'encrypted' in socket ? TLS_RECORD_BYTES : 0

@@ -2,9 +2,12 @@ import type { RemoteInfo } from 'node:dgram'
 import { type EventEmitter, once } from 'node:events'
 import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { MINUTE } from '@askee/core/units'
 import type { uPnPNAT } from '@libp2p/upnp-nat'
 import { isPrivateHost } from '../special-addresses.ts'
 
+/** The pause between searches while no router has answered. With libp2p's 5 s, a node without one multicasts all day. */
+const GATEWAY_SEARCH_INTERVAL_MS = 10 * MINUTE
 const DATAGRAM = 'transport:incoming-message'
 
 interface SsdpInternals extends EventEmitter {
@@ -19,7 +22,9 @@ let patched: Promise<void> | undefined
 export async function createUpnpService(): Promise<ReturnType<typeof uPnPNAT>> {
   patched ??= patchSsdp()
   await patched
-  return (await import('@libp2p/upnp-nat')).uPnPNAT()
+  return (await import('@libp2p/upnp-nat')).uPnPNAT({
+    initialGatewaySearchInterval: GATEWAY_SEARCH_INTERVAL_MS,
+  })
 }
 
 /**

@@ -29,7 +29,7 @@ export async function createHolePunching(components: Components, isEnabled: bool
     ...namedServers(),
     ...getStunServers([...circuits, ...ownAddresses()]),
   ])
-  const traffic = new WebRTCTrafficCounter()
+  const traffic = new WebRTCTrafficCounter(components.clock)
   const transport = isEnabled ? await webRTCTransport(() => stun.select(), traffic, logger) : undefined
   return {
     transport,

@@ -38,11 +38,15 @@ export async function webRTCTransport(
     }
 
     override createDataChannel(label: string, config?: DataChannelInitConfig): DataChannel {
+      traffic.addChannel()
       return ignoreTextMessages(super.createDataChannel(label, config ?? {}))
     }
 
     override onDataChannel(listener: (channel: DataChannel) => void): void {
-      super.onDataChannel((channel) => listener(ignoreTextMessages(channel)))
+      super.onDataChannel((channel) => {
+        traffic.addChannel()
+        listener(ignoreTextMessages(channel))
+      })
     }
 
     override onLocalCandidate(listener: (candidate: string, mid: string) => void): void {

@@ -83,12 +83,15 @@ export async function connectEither(
 
 /** Like `connectTcp`, with TLS. The server's certificate must be valid for `servername`, which defaults to the host. */
 export async function connectTls(options: ConnectOptions, servername = options.host): Promise<Socket> {
+  const plain = await connectTcp(options)
   const socket = tls.connect({
-    socket: await connectTcp(options),
+    socket: plain,
     host: servername,
     ...(isIP(servername) === 0 ? { servername } : {}),
     secureContext: trustedAuthorities(),
   })
+  // The traffic counter of @askee/profile sees only the plain socket, which TLS reads and writes natively.
+  plain.emit('wrapped', socket)
   return opened(socket, 'secureConnect', options.signal)
 }
 

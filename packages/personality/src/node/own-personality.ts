@@ -176,6 +176,7 @@ export function createOwnPersonality(
         found('core', coreSchema),
         found('relationships', relationshipFragmentSchema),
       ])
+      logger.info({ core: core !== undefined, relationships: known !== undefined }, 'looked for fragments')
       return { life: core?.life ?? {}, relationships: known ? decodeRelationshipFragment(known) : [] }
     },
     start: () => fragments.start(),
