@@ -25,6 +25,7 @@ import { measureDishonesty } from './dishonesty.ts'
 import { describeSetup, formatMarkdownTable, writeFigures } from './documentation.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
+import { measureIdleTraffic } from './idle-traffic.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
 import { measureLargeInputs } from './large-inputs.ts'
@@ -78,6 +79,8 @@ const {
     programs: { type: 'string' },
     // M-20: native CPU time of the task.
     minutes: { type: 'string', default: '3' },
+    // M-34: the measured time. The core fragment is sent every 30 minutes.
+    'idle-minutes': { type: 'string', default: benchmarkSize('30', '0.05') },
     // M-21: size of the data.
     megabytes: { type: 'string', default: benchmarkSize('200', '1') },
     // M-24: size of the crowd. M-24, M-31 and M-32: a comma-separated subset of the runs.
@@ -131,6 +134,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-30': [measureRealJobs, measureUnevenJob],
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
+  'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
