@@ -44,6 +44,7 @@ import { PATH_LIMITS } from '../packages/network/src/reach/path-diagnosis.ts'
 import * as records from '../packages/network/src/records/codec.ts'
 import * as announcement from '../packages/personality/src/announcement.ts'
 import * as greeting from '../packages/personality/src/greeting.ts'
+import * as replacement from '../packages/personality/src/lasting/replacement.ts'
 import * as project from '../packages/projects/src/protocol.ts'
 import * as backups from '../packages/recovery/src/protocol.ts'
 import * as notices from '../packages/trust/src/notices/exchange.ts'
@@ -194,6 +195,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['fragments/keep-lasting/1', STORE_LIMITS, 'a lasting fragment', "no bytes, or the holder's newer one"],
     ['fragments/find-lasting/1', FETCH_LIMITS, 'its address', 'the fragment, or no bytes'],
     ['personality/greet/1', greeting.GREETING_LIMITS, greeting.requestSchema, greeting.responseSchema],
+    ['personality/replace/1', replacement.REPLACEMENT_LIMITS, replacement.replacementSchema, NOTHING],
   ],
   backups: [
     ['recovery/objects/1', backups.BACKUP_HOSTING_LIMITS, backups.hostingRequestSchema, 'depends on `do`'],

@@ -27,12 +27,18 @@ export function getRelayId(address: string): string | undefined {
   return /\/p2p\/([^/]+)\/p2p-circuit/.exec(address)?.[1]
 }
 
+/** The name or IP address that an address begins with. A multiaddr's name may contain any character, and users read it. */
+export function getHost(address: string): string {
+  return (address.split('/')[2] ?? '').replace(/[^\w.:-]/g, '?')
+}
+
 /** Returns one host for each relay that these addresses lead through, sorted. */
 export function listRelayHosts(addresses: readonly string[]): string[] {
   const relayed = sortByAddressScope(addresses).filter((address) => getRelayId(address) !== undefined)
-  const hosts = [...Map.groupBy(relayed, getRelayId).values()].flatMap(([best]) => best?.split('/')[2] ?? [])
-  // A multiaddr's name may contain any character, and users read these hosts.
-  return [...new Set(hosts)].map((host) => host.replace(/[^\w.:-]/g, '?')).sort()
+  const hosts = [...Map.groupBy(relayed, getRelayId).values()].flatMap(([best]) =>
+    best ? getHost(best) : [],
+  )
+  return [...new Set(hosts)].sort()
 }
 
 /** Orders addresses for a QR code, which holds only one. A relay comes first, because a firewall may block the direct address. */

@@ -2,7 +2,7 @@
 import { AskeeError, bytesEqual, concat, orUndefined, sha256 } from '@askee/core'
 import { fromBase32, toBase32 } from '@askee/keys'
 import { multiaddr } from '@multiformats/multiaddr'
-import { sortForCode } from './addresses.ts'
+import { getHost, getRelayId, sortByAddressScope, sortForCode } from './addresses.ts'
 import { findInvitationLink } from './find-link.ts'
 import { isPeerAddress, parseInvitationLink } from './link.ts'
 
@@ -41,6 +41,14 @@ export function parseRecoveryCode(text: string): RecoveryCode {
     throw new AskeeError('personality/code', `this is not a recovery code, which begins with ${PREFIX}`)
   const addresses = rest.flatMap((bytes) => orUndefined(() => multiaddr(bytes).toString()) ?? [])
   return { seed, addresses: [...addresses.filter(isPeerAddress), ...listLinkAddresses(text)] }
+}
+
+/** The one machine to or through which all these addresses lead, or null if there are several or none. */
+export function findSoleEntry(addresses: readonly string[]): { node: string; host: string } | null {
+  const nodes = new Set(addresses.map((address) => getRelayId(address) ?? address.split('/').at(-1)))
+  const [node] = nodes
+  if (node === undefined || nodes.size > 1) return null
+  return { node, host: getHost(sortByAddressScope(addresses)[0] ?? '') }
 }
 
 function decodePart(text: string, index: number): Uint8Array {

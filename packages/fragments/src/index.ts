@@ -14,6 +14,7 @@ export {
   isCurrent as isCurrentFragment,
   isPostdated,
   LASTING_FRAGMENT_COPIES,
+  LASTING_FRAGMENT_LIFETIME,
   MAX_LASTING_CONTENT_BYTES,
   signLastingFragment,
 } from './lasting/document.ts'

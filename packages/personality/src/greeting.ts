@@ -39,7 +39,10 @@ const REFUSAL_PERIOD: Milliseconds = 3_600_000
 const MAX_REFUSALS = 100
 
 const count = z.number().int().min(0)
-const announcement = z.instanceof(Uint8Array).refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
+export const announcementField = z
+  .instanceof(Uint8Array)
+  .refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
+const announcement = announcementField
 export const requestSchema = z.strictObject({ v: z.literal(1), announcement })
 export const responseSchema = z.strictObject({
   v: z.literal(1),

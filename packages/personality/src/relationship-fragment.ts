@@ -30,7 +30,7 @@ export const relationshipFragmentSchema = z.strictObject({
 
 export function encodeRelationshipFragment(
   relationships: readonly PartnerRelationship[],
-): z.input<typeof relationshipFragmentSchema> {
+): z.output<typeof relationshipFragmentSchema> {
   return {
     partners: relationships.map(({ partner, personality, since, seen, counts }) => ({
       partner,

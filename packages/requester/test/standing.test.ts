@@ -256,6 +256,35 @@ describe('a restored personality', () => {
   })
 })
 
+describe('a replaced personality', () => {
+  const claim = (personality: string, node: NodeId) => ({
+    personality: personality as NodeId,
+    node,
+    since: 3,
+  })
+
+  it('PER-8 no longer moves the standing, which the new one does', () => {
+    const { admission, apply, status } = createProject()
+    expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe(true)
+    admission.identify({ ...claim('p', B), since: 9 }, claim('p', A))
+    admission.replacePersonality({ ...claim('p', B), since: 9 }, claim('thief', B))
+    expect([apply(B, { personality: 'p', since: 9 }), status(A)]).toEqual(['invitation-full', 'admitted'])
+    expect([apply(C, { personality: 'q', since: 9 }), status(A)]).toEqual(['admitted', 'retired'])
+  })
+
+  it('PER-8 is taken back from a thief who replaced it first, for good', () => {
+    const { admission, apply, status } = createProject()
+    apply(B, RESTORED)
+    admission.replacePersonality(claim('p', B), claim('thief', B))
+    expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe(true)
+    for (const personality of ['p', 'thief']) {
+      expect(admission.replacePersonality(claim(personality, B), claim('again', B))).toBe(false)
+      apply(B, { personality, since: 9 })
+    }
+    expect([status(A), status(B)]).toEqual(['admitted', 'retired'])
+  })
+})
+
 it('PER-7 a standing moves to at most 32 new nodes', () => {
   const { apply } = createProject()
   const statuses = Array.from({ length: 33 }, (_, i) =>

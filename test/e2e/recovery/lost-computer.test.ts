@@ -101,7 +101,9 @@ it('PER-8 the commands save, check and restore a code, and leave --erase withdra
   const on = (name: string, ...args: string[]) => askee([...args, '--data', join(folder, name)])
   const project = await computers.start('project')
   await computers.join(await computers.start('old'), 'project')
-  expect((await on('old', 'personality', 'code', file)).stderr).toContain('on 1 other computer')
+  expect((await on('old', 'personality', 'code', file)).stderr).toMatch(
+    /on 1 other computer: project\..*depends on one machine: project at 127/s,
+  )
   await computers.stop(['old'])
   await computers.start('new')
   expect(await on('new', 'personality', 'check', '--code', file)).toMatchObject({

@@ -94,7 +94,10 @@ describe('askee personality', () => {
       expect((await friend.client.partners()).map(({ node }) => node)).toEqual([again.node])
       // The node's history with this peer was restored from the fragment that the peer stored.
       expect((await again.client.partner(friend.node)).counts.asked).toBeGreaterThan(0)
-      expect((await restore(0, 2, 4)).error.code).toBe('personality/in-use')
+      expect((await restore(0, 2, 4)).id).toBe(id)
+      const shares = files.slice(0, 3).flatMap((file: string) => ['--share', file])
+      const refused = await personality('restore', ...shares, '--data', inMesh('friend'))
+      expect(refused.error.code).toBe('personality/in-use')
     },
     DEADLINE_MS,
   )

@@ -129,3 +129,93 @@ it('PER-8 a repair that finds no consents does not withdraw the fragment', async
   await client.recoveryCode()
   expect((await client.checkRecovery({ code })).fragment?.projects).toHaveLength(1)
 })
+
+describe('a volunteer of three projects', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
+  const computers = new Neighborhood(folder)
+  let a: Computer
+  let fresh: Computer
+  let code = ''
+  const listSaved = async (secret = code) =>
+    (await fresh.client.checkRecovery({ code: secret })).fragment?.projects.map(({ name }) => name).sort()
+  afterAll(async () => {
+    await computers.stop()
+    rmSync(folder, { recursive: true, force: true })
+  })
+
+  it('PER-8 loses only what it has revoked, although the holders appear after its next consent', async () => {
+    a = await computers.start('a')
+    await a.client.exchangeFragments({ setting: 'off' })
+    const old = await computers.start('old')
+    for (const name of ['b', 'c']) await computers.start(name)
+    for (const name of ['a', 'b', 'c']) await computers.join(old, name)
+    await old.client.setRules({ rules: LOST_RULES })
+    const { id = '' } = (await old.client.consents()).find(({ name }) => name === 'c') ?? {}
+    await old.client.revoke(id, 'enough')
+    const made = await old.client.recoveryCode()
+    expect(made.holders.map((node) => made.names?.[node])).toContain('b')
+    expect(made).toMatchObject({ shortage: { reason: 'declined' }, dependsOn: null })
+    code = made.code
+    await computers.stop(['old', 'b', 'c'])
+
+    await a.client.exchangeFragments({ setting: 'with-consent' })
+    fresh = await computers.start('new')
+    await fresh.client.restoreComputer({ code, withoutFragment: true })
+    await computers.join(fresh, 'a')
+    expect(await fresh.client.recoveryCode()).toMatchObject({
+      holders: [a.node],
+      shortage: { reason: 'few-computers', found: 1 },
+      dependsOn: { node: a.node },
+    })
+    expect(await listSaved()).toEqual(['a'])
+
+    await fresh.mesh.dial((await computers.start('b')).mesh.addresses()[0] as string)
+    await fresh.client.recoveryCode()
+    await computers.stop(['b'])
+    expect(await listSaved()).toEqual(['a', 'b'])
+  })
+
+  it('PER-8 restores its own personality, widens no rule unasked, and drops a project that it declines', async () => {
+    await fresh.client.restoreComputer({ code })
+    expect((await fresh.client.rules()).rules).toEqual(LOST_RULES)
+    const invited = (await fresh.client.consents('all')).filter(({ phase }) => phase === 'invited')
+    expect(invited.map(({ name }) => name)).toEqual(['b'])
+    await fresh.client.refuseConsent(invited[0]?.id ?? '', 'enough')
+    await fresh.client.recoveryCode()
+    expect(await listSaved()).toEqual(['a'])
+
+    const { client } = await computers.start('careful')
+    const { rules } = await client.setRules({ rules: { ...LOST_RULES, traffic: 1 } })
+    expect((await client.restoreComputer({ code })).widerRules?.names).toEqual(['traffic'])
+    expect((await client.rules()).rules).toEqual(rules)
+    await client.restoreComputer({ code, widenRules: true })
+    expect((await client.rules()).rules).toEqual(LOST_RULES)
+    await computers.stop(['careful'])
+  })
+
+  it('PER-8 voids a stolen code, and takes its standing back from the thief', async () => {
+    await a.client.changeVolunteer(fresh.node, { label: 'kitchen' })
+    const labeled = () => a.requester.admission.members().find(({ label }) => label === 'kitchen')?.node
+    await fresh.mesh.dial(a.mesh.addresses()[0] as string)
+    computers.skip(2000)
+    await computers.join(fresh, 'a')
+    const thief = await computers.start('thief')
+    await thief.client.restoreComputer({ code })
+    computers.skip(2000)
+    await computers.join(thief, 'a')
+    await expect.poll(labeled).toBe(thief.node)
+    await computers.stop(['thief'])
+
+    const { traits } = await fresh.client.personality()
+    const replaced = await fresh.client.replaceRecoveryCode()
+    expect([labeled(), (await fresh.client.personality()).traits]).toEqual([fresh.node, traits])
+    expect(replaced.oldCode?.projects ?? []).not.toContain(a.node)
+    expect([await listSaved(), await listSaved(replaced.code)]).toEqual([undefined, ['a']])
+
+    const heir = await computers.start('heir')
+    await heir.client.restoreComputer({ code: replaced.code })
+    computers.skip(2000)
+    await computers.join(heir, 'a')
+    await expect.poll(labeled).toBe(heir.node)
+  })
+})

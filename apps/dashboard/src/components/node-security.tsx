@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { type AgentQuery, getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
+import { CodeWarnings, describeHolders } from '../recovery/holders.tsx'
 import { useActionRunner } from './actions.tsx'
 import { ErrorAlert, ListRow, ListSection, Section } from './basics.tsx'
 import { Button } from './controls.tsx'
@@ -30,7 +31,11 @@ export function Personality({
     ([name, share]) => `${translate(name)}\u00a0${count(Math.round(100 * share))}\u00a0%`,
   )
   const quirks = Object.entries(value.quirks).map((quirk) => quirk.map(translate).join(': '))
-  const { active, own, others } = value.fragments
+  const { active, own, others, lasting } = value.fragments
+  const placements = [
+    ...(active ? own : []),
+    ...(lasting && (active || lasting.enabled) ? [{ ...lasting, kind: 'lasting' }] : []),
+  ]
   return (
     <>
       <Section title={text.personality} note={text.recognized}>
@@ -42,20 +47,21 @@ export function Personality({
           </p>
         </details>
       </Section>
-      <ListSection title={text.fragments} note={text.stored(others.count)}>
-        {active ? (
-          own.map(({ kind, holders, wanted }) => (
-            <ListRow
-              key={kind}
-              name={translate(kind)}
-              note={holders.map(nameOf).join(', ')}
-              value={text.copies({ holders: holders.length, wanted })}
-            />
-          ))
-        ) : (
-          <ListRow name={text.inactive} />
-        )}
+      <ListSection title={text.fragments} note={text.stored(others.count + (lasting?.others.count ?? 0))}>
+        {placements.map((placement) => (
+          <ListRow
+            key={placement.kind}
+            name={translate(placement.kind)}
+            note={describeHolders(placement, nameOf)}
+            value={text.copies({
+              holders: placement.holders.length,
+              wanted: Math.max(placement.wanted, placement.holders.length),
+            })}
+          />
+        ))}
+        {placements.length === 0 && <ListRow name={text.inactive} />}
       </ListSection>
+      {lasting && <CodeWarnings fragment={lasting} />}
     </>
   )
 }

@@ -1,3 +1,4 @@
+import type { ControlClient } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
@@ -7,6 +8,7 @@ import { Button } from '../components/controls.tsx'
 import { QrCode } from '../components/qr-code.tsx'
 import { messages, moment } from '../i18n/index.ts'
 import { RecoveryCodeForm } from './form.tsx'
+import { CodeWarnings, createNameOf, describeHolders } from './holders.tsx'
 
 /** Shows the recovery code to print or save. @param props.isReminder hides the section once an earlier visit has made a code */
 export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boolean }): JSX.Element | null {
@@ -17,6 +19,10 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
   if (fragment === undefined || (isReminder && fragment.enabled && code === undefined && !actions.busy))
     return null
   const { enabled, at, holders } = fragment
+  const show = (route: 'recoveryCode' | 'replaceRecoveryCode') => async (agent: ControlClient) => {
+    setCode((await agent[route]()).code)
+    reload()
+  }
   return (
     <div class="recovery">
       <Section title={text.title}>
@@ -24,20 +30,14 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
         {enabled && (
           <p class="quiet" role="status">
             {at === null ? text.notStored : text.stored({ holders: holders.length, when: moment(at) })}
+            <br />
+            {describeHolders(fragment, createNameOf(fragment))}
           </p>
         )}
+        <CodeWarnings fragment={fragment} />
         {code === undefined ? (
           <div class="acts">
-            <ActionButton
-              text={text.show}
-              actions={actions}
-              act={(agent) =>
-                agent
-                  .recoveryCode()
-                  .then((made) => setCode(made.code))
-                  .then(reload)
-              }
-            />
+            <ActionButton text={text.show} actions={actions} act={show('recoveryCode')} />
           </div>
         ) : (
           <CodeSheet code={code} />
@@ -47,6 +47,15 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
           <details>
             <summary>{text.checkTitle}</summary>
             <RecoveryCodeForm />
+          </details>
+        )}
+        {!isReminder && enabled && (
+          <details>
+            <summary>{text.stolenTitle}</summary>
+            <p>{text.stolen}</p>
+            <div class="acts">
+              <ActionButton text={text.replace} actions={actions} act={show('replaceRecoveryCode')} />
+            </div>
           </details>
         )}
       </Section>

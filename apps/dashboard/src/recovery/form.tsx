@@ -1,4 +1,9 @@
-import { type ControlClient, MAX_RECOVERY_TEXT_LENGTH, type RecoverableView } from '@askee/client'
+import {
+  type ControlClient,
+  MAX_RECOVERY_TEXT_LENGTH,
+  type RecoverableView,
+  type RestoredView,
+} from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -18,10 +23,10 @@ export function RestoreOffer({ onRestored }: { onRestored: () => void }): JSX.El
   )
 }
 
-/** Checks a recovery code. With `onRestored`, it can also restore from it. */
+/** Checks a recovery code. With `onRestored`, or for this computer's own code, it can also restore from it. */
 export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): JSX.Element {
   const [code, setCode] = useState('')
-  const [found, setFound] = useState<RecoverableView>()
+  const [found, setFound] = useState<RestoredView>()
   const [isRestored, setRestored] = useState(false)
   const actions = useActionRunner()
   const text = messages.recoveryCode
@@ -31,18 +36,35 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
   }
   const restore = (withoutFragment: boolean) => async (agent: ControlClient) => {
     setFound(undefined)
-    setFound(await agent.restoreComputer({ code, withoutFragment }))
+    setFound(await agent.restoreComputer({ code, withoutFragment, widenRules: false }))
     setRestored(true)
     onRestored?.()
   }
   if (isRestored) {
+    const wider = found?.widerRules
     return (
       <div role="status">
         <p>
           <b>{found?.fragment ? text.restored : text.restoredStanding}</b>
         </p>
         {found?.fragment && <Findings fragment={found.fragment} />}
+        {wider && (
+          <>
+            <p>{text.widerRules}</p>
+            <pre>{wider.text}</pre>
+          </>
+        )}
+        <ErrorAlert error={actions.error} />
         <div class="acts">
+          {wider && (
+            <ActionButton
+              text={text.useRules}
+              actions={actions}
+              act={(agent) =>
+                agent.setRules({ rules: wider.rules }).then(() => setFound({ ...found, widerRules: null }))
+              }
+            />
+          )}
           <LinkButton text={text.reviewRules} href="#rules" />
         </div>
       </div>
@@ -71,7 +93,9 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
         {found && <Findings fragment={found.fragment} />}
       </div>
       <div class="acts">
-        {onRestored && <ActionButton class="button" text={text.restore} {...button} act={restore(false)} />}
+        {(onRestored || found?.own) && (
+          <ActionButton class="button" text={text.restore} {...button} act={restore(false)} />
+        )}
         <ActionButton
           text={text.check}
           {...button}

@@ -67,7 +67,10 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
         {personality.value !== undefined && (
           <Choice
             id="fragments"
-            label={text.fragments(`${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`)}
+            label={text.fragments({
+              most: `${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`,
+              disk: `${count((personality.value.fragments.lasting?.others.maxBytes ?? 2 ** 20) / 2 ** 20)} MiB`,
+            })}
             value={personality.value.fragments.setting}
             options={optionsOf(text.keeping)}
             onChange={(setting) =>

@@ -4,6 +4,62 @@ import { get, post } from '../route.ts'
 const trait = z.number().min(0).max(1)
 const shareCount = z.number().int().min(2).max(16)
 
+/** Why a fragment has fewer holders than it should. */
+const shortageSchema = z.object({
+  /**
+   * - `off`: the user has turned fragments off.
+   * - `no-consent`: fragments are exchanged only with a consent.
+   * - `no-code`: no recovery code or shares were made.
+   * - `nothing-to-store`: the agent has no partners yet, or no recent activity.
+   * - `other-computer`: a computer with a later consent publishes for this personality.
+   * - `no-peers`: no other computer is connected.
+   * - `searching`: the search for holders goes on.
+   * - `few-computers`: all computers that were found hold a copy.
+   * - `declined`: the other computers that were found declined, or did not answer.
+   */
+  reason: z.enum([
+    'off',
+    'no-consent',
+    'no-code',
+    'nothing-to-store',
+    'other-computer',
+    'no-peers',
+    'searching',
+    'few-computers',
+    'declined',
+  ]),
+  /** How many possible holders were found, including the actual ones. */
+  found: z.number().int(),
+})
+export type FragmentShortage = z.output<typeof shortageSchema>
+
+const heldSchema = z.object({ count: z.number().int(), bytes: z.number().int(), maxBytes: z.number().int() })
+
+/** Agents up to 0.5.0 omit the optional fields. */
+export const lastingFragmentSchema = z.object({
+  /** Whether the user has asked for a recovery code or shares. Until then no lasting fragment leaves this machine. */
+  enabled: z.boolean(),
+  holders: z.array(z.string()),
+  wanted: z.number().int(),
+  /** When holders last accepted the fragment. */
+  at: z.number().nullable(),
+  /** Whether that version has the present projects and rules. */
+  upToDate: z.boolean(),
+  shortage: shortageSchema.nullable().optional(),
+  /** The names of this volunteer's projects, by node. */
+  names: z.record(z.string(), z.string()).optional(),
+  /** The machine to or through which every address in the recovery code leads, if there is only one. */
+  dependsOn: z.object({ node: z.string(), host: z.string() }).nullable().optional(),
+  /** The projects and holders that have not yet confirmed that a replaced code is void. */
+  oldCode: z
+    .object({ projects: z.array(z.string()), holders: z.array(z.string()) })
+    .nullable()
+    .optional(),
+  /** The lasting fragments that this machine stores for peers, on disk. */
+  others: heldSchema,
+})
+export type LastingFragmentView = z.output<typeof lastingFragmentSchema>
+
 export const personalitySchema = z.object({
   /** The ID of the personality's signing key. It does not change when the personality moves to another node. */
   id: z.string(),
@@ -52,10 +108,13 @@ export const personalitySchema = z.object({
         wanted: z.number().int(),
         /** When the fragment was last distributed, or null while no peer stores it. */
         at: z.number().nullable(),
+        shortage: shortageSchema.nullable().optional(),
       }),
     ),
+    /** The fragment that the recovery code finds. Agents up to 0.5.0 omit it. */
+    lasting: lastingFragmentSchema.optional(),
     /** The fragments that this machine stores for peers, in memory. */
-    others: z.object({ count: z.number().int(), bytes: z.number().int(), maxBytes: z.number().int() }),
+    others: heldSchema,
   }),
 })
 export type PersonalityView = z.output<typeof personalitySchema>
@@ -142,7 +201,7 @@ export const personalityRoutes = {
   }),
   /** @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive` */
   restorePersonality: post('/v1/personality/restore', {
-    summary: 'Restores a personality from its shares, on a node that has no partners yet',
+    summary: 'Restores a personality from its shares, on the node that has it or on one without partners',
     body: personalitySharesSchema,
     response: personalitySchema,
     client: (send) => (shares: readonly string[]) => send({ body: { shares: [...shares] } }),

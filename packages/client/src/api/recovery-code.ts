@@ -1,33 +1,31 @@
+import { rulesSchema } from '@askee/governor/rules'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { personalitySharesSchema } from './personality.ts'
+import { lastingFragmentSchema, personalitySharesSchema } from './personality.ts'
 
 /** The maximum length of a text that contains a recovery code. */
 export const MAX_RECOVERY_TEXT_LENGTH = 16_384
 
-const lastingFragmentSchema = z.object({
-  /** Whether the user has asked for a recovery code or shares. Until then no lasting fragment leaves this machine. */
-  enabled: z.boolean(),
-  holders: z.array(z.string()),
-  wanted: z.number().int(),
-  /** When holders last accepted the fragment. */
-  at: z.number().nullable(),
-  /** Whether that version has the present projects and rules. */
-  upToDate: z.boolean(),
-  /** The lasting fragments that this machine stores for peers, on disk. */
-  others: z.object({ count: z.number().int(), bytes: z.number().int(), maxBytes: z.number().int() }),
+const codeSchema = z.strictObject({
+  code: z.string().max(MAX_RECOVERY_TEXT_LENGTH),
+  /** Restores the personality even if its lasting fragment is not found. Shares always do. */
+  withoutFragment: z.boolean().optional(),
 })
-export type LastingFragmentView = z.output<typeof lastingFragmentSchema>
-
-const recoverySecretSchema = z.union([
-  z.strictObject({
-    code: z.string().max(MAX_RECOVERY_TEXT_LENGTH),
-    /** Restores the personality even if its lasting fragment is not found. Shares always do. */
-    withoutFragment: z.boolean().optional(),
-  }),
-  personalitySharesSchema,
-])
+const recoverySecretSchema = z.union([codeSchema, personalitySharesSchema])
 export type RecoverySecretRequest = z.output<typeof recoverySecretSchema>
+
+const restoreOptions = {
+  /**
+   * Whether the saved rules apply even if they allow more than this computer's. By default they do only on a computer that has
+   * neither a consent nor rules or switches of its own.
+   */
+  widenRules: z.boolean().optional(),
+}
+const restoreSchema = z.union([
+  codeSchema.extend(restoreOptions),
+  personalitySharesSchema.extend(restoreOptions),
+])
+export type RestoreRequest = z.output<typeof restoreSchema>
 
 const recoverableSchema = z.object({
   personality: z.string(),
@@ -48,6 +46,15 @@ const recoverableSchema = z.object({
 })
 export type RecoverableView = z.output<typeof recoverableSchema>
 
+const restoredSchema = recoverableSchema.extend({
+  /** The saved rules if they were not applied, also as a rules file, with the names of those that allow more. `setRules` applies them. */
+  widerRules: z
+    .object({ rules: rulesSchema, text: z.string(), names: z.array(z.string()) })
+    .nullable()
+    .optional(),
+})
+export type RestoredView = z.output<typeof restoredSchema>
+
 /** Routes that bring a volunteer's projects and rules to a new computer. */
 export const recoveryCodeRoutes = {
   lastingFragment: get('/v1/recovery-code', {
@@ -60,6 +67,11 @@ export const recoveryCodeRoutes = {
       'Publishes the lasting fragment and returns the code; anybody with it can take over this personality',
     response: lastingFragmentSchema.extend({ code: z.string() }),
   }),
+  /** @throws AskeeError `personality/fragments-off` */
+  replaceRecoveryCode: post('/v1/recovery-code/replace', {
+    summary: 'Returns a new code, and voids all earlier codes and shares; this computer keeps its standing',
+    response: lastingFragmentSchema.extend({ code: z.string() }),
+  }),
   /** @throws AskeeError `personality/code`, `keys/share*` */
   checkRecovery: post('/v1/recovery-code/check', {
     summary: 'What a recovery code or shares would restore; changes nothing',
@@ -69,9 +81,9 @@ export const recoveryCodeRoutes = {
   /** @throws AskeeError as `checkRecovery`, and `personality/no-fragment`, `personality/in-use`, `personality/alive` */
   restoreComputer: post('/v1/recovery-code/restore', {
     summary:
-      'Restores the personality and the rules, and opens an invitation of each project; grants no consent',
-    body: recoverySecretSchema,
-    response: recoverableSchema,
+      'Restores the personality, and rules that allow no more, and opens an invitation of each project; grants no consent',
+    body: restoreSchema,
+    response: restoredSchema,
   }),
   /** @throws AskeeError `personality/not-withdrawn` if no holder could be reached */
   withdrawLastingFragment: post('/v1/recovery-code/withdraw', {

@@ -10,7 +10,7 @@ export const MAX_LASTING_CONTENT_BYTES = 31 * 1024
 export const MAX_LASTING_FRAGMENT_BYTES = 32 * 1024
 export const LASTING_FRAGMENT_COPIES = 5
 /** Counted from the signature, so that nobody but the owner can extend it. */
-const LIFETIME: Milliseconds = 35 * DAY
+export const LASTING_FRAGMENT_LIFETIME: Milliseconds = 35 * DAY
 const MAX_CLOCK_SKEW: Milliseconds = DAY
 
 export const lastingFragmentSchema = z.strictObject({
@@ -55,5 +55,5 @@ export function isPostdated(at: Timestamp, now: Timestamp): boolean {
 }
 
 export function isCurrent({ at }: LastingFragment, now: Timestamp): boolean {
-  return !isPostdated(at, now) && now < at + LIFETIME
+  return !isPostdated(at, now) && now < at + LASTING_FRAGMENT_LIFETIME
 }

@@ -17,8 +17,24 @@ const projectSchema = z.object({
   addresses: z.array(z.string().max(512)),
   stun: stunServerSchema.nullable(),
   choices: volunteerChoicesSchema,
+  /** When the user last agreed. Version 0.5.0 omits it. */
+  at: z.number().optional(),
 })
 export type SavedProject = z.output<typeof projectSchema>
+
+const removalsSchema = z.array(z.object({ id: z.string().max(64), at: z.number() }))
+
+/** The part of the content that is merged between versions. */
+export const backupSchema = z.object({
+  projects: z.array(projectSchema.extend({ id: z.string(), at: z.number() })),
+  /** The projects that the user has revoked or declined, so that no earlier version brings them back. */
+  removed: removalsSchema,
+  rules: rulesSchema.nullable(),
+  /** When the user chose the rules, or 0 for defaults. */
+  rulesAt: z.number(),
+  relationships: relationshipFragmentSchema,
+})
+export type Backup = z.output<typeof backupSchema>
 
 const contentSchema = z.object({
   node: z.string().max(64),
@@ -27,8 +43,10 @@ const contentSchema = z.object({
   life: z.object({ birth: z.number().int().nullable(), place: z.enum(CONTINENTS).nullable() }),
   /** Null for the defaults of an unattended machine, which would allow too much on any other. */
   rules: rulesSchema.nullable(),
-  /** Most recently changed first. */
+  rulesAt: z.number().optional(),
+  /** Most recently agreed first. */
   projects: z.array(projectSchema),
+  removed: removalsSchema.optional(),
   relationships: relationshipFragmentSchema,
 })
 export type LastingContent = z.output<typeof contentSchema>
@@ -40,6 +58,14 @@ export interface LastingKeys {
   seal(content: LastingContentDraft): Uint8Array
   /** @throws AskeeError `codec/*`, `store/*` */
   open(sealed: Uint8Array): LastingContent
+}
+
+/**
+ * The seed of the fragment's second address. Holders keep only the newest version at an address, so a computer that has not seen
+ * the earlier version publishes here instead of replacing it.
+ */
+export function deriveInterimSeed(seed: Uint8Array): Uint8Array {
+  return deriveKey(seed, 'lasting/interim')
 }
 
 export function deriveLastingKeys(seed: Uint8Array, random: Random): LastingKeys {

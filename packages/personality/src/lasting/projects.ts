@@ -1,13 +1,53 @@
 /** Converts a volunteer's consents to the projects in its lasting fragment, and those back to invitations. */
-import type { ConsentChoices, ConsentEntry, ConsentRegistry } from '@askee/consent'
+import {
+  type ConsentChoices,
+  type ConsentEntry,
+  type ConsentManifest,
+  type ConsentRegistry,
+  verifyConsentManifest,
+} from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
-import { errorCode } from '@askee/core'
+import { digestOf, encode, errorCode, type NodeId } from '@askee/core'
 import type { InvitationService } from '@askee/discovery'
-import type { SavedProject } from './content.ts'
+import type { Backup, SavedProject } from './content.ts'
 
 export interface ProjectStores {
   readonly consents: ConsentRegistry
   readonly invitations: InvitationService
+}
+
+export interface LocalProjects {
+  readonly projects: readonly (Backup['projects'][number] & { readonly isLive: boolean })[]
+  /** All revoked consents, and the declined invitations of saved projects. */
+  removals(isSaved: (id: string) => boolean): Backup['removed']
+}
+
+/** The reason in the history of an invitation that was dropped without the user's doing. */
+const CROWDED_OUT = 'too many open invitations'
+const OPEN_PHASES: readonly ConsentEntry['phase'][] = [
+  'invited',
+  'reviewed',
+  'granted',
+  'renewed',
+  'suspended',
+]
+
+export const isOpen = ({ phase }: ConsentEntry): boolean => OPEN_PHASES.includes(phase)
+
+/** All invitations of one requester for the same purposes are one project. */
+const idOf = ({ requester, terms }: ConsentManifest): string =>
+  digestOf(encode([requester, terms.purposes])).slice(0, 16)
+
+/** @throws AskeeError `consent/*`, `codec/*`, `signature/*` */
+export function readSavedProject(project: SavedProject): {
+  id: string
+  requester: NodeId
+  name: string | null
+  purpose: string
+} {
+  const { manifest } = verifyConsentManifest(project.manifest)
+  const { requester, name, terms } = manifest
+  return { id: idOf(manifest), requester, name, purpose: terms.purposes.join('; ') }
 }
 
 /** The current consent or restored invitation of each project that the user has not left, most recently changed first. */
@@ -16,18 +56,27 @@ export function listProjects(consents: ConsentRegistry): ConsentEntry[] {
     .list()
     .filter(({ claims, restored }) => claims !== null || restored !== undefined)
     .sort((a, b) => b.changed - a.changed)
-  const projects = Map.groupBy(entries, ({ manifest }) =>
-    JSON.stringify([manifest.requester, manifest.terms.purposes]),
-  )
+  const projects = Map.groupBy(entries, ({ manifest }) => idOf(manifest))
   return [...projects.values()]
     .flatMap((project) => project.find(({ live }) => live) ?? project.slice(0, 1))
     .filter(({ phase }) => phase !== 'revoked')
 }
 
-export function saveProjects({ consents, invitations }: ProjectStores): SavedProject[] {
-  return listProjects(consents).map(({ id, signed, terms, restored }) => {
+export function readLocalProjects({ consents, invitations }: ProjectStores): LocalProjects {
+  const isDeclined = ({ id, phase }: ConsentEntry): boolean =>
+    phase === 'refused' && !consents.history.entries(id).some(({ content }) => content.reason === CROWDED_OUT)
+  const removals: LocalProjects['removals'] = (isSaved) =>
+    consents.list().flatMap((entry) => {
+      const id = idOf(entry.manifest)
+      const isRemoved = entry.phase === 'revoked' || (isSaved(id) && isDeclined(entry))
+      return isRemoved ? { id, at: Math.max(entry.changed, entry.claims?.notBefore ?? 0) } : []
+    })
+  const projects = listProjects(consents).map(({ id, manifest, signed, terms, restored, claims, live }) => {
     const { permissions, purposes, data } = restored?.terms ?? terms
     return {
+      id: idOf(manifest),
+      at: claims?.notBefore ?? 0,
+      isLive: live,
       manifest: signed,
       addresses: invitations.peersOf(id),
       stun: invitations.intermediariesOf(id).stun ?? null,
@@ -40,14 +89,17 @@ export function saveProjects({ consents, invitations }: ProjectStores): SavedPro
       },
     }
   })
+  return { projects, removals }
 }
 
-/** Opens an invitation of each project, unless the user has refused it on this computer. */
-export function offerProjects(
-  { consents, invitations }: ProjectStores,
-  projects: readonly SavedProject[],
-): void {
-  for (const project of projects) {
+/** Opens an invitation of each project, unless this computer has one, has a consent, or has refused it. */
+export function offerProjects({ consents, invitations }: ProjectStores, projects: Backup['projects']): void {
+  const present = new Set(
+    listProjects(consents)
+      .filter(isOpen)
+      .map(({ manifest }) => idOf(manifest)),
+  )
+  for (const project of projects.filter(({ id }) => !present.has(id))) {
     try {
       const { id, restored, manifest } = consents.reoffer(project.manifest, project.choices as ConsentChoices)
       invitations.remember(id, project.addresses, (restored ?? manifest).until)

@@ -1,4 +1,3 @@
-import type { LastingFragmentView } from '@askee/client'
 import {
   AskeeError,
   digestOf,
@@ -6,21 +5,36 @@ import {
   errorText,
   type Milliseconds,
   type NodeId,
-  orUndefined,
   SerialQueue,
   type Startable,
+  type Timestamp,
 } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import {
   isPostdated,
   LASTING_FRAGMENT_COPIES,
+  LASTING_FRAGMENT_LIFETIME,
   LastingFragmentClient,
   type LastingFragmentMesh,
-  signLastingFragment,
 } from '@askee/fragments'
 import { z } from 'zod'
-import type { LastingContentDraft, LastingKeys } from './content.ts'
+import {
+  EMPTY_BACKUP,
+  type LocalState,
+  mergeLocalState,
+  mergeVersions,
+  type PublishedVersion,
+  seeRules,
+} from './backup.ts'
+import {
+  type Backup,
+  backupSchema,
+  deriveInterimSeed,
+  deriveLastingKeys,
+  type LastingContent,
+} from './content.ts'
+import { readSlot, type Slot } from './slot.ts'
 
 const POLL_INTERVAL: Milliseconds = 5000
 const REFRESH_PERIOD: Milliseconds = 24 * HOUR
@@ -33,85 +47,155 @@ const stateSchema = z.object({
   holders: z.array(z.string().transform((id) => id as NodeId)),
   at: z.number().nullable(),
   fingerprint: z.string().nullable(),
+  /** All that was published or found, so that it outlasts both the holders' absence and a loss of other files. */
+  backup: backupSchema.optional(),
+  seenRules: z.object({ digest: z.string(), isDefault: z.boolean() }).nullable().default(null),
+  /** Until then an earlier version may exist that this node has not seen. It publishes at the interim address meanwhile. */
+  unseenUntil: z.number().default(0),
+  /** Versions up to this time were withdrawn by the user. */
+  withdrawnAt: z.number().default(0),
+  /** The addresses in the last recovery code that was shown. */
+  codeAddresses: z.array(z.string()).optional(),
 })
 type State = z.output<typeof stateSchema>
 const UNPUBLISHED = { holders: [], at: null, fingerprint: null }
+const INITIAL: State = {
+  enabled: false,
+  ...UNPUBLISHED,
+  seenRules: null,
+  unseenUntil: 0,
+  withdrawnAt: 0,
+  codeAddresses: [],
+}
+
+type Header = Pick<LastingContent, 'node' | 'consentedAt' | 'life'>
 
 export interface LastingPublisherComponents extends NodeContext {
   readonly mesh: LastingFragmentMesh
-  readonly keys: () => LastingKeys
+  readonly seed: () => Uint8Array
   /** Null withdraws an earlier version, and undefined leaves it as it is. */
-  readonly content: () => LastingContentDraft | null | undefined
+  readonly header: () => Header | null | undefined
+  readonly local: () => LocalState
   /** The nodes that are asked to hold a copy in addition to the closest ones. */
   readonly preferredHolders: () => readonly NodeId[]
 }
 
-/** Once enabled, keeps this node's lasting fragment up to date at its holders. */
+export interface LastingPublication extends Pick<State, 'enabled' | 'holders' | 'at' | 'codeAddresses'> {
+  readonly upToDate: boolean
+  /** The nodes that the last attempt considered as holders. */
+  readonly asked: readonly NodeId[] | undefined
+  /** Whether a computer with a later consent publishes for this personality. */
+  readonly isSuperseded: boolean
+}
+
+/** Once enabled, keeps this node's lasting fragment up to date at its holders, merged with the versions that they have. */
 export interface LastingPublisher extends Startable {
-  view(): Omit<LastingFragmentView, 'others'>
+  view(): LastingPublication
   enable(): void
+  recordCode(addresses: readonly string[]): void
   publish(): Promise<void>
   /** Disables publishing. @throws AskeeError `personality/not-withdrawn`; the withdrawal is then retried */
   withdraw(): Promise<void>
-}
-
-/** Covers what is published at once. The history of known partners waits for the daily refresh. */
-function fingerprintOf(content: LastingContentDraft | null = null): string | null {
-  return content && digestOf(encode({ ...content, relationships: content.relationships.partners.length }))
+  /** What this node would publish. */
+  backup(): Backup
+  /**
+   * Merges the versions that a restore has found, and enables publishing.
+   * @param apply restores the merged backup on this computer
+   */
+  adopt(
+    found: {
+      readonly versions: readonly PublishedVersion[]
+      readonly isComplete: boolean
+      readonly isOwn: boolean
+    },
+    apply: (backup: Backup) => void,
+  ): Backup
+  /** Forgets the holders, because the seed has changed. The content stays. */
+  restart(): void
+  /** Runs a change of the seed between two publications. */
+  exclusively<T>(change: () => Promise<T>): Promise<T>
 }
 
 export function createLastingPublisher(components: LastingPublisherComponents): LastingPublisher {
-  const { mesh, keys, preferredHolders, clock, timers, logger } = components
+  const { mesh, seed, local, preferredHolders, clock, timers, random, logger } = components
   const file = openStateFile(components, 'lasting-fragment', stateSchema)
   let client = new LastingFragmentClient(mesh, clock)
   const queue = new SerialQueue()
   const stopping = new AbortController()
   const { signal } = stopping
-  const stored = file.read()
-  let state: State = typeof stored === 'object' ? stored : { enabled: false, ...UNPUBLISHED }
+  const now = (): Timestamp => Math.floor(clock.now())
+  let state = readState()
   let attempt: { fingerprint: string | null; delay: Milliseconds; retryAt: Milliseconds } | undefined
+  let outcome: Pick<LastingPublication, 'asked' | 'isSuperseded'> = { asked: undefined, isSuperseded: false }
   let stopPolling = (): void => {}
 
-  const content = (): LastingContentDraft | null | undefined => (state.enabled ? components.content() : null)
+  const header = (): Header | null | undefined => (state.enabled ? components.header() : null)
+  const compose = (backup = state.backup ?? EMPTY_BACKUP): Backup =>
+    mergeLocalState(backup, state.seenRules, local(), now())
+
+  function readState(): State {
+    const stored = file.read() ?? INITIAL
+    // Neither a lost file nor one of version 0.5.0 has the published content.
+    if (stored === 'damaged') return { ...INITIAL, unseenUntil: now() + LASTING_FRAGMENT_LIFETIME }
+    if (stored.backup !== undefined || stored.at === null) return stored
+    return { ...stored, unseenUntil: stored.at + LASTING_FRAGMENT_LIFETIME }
+  }
 
   function save(change: Partial<State>): void {
     state = { ...state, ...change }
     file.write(state)
   }
 
+  /** Covers what is published at once. The history of known partners waits for the daily refresh. */
+  function fingerprintOf(head: Header | null = null, backup?: Backup): string | null {
+    if (head === null) return null
+    const { projects, removed, rules, relationships } = backup ?? compose()
+    return digestOf(encode([head, projects, removed, rules, relationships.partners.length]))
+  }
+
   /** Publishes the present content, or a withdrawal. */
   async function synchronize(): Promise<void> {
-    const next = content()
-    if (signal.aborted || next === undefined || (next === null && state.at === null)) return
-    const fingerprint = fingerprintOf(next)
+    const head = header()
+    if (signal.aborted || head === undefined || (head === null && state.at === null)) return
+    const before = fingerprintOf(head)
     const delay =
-      attempt?.fingerprint === fingerprint ? Math.min(2 * attempt.delay, MAX_RETRY_DELAY) : MIN_RETRY_DELAY
-    attempt = { fingerprint, delay, retryAt: clock.monotonic() + delay }
+      attempt?.fingerprint === before ? Math.min(2 * attempt.delay, MAX_RETRY_DELAY) : MIN_RETRY_DELAY
+    attempt = { fingerprint: before, delay, retryAt: clock.monotonic() + delay }
 
-    const { owner, seal, open } = keys()
-    const candidates = await client.lookUpCandidates(owner.id, signal)
-    const preferred = preferredHolders()
-    const versions = await client.fetch(owner.id, [...preferred, ...state.holders, ...candidates], signal)
-    const now = Math.floor(clock.now())
-    const newest = versions.find(({ at }) => !isPostdated(at, now))
-    const published = orUndefined(() => newest?.sealed && open(newest.sealed))
-    if (
-      published &&
-      published.node !== mesh.self &&
-      published.consentedAt > (next?.consentedAt ?? 0) &&
-      !isPostdated(published.consentedAt, now)
+    const options = { client, preferred: preferredHolders(), formerHolders: state.holders, now, signal }
+    const read = (from: Uint8Array): Promise<Slot> => readSlot(deriveLastingKeys(from, random), options)
+    const [main, interim] = await Promise.all([
+      read(seed()),
+      head === null || state.unseenUntil > 0 ? read(deriveInterimSeed(seed())) : undefined,
+    ])
+    if (signal.aborted) return
+    const versions = [...main.versions, ...(interim?.versions ?? [])].filter(
+      ({ at }) => at > state.withdrawnAt,
     )
-      return save(UNPUBLISHED)
+    const newest = versions.toSorted((a, b) => b.at - a.at)[0]?.content
+    const isSuperseded =
+      newest !== undefined &&
+      newest.node !== mesh.self &&
+      newest.consentedAt > (head?.consentedAt ?? 0) &&
+      !isPostdated(newest.consentedAt, now())
+    const target = interim && !main.isFound && now() < state.unseenUntil ? interim : main
+    outcome = { asked: target.asked, isSuperseded }
+    if (isSuperseded) return save(UNPUBLISHED)
 
-    const fragment = signLastingFragment(owner, Math.max(now, (newest?.at ?? 0) + 1), next && seal(next))
-    const closest = candidates.filter((node) => !preferred.includes(node))
-    const { holders } = await client.place(fragment, closest, signal)
-    const others = [...preferred, ...versions.map(({ holder }) => holder)].filter(
-      (node) => !holders.includes(node),
-    )
-    holders.push(...(await client.place(fragment, others, signal, others.length)).holders)
+    // Stored first, because the new version replaces those that were just read.
+    const backup = compose(mergeVersions(state.backup ?? EMPTY_BACKUP, versions))
+    save({ backup, seenRules: seeRules(local()) })
+    const holders = await target.replace(head && { ...head, ...backup })
     if (holders.length === 0) return
-    save(next === null ? UNPUBLISHED : { holders, at: now, fingerprint })
+    if (target === main && interim?.versions.length) await interim.replace(null)
+    if (head === null)
+      return save({
+        ...UNPUBLISHED,
+        ...(!state.enabled && { backup: EMPTY_BACKUP, seenRules: null, withdrawnAt: now() }),
+      })
+    const fingerprint = fingerprintOf(head, backup)
+    attempt = { ...attempt, fingerprint }
+    save({ holders, at: now(), fingerprint, ...(target === main && { unseenUntil: 0 }) })
   }
 
   /** Also asks the peers that lacked the protocol, because they may only have been starting. */
@@ -121,11 +205,12 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   }
 
   function isDue(): boolean {
-    const fingerprint = fingerprintOf(content())
+    const fingerprint = fingerprintOf(header())
     if (attempt?.fingerprint === fingerprint && clock.monotonic() < attempt.retryAt) return false
     if (fingerprint !== state.fingerprint) return true
     if (state.at === null) return false
-    return state.holders.length < LASTING_FRAGMENT_COPIES || Math.abs(clock.now() - state.at) > REFRESH_PERIOD
+    const isOld = Math.abs(clock.now() - state.at) > REFRESH_PERIOD
+    return isOld || state.unseenUntil > 0 || state.holders.length < LASTING_FRAGMENT_COPIES
   }
 
   function poll(): void {
@@ -136,15 +221,22 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
       )
   }
 
+  function restart(change: Partial<State>): void {
+    attempt = undefined
+    outcome = { asked: undefined, isSuperseded: false }
+    save({ ...INITIAL, enabled: true, ...change })
+  }
+
   return {
     view() {
-      const { fingerprint, ...shown } = state
-      const upToDate = fingerprint !== null && fingerprint === fingerprintOf(content())
-      return { ...shown, wanted: LASTING_FRAGMENT_COPIES, upToDate }
+      const { enabled, holders, at, fingerprint, codeAddresses } = state
+      const upToDate = fingerprint !== null && fingerprint === fingerprintOf(header())
+      return { enabled, holders, at, codeAddresses, upToDate, ...outcome }
     },
     enable() {
       if (!state.enabled) save({ enabled: true })
     },
+    recordCode: (addresses) => save({ codeAddresses: [...addresses] }),
     publish: synchronizeForUser,
     async withdraw() {
       if (state.enabled) save({ enabled: false })
@@ -155,6 +247,20 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
         'no holder of your encrypted recovery fragment could be reached. It expires within 35 days',
       )
     },
+    backup: () => compose(),
+    adopt({ versions, isComplete, isOwn }, apply) {
+      const merged = mergeVersions(isOwn ? compose() : EMPTY_BACKUP, versions)
+      // The saved rules stay in the backup until the user changes those of this computer.
+      const keepsRules = merged.rules !== null
+      const backup = mergeLocalState(merged, keepsRules ? seeRules(local()) : null, local(), now())
+      apply({ ...backup, rules: merged.rules })
+      const adopted = { backup, seenRules: seeRules(local()) }
+      if (isOwn) save({ enabled: true, ...adopted })
+      else restart({ ...adopted, unseenUntil: isComplete ? 0 : now() + LASTING_FRAGMENT_LIFETIME })
+      return backup
+    },
+    restart: () => restart({ backup: compose() }),
+    exclusively: (change) => queue.run(change),
     async start() {
       stopPolling = timers.every(POLL_INTERVAL, poll)
     },

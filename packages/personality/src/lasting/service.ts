@@ -1,31 +1,59 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { AuditLog } from '@askee/audit'
-import type { LastingFragmentView, RecoverableView, RecoverySecretRequest } from '@askee/client'
-import { verifyConsentManifest } from '@askee/consent'
+import type {
+  FragmentShortage,
+  LastingFragmentView,
+  RecoverableView,
+  RecoverySecretRequest,
+  RestoredView,
+  RestoreRequest,
+} from '@askee/client'
 import { AskeeError, bytesEqual, type Mesh, type NodeId, type Startable } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
-import { buildRecoveryCode, parseRecoveryCode, type RecoveryCode } from '@askee/discovery'
+import { buildRecoveryCode, findSoleEntry, parseRecoveryCode, type RecoveryCode } from '@askee/discovery'
 import {
   createLastingHolder,
   type HoldingPermission,
   heldFragmentsSchema,
+  LASTING_FRAGMENT_COPIES,
   MAX_HELD_LASTING_BYTES,
   MAX_PROJECT_LASTING_BYTES,
 } from '@askee/fragments'
-import type { Rules } from '@askee/governor/rules'
+import { formatRulesFile, type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
 import { recoverKeyFromShares } from '@askee/keys'
 import { deriveSigningIdentity } from '../genesis.ts'
 import type { PersonalityService } from '../node/service.ts'
 import { decodeRelationshipFragment, encodeRelationshipFragment } from '../relationship-fragment.ts'
-import { deriveLastingKeys, type LastingContentDraft } from './content.ts'
-import { listProjects, offerProjects, type ProjectStores, saveProjects } from './projects.ts'
-import { createLastingPublisher } from './publisher.ts'
+import { explainShortage } from '../shortage.ts'
+import { areUntouched, EMPTY_BACKUP, type LocalRules, mergeVersions } from './backup.ts'
+import { deriveInterimSeed } from './content.ts'
+import {
+  isOpen,
+  listProjects,
+  offerProjects,
+  type ProjectStores,
+  readLocalProjects,
+  readSavedProject,
+} from './projects.ts'
+import { createLastingPublisher, type LastingPublisherComponents } from './publisher.ts'
+import { type CodeReplacementComponents, createCodeReplacement } from './replacement.ts'
+import { listWiderRules } from './rules.ts'
 import { type FoundFragment, findLastingFragment } from './search.ts'
 
-export interface RecoveryCodeComponents extends NodeContext, ProjectStores {
+export interface RecoveryCodeComponents
+  extends NodeContext,
+    ProjectStores,
+    Pick<CodeReplacementComponents, 'onReplaced'> {
   readonly mesh: Mesh & { addressesOf?(peer: NodeId): Promise<string[]> }
   readonly audit: AuditLog
   readonly personality: PersonalityService
-  readonly rules: { get(): Rules | null; set(rules: Rules): void }
+  readonly rules: {
+    /** Null for the defaults of an unattended machine. */
+    get(): Rules | null
+    set(rules: Rules): void
+    /** `lost` rules are damaged, and allow no work. Default: `person`. */
+    origin?(): 'person' | 'default' | 'lost'
+  }
   /** Whether this node runs a project, and whether that admits the given node. */
   readonly isProjectOf: (node?: NodeId) => boolean
   /** Whether the project has invited the node, or has had work from it. Default: no node is known. */
@@ -39,8 +67,10 @@ export interface RecoveryCodeService extends Startable {
   enable(): void
   /** Publishes the lasting fragment, and returns the code that finds it. All codes of a personality stay valid. */
   createCode(): Promise<string>
+  /** Like `createCode`, after replacing the personality, which voids all earlier codes and shares. */
+  replaceCode(): Promise<string>
   check(secret: RecoverySecretRequest, signal: AbortSignal): Promise<RecoverableView>
-  restore(secret: RecoverySecretRequest, signal: AbortSignal): Promise<RecoverableView>
+  restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoredView>
   withdraw(): Promise<void>
   /** Erases others' fragments if the user no longer allows them. */
   enforcePermission(): void
@@ -53,8 +83,17 @@ async function readSecret(secret: RecoverySecretRequest): Promise<RecoveryCode> 
 }
 
 export function openRecoveryCodeService(components: RecoveryCodeComponents): RecoveryCodeService {
-  const { mesh, audit, personality, consents, invitations, rules, isProjectOf, random } = components
+  const { mesh, audit, personality, consents, invitations, rules, isProjectOf } = components
   const isOff = (): boolean => personality.diskSetting() === 'off'
+  const seed = (): Uint8Array => personality.genesis().seed
+  const localRules = (): LocalRules => ({
+    rules: rules.get(),
+    isDefault: (rules.origin?.() ?? 'person') !== 'person',
+  })
+  // In a home, a project may be the only node that a volunteer can reach.
+  const preferredHolders = (): NodeId[] => [
+    ...new Set(consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))),
+  ]
 
   function permission(): HoldingPermission {
     if (isOff()) return 'none'
@@ -64,45 +103,20 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     return covering.some(({ live }) => live) ? 'granted' : 'lapsed'
   }
 
-  function content(): LastingContentDraft | null | undefined {
+  function header(): ReturnType<LastingPublisherComponents['header']> {
     const grants = consents.list().flatMap(({ claims }) => claims?.notBefore ?? [])
     if (isOff()) return null
     // Neither a trial restore nor a computer that has lost its consents may replace the fragment.
     if (grants.length === 0) return undefined
     const { birth, place } = personality.genesis()
-    return {
-      node: mesh.self,
-      consentedAt: Math.max(...grants),
-      life: { birth, place },
-      rules: rules.get(),
-      projects: saveProjects(components),
-      relationships: encodeRelationshipFragment(personality.recentRelationships()),
-    }
+    return { node: mesh.self, consentedAt: Math.max(...grants), life: { birth, place } }
   }
 
-  function describe(seed: Uint8Array, found: FoundFragment | undefined): RecoverableView {
-    const identity = {
-      personality: deriveSigningIdentity(seed).id,
-      own: bytesEqual(seed, personality.genesis().seed),
-    }
-    if (found === undefined) return { ...identity, fragment: null }
-    const { at, holders, content: saved } = found
-    const projects = saved.projects.map(({ manifest }) => {
-      const { requester, name, terms } = verifyConsentManifest(manifest).manifest
-      return { requester, name, purpose: terms.purposes.join('; ') }
-    })
-    const partners = saved.relationships.partners.length
-    return { ...identity, fragment: { at, holders, hasRules: saved.rules !== null, partners, projects } }
-  }
-
-  const file = openStateFile(components, 'held-fragments', heldFragmentsSchema)
-  // In a home, a project may be the only node that a volunteer can reach.
-  const preferredHolders = (): NodeId[] =>
-    consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))
   const project = personality.holdFor({
     admits: isProjectOf,
     knows: components.isKnownVolunteer ?? (() => false),
   })
+  const file = openStateFile(components, 'held-fragments', heldFragmentsSchema)
   const holder = createLastingHolder({
     ...components,
     file,
@@ -110,67 +124,167 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     project,
     helpedProjects: preferredHolders,
   })
-  const maxHeldBytes = (): number =>
-    project.admits()
-      ? MAX_PROJECT_LASTING_BYTES + (permission() === 'none' ? 0 : MAX_HELD_LASTING_BYTES)
-      : MAX_HELD_LASTING_BYTES
-  const keys = () => deriveLastingKeys(personality.genesis().seed, random)
-  const publisher = createLastingPublisher({ ...components, keys, content, preferredHolders })
-  let unsubscribe = (): void => {}
+  const publisher = createLastingPublisher({
+    ...components,
+    seed,
+    header,
+    preferredHolders,
+    local: () => ({
+      ...readLocalProjects(components),
+      ...localRules(),
+      relationships: encodeRelationshipFragment(personality.recentRelationships()),
+    }),
+  })
+  const replacement = createCodeReplacement({
+    ...components,
+    hasLiveConsent: (node) => consents.hasLiveConsent(node),
+  })
+  const invitedAddresses = (): string[][] => listProjects(consents).map(({ id }) => invitations.peersOf(id))
 
+  function view(): LastingFragmentView {
+    const { asked, isSuperseded, codeAddresses, ...publication } = publisher.view()
+    const { enabled, holders } = publication
+    const obstacles: [FragmentShortage['reason'], boolean][] = [
+      ['off', isOff()],
+      ['no-code', !enabled],
+      ['no-consent', header() === undefined],
+      ['other-computer', isSuperseded],
+    ]
+    const obstacle = obstacles.find(([, applies]) => applies)?.[0]
+    const wanted = LASTING_FRAGMENT_COPIES
+    const names = Object.fromEntries(
+      consents
+        .list()
+        .flatMap(({ claims, restored, manifest: { requester, name, terms } }) =>
+          claims || restored ? [[requester, name ?? terms.purposes.join('; ')]] : [],
+        ),
+    )
+    // Version 0.5.0 did not record a code's addresses. They are the invitations' if only projects hold copies.
+    const addresses =
+      codeAddresses ?? (holders.every((node) => node in names) ? invitedAddresses().flat() : [])
+    const unconfirmed = replacement.unconfirmed()
+    const ownSpace = !project.admits() || permission() !== 'none' ? MAX_HELD_LASTING_BYTES : 0
+    return {
+      ...publication,
+      wanted,
+      shortage: explainShortage({ holders, wanted, obstacle, asked, hasPeers: mesh.peers().length > 0 }),
+      names,
+      dependsOn: enabled ? findSoleEntry(addresses) : null,
+      oldCode: unconfirmed.projects.length + unconfirmed.holders.length > 0 ? unconfirmed : null,
+      others: { ...holder.holds(), maxBytes: ownSpace + (project.admits() ? MAX_PROJECT_LASTING_BYTES : 0) },
+    }
+  }
+
+  function assertOn(): void {
+    if (isOff())
+      throw new AskeeError(
+        'personality/fragments-off',
+        'a recovery code needs fragments. Allow them: askee personality fragments with-consent',
+      )
+  }
+
+  async function createCode(): Promise<string> {
+    assertOn()
+    await audit.append({ action: 'personality.code-shown', subject: 'system', outcome: 'done', content: {} })
+    publisher.enable()
+    await publisher.publish()
+    const nodes = [...preferredHolders(), ...publisher.view().holders]
+    const current = await Promise.all(nodes.map((node) => mesh.addressesOf?.(node) ?? []))
+    const code = buildRecoveryCode(seed(), [...invitedAddresses(), ...current])
+    publisher.recordCode(parseRecoveryCode(code).addresses)
+    return code
+  }
+
+  /** Reads both addresses of the fragment. The versions are newest first. */
+  async function find(code: RecoveryCode, signal: AbortSignal) {
+    const [main, interim] = await Promise.all(
+      [code.seed, deriveInterimSeed(code.seed)].map((one) =>
+        findLastingFragment(components, { ...code, seed: one }, signal),
+      ),
+    )
+    const versions = [main, interim].flatMap((found) => found ?? []).sort((a, b) => b.at - a.at)
+    return { versions, isComplete: main !== undefined, isOwn: bytesEqual(code.seed, seed()) }
+  }
+
+  function describe(code: RecoveryCode, versions: readonly FoundFragment[]): RecoverableView {
+    const identity = { personality: deriveSigningIdentity(code.seed).id, own: bytesEqual(code.seed, seed()) }
+    if (versions[0] === undefined) return { ...identity, fragment: null }
+    const { at, holders } = versions[0]
+    const saved = mergeVersions(EMPTY_BACKUP, versions)
+    const projects = saved.projects.map(readSavedProject).map(({ id: _, ...shown }) => shown)
+    const partners = saved.relationships.partners.length
+    return { ...identity, fragment: { at, holders, hasRules: saved.rules !== null, partners, projects } }
+  }
+
+  /** Applies the saved rules, or returns them if the user must be asked first. */
+  function restoreRules(saved: Rules, mayWiden: boolean | undefined): RestoredView['widerRules'] {
+    const isLost = rules.origin?.() === 'lost'
+    const names = listWiderRules(rules.get() ?? UNATTENDED_RULES, saved)
+    const isUnused =
+      !isLost && areUntouched(localRules()) && !consents.list().some((one) => one.claims && isOpen(one))
+    if ((names.length > 0 || isLost) && !(mayWiden ?? isUnused))
+      return { rules: saved, text: formatRulesFile(saved), names }
+    if (isLost || !isDeepStrictEqual(saved, rules.get())) rules.set(saved)
+    return null
+  }
+
+  let unsubscribe = (): void => {}
   return {
-    view: () => ({ ...publisher.view(), others: { ...holder.holds(), maxBytes: maxHeldBytes() } }),
+    view,
     enable: publisher.enable,
     withdraw: publisher.withdraw,
     enforcePermission: holder.enforcePermission,
-    async createCode() {
-      if (isOff())
-        throw new AskeeError(
-          'personality/fragments-off',
-          'a recovery code needs fragments. Allow them: askee personality fragments with-consent',
-        )
-      await audit.append({
-        action: 'personality.code-shown',
-        subject: 'system',
-        outcome: 'done',
-        content: {},
-      })
-      publisher.enable()
+    createCode,
+    async replaceCode() {
+      assertOn()
+      // Copies that only the old code finds are merged first.
       await publisher.publish()
-      const invited = listProjects(consents).map(({ id }) => invitations.peersOf(id))
-      const nodes = [...preferredHolders(), ...publisher.view().holders] as NodeId[]
-      const current = await Promise.all(nodes.map((node) => mesh.addressesOf?.(node) ?? []))
-      return buildRecoveryCode(personality.genesis().seed, [...invited, ...current])
+      await publisher.exclusively(async () => {
+        const granted = consents.list().flatMap(({ claims, manifest }) => (claims ? manifest.requester : []))
+        const saved = publisher.backup().projects.map((one) => readSavedProject(one).requester)
+        replacement.begin([...new Set([...granted, ...saved])], publisher.view().holders)
+        await personality.replaceSeed()
+        publisher.restart()
+      })
+      await replacement.announce()
+      return createCode()
     },
     async check(secret, signal) {
       const code = await readSecret(secret)
-      return describe(code.seed, await findLastingFragment(components, code, signal))
+      return describe(code, (await find(code, signal)).versions)
     },
-    async restore(secret, signal) {
-      const code = await readSecret(secret)
-      const found = await findLastingFragment(components, code, signal)
-      // The next consent would replace a fragment whose holders are only offline.
-      if (found === undefined && 'code' in secret && secret.withoutFragment !== true)
+    async restore(request, signal) {
+      const code = await readSecret(request)
+      const found = await find(code, signal)
+      const [newest] = found.versions
+      const isRemembered = found.isOwn && publisher.backup().projects.length > 0
+      if (newest === undefined && !isRemembered && 'code' in request && request.withoutFragment !== true)
         throw new AskeeError(
           'personality/no-fragment',
           'the code is valid, but its projects and rules were not found, so nothing was changed. Check the connection and the date, and try later, or add a current invitation link after the code. To restore only your standing, use --without-fragment',
         )
-      const saved = found?.content
-      await personality.restoreFromSeed(code.seed, () => {
-        if (saved?.rules) rules.set(saved.rules)
-        offerProjects(components, saved?.projects ?? [])
-        publisher.enable()
-        return saved && { life: saved.life, relationships: decodeRelationshipFragment(saved.relationships) }
-      })
-      return describe(code.seed, found)
+      let widerRules: RestoredView['widerRules'] = null
+      await publisher.exclusively(() =>
+        personality.restoreFromSeed(code.seed, () => {
+          const { relationships } = publisher.adopt(found, (backup) => {
+            if (backup.rules !== null) widerRules = restoreRules(backup.rules, request.widenRules)
+            offerProjects(components, backup.projects)
+          })
+          return { life: newest?.content.life, relationships: decodeRelationshipFragment(relationships) }
+        }),
+      )
+      if (!found.isOwn) publisher.recordCode(code.addresses)
+      return { ...describe(code, found.versions), widerRules }
     },
     async start(signal) {
       await holder.start(signal)
       await publisher.start(signal)
+      await replacement.start(signal)
       unsubscribe = consents.onEnded(holder.enforcePermission)
     },
     async stop() {
       unsubscribe()
+      await replacement.stop()
       await publisher.stop()
       await holder.stop()
     },

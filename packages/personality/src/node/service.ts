@@ -8,11 +8,20 @@ import {
   type PersonalityView,
 } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import { AskeeError, errorText, type Milliseconds, type NodeId, type Startable, toHex } from '@askee/core'
+import {
+  AskeeError,
+  bytesEqual,
+  errorText,
+  type Milliseconds,
+  type NodeId,
+  type Startable,
+  toHex,
+} from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import {
   createFragmentHolder,
   FRAGMENT_KINDS,
+  type FragmentPlacement,
   type FragmentProject,
   fragmentDhtKey,
   LastingFragmentClient,
@@ -32,10 +41,10 @@ import { type PersonalityAnnouncement, signAnnouncement, verifyAnnouncement } fr
 import type { CacheStats } from '../cache.ts'
 import {
   type Continent,
-  deriveTraits,
   type PersonalityGenesis,
   type PersonalityQuirks,
   type PersonalityTraits,
+  SEED_BYTES,
 } from '../genesis.ts'
 import { createPartnerGreeter } from '../greeting.ts'
 import { openLastingFragmentTable } from '../lasting/table.ts'
@@ -48,6 +57,8 @@ import {
 import { MAX_FRAGMENT_RELATIONSHIPS } from '../relationship-fragment.ts'
 import { createRelationshipStore, type RelationshipStore } from '../relationships.ts'
 import { PERSONALITY_MIGRATIONS } from '../schema.ts'
+import { explainShortage } from '../shortage.ts'
+import { openHabits } from './habits.ts'
 import {
   createOwnPersonality,
   loadOrCreateGenesis,
@@ -82,6 +93,8 @@ export interface PersonalityService extends Startable {
    * @throws AskeeError `codec/*`, `signature/*`, `personality/foreign`
    */
   verify(bytes: Uint8Array): [PersonalityAnnouncement, PersonalityAnnouncement | undefined]
+  /** Applies a partner's verified announcement. */
+  recognize(announced: PersonalityAnnouncement): void
   /** The last announcement that a partner has made to this node. */
   greetingOf(partner: NodeId): PersonalityAnnouncement | undefined
   readonly onPartnerMove: RelationshipStore['onMove']
@@ -105,10 +118,12 @@ export interface PersonalityService extends Startable {
    */
   restore(shares: readonly string[]): Promise<void>
   /**
-   * Like `restore`.
+   * Like `restore`. This node's own seed restores only the rest, and is never refused.
    * @param restoreRest runs after the checks and before the personality is replaced, so that an interrupted restore can be repeated
    */
   restoreFromSeed(seed: Uint8Array, restoreRest?: () => SavedHistory | undefined): Promise<void>
+  /** Gives this node a new secret, and so a new personality. Its history, traits and quirks stay. */
+  replaceSeed(): Promise<void>
   /** The permanent record, including the secret seed. */
   genesis(): PersonalityGenesis
   /** As many of the most recent relationships as fit in a fragment. */
@@ -120,7 +135,7 @@ export interface PersonalityService extends Startable {
 }
 
 interface SavedHistory {
-  readonly life: Pick<PersonalityGenesis, 'birth' | 'place'>
+  readonly life?: Pick<PersonalityGenesis, 'birth' | 'place'> | undefined
   readonly relationships: readonly PartnerRelationship[]
 }
 
@@ -166,11 +181,12 @@ export async function openPersonalityService(
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const first = await loadOrCreateGenesis(base)
-  /** The current traits. They change when another personality is restored. */
-  let traits = deriveTraits(first.seed)
+  const habitStore = openHabits(base)
+  /** They change when another personality is restored. */
+  let habits = habitStore.of(first.seed)
   const relationships = createRelationshipStore({
     database,
-    temper: () => traits,
+    temper: () => habits.traits,
     retained,
     clock,
     timers,
@@ -258,10 +274,16 @@ export async function openPersonalityService(
     await own.stop()
     own = next
     announcements.clear()
-    traits = next.traits
+    habits = habitStore.of(genesis.seed)
     await own.start()
   }
   const restoreFromSeed: PersonalityService['restoreFromSeed'] = async (seed, restoreRest) => {
+    const recordRestore = (content: { personality: string }) =>
+      audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
+    if (bytesEqual(seed, own.genesis.seed)) {
+      for (const relationship of restoreRest?.()?.relationships ?? []) relationships.recall(relationship)
+      return void (await recordRestore({ personality: own.view().id }))
+    }
     if (relationships.recent(1).length > 0) {
       throw new AskeeError(
         'personality/in-use',
@@ -271,8 +293,7 @@ export async function openPersonalityService(
     const next = fromGenesis({ seed, birth: null, since: clock.now(), place: null })
     const found = await next.recall()
     const saved = restoreRest?.()
-    const content = { personality: next.view().id }
-    await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
+    await recordRestore({ personality: next.view().id })
     await setGenesis({ ...next.genesis, ...saved?.life, ...found.life }, [
       ...found.relationships,
       ...(saved?.relationships ?? []),
@@ -285,6 +306,27 @@ export async function openPersonalityService(
     const comfort = computePartnerFamiliarity(relationship, now)
     const trust = computePartnerTrust(relationship, now)
     return { node: partner, personality, since, seen, counts, comfort, trust }
+  }
+
+  let actedAt = Number.NEGATIVE_INFINITY
+  const shortageOf = ({ kind, holders, asked }: FragmentPlacement) => {
+    const hasContent = {
+      core: () => true,
+      relationships: () => relationships.recent(1).length > 0,
+      behavior: () => clock.monotonic() - actedAt < FRAGMENT_KINDS.behavior.lifetime,
+    }[kind]
+    const inactive = setting === 'off' ? 'off' : 'no-consent'
+    const projects = new Set(consents.list().map(({ manifest }) => manifest.requester))
+    return explainShortage({
+      holders,
+      wanted: FRAGMENT_KINDS[kind].copies,
+      obstacle: isActive() ? (hasContent() ? undefined : 'nothing-to-store') : inactive,
+      hasPeers: mesh.peers().length > 0,
+      // A project is no candidate for the faster kinds.
+      asked: mesh.isSettling?.()
+        ? undefined
+        : asked?.filter((node) => kind === 'core' || !projects.has(node)),
+    })
   }
 
   let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
@@ -306,6 +348,7 @@ export async function openPersonalityService(
     if (interaction === 'asked') workedAt = clock.monotonic()
     relationships.observe(partner, interaction)
     changes++
+    actedAt = clock.monotonic()
     own.acted(interaction)
   }
   let subscriptions: readonly (() => void)[] = []
@@ -335,21 +378,24 @@ export async function openPersonalityService(
       return bytes ? verifyAnnouncement(bytes) : undefined
     },
     onPartnerMove: relationships.onMove,
-    traits: () => own.traits,
-    quirks: () => own.quirks,
+    recognize: relationships.recognise,
+    traits: () => habits.traits,
+    quirks: () => habits.quirks,
     counts: () => ({ found: relationships.use(), changes, loading }),
     view: () => ({
       ...own.view(),
+      ...habits,
       recovery: recovery.view(),
       fragments: {
         setting,
         active: isActive(),
-        own: own.placements().map(({ kind, holders, at }) => ({
+        own: own.placements().map(({ kind, holders, at, asked }) => ({
           kind,
           key: toHex(fragmentDhtKey(own.view().id as NodeId, kind)),
           holders: [...holders],
           wanted: FRAGMENT_KINDS[kind].copies,
           at,
+          shortage: shortageOf({ kind, holders, at, asked }),
         })),
         others: {
           ...holder.holds(),
@@ -398,6 +444,13 @@ export async function openPersonalityService(
       await restoreFromSeed((await recoverKeyFromShares(shares, 'personality')).root.exportSeed())
     },
     restoreFromSeed,
+    async replaceSeed() {
+      const seed = random.bytes(SEED_BYTES)
+      const content = { personality: own.view().id }
+      await audit.append({ action: 'personality.replaced', subject: 'system', outcome: 'done', content })
+      habitStore.keep(seed, habits)
+      await setGenesis({ ...own.genesis, seed })
+    },
     genesis: () => own.genesis,
     recentRelationships: () => relationships.recent(MAX_FRAGMENT_RELATIONSHIPS),
     diskSetting: () => (setting === 'on' && !coversDisk ? 'with-consent' : setting),

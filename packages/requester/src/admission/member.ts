@@ -19,6 +19,10 @@ export interface MemberRecord {
   /** The digest of the root that certified the node, and when its certificate expires. */
   readonly fleet?: { readonly root: Digest; readonly until: Timestamp } | undefined
   readonly personality?: { readonly id: NodeId; readonly since: Timestamp } | undefined
+  /** The personalities that no longer move this standing, each with the node that replaced it. */
+  readonly replaced?: readonly { readonly id: NodeId; readonly by: NodeId }[] | undefined
+  /** The nodes that have had this standing, in the order in which they first got it. */
+  readonly seniority?: readonly NodeId[] | undefined
   /** The site whose record applies instead of this one. A site's record names itself. */
   readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */

@@ -249,6 +249,13 @@ export class AdmissionRegistry implements Admission {
     this.#listeners.emit(claim.node)
   }
 
+  replacePersonality(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): boolean {
+    const retired = this.#mover.reclaim(former) ?? this.#mover.move(former, previous)
+    const isReplaced = this.#mover.replace(former, next, previous)
+    if (retired !== undefined) for (const node of [retired, former.node]) this.#listeners.emit(node)
+    return isReplaced
+  }
+
   setMoveHandler(handler: MoveHandler): void {
     this.#mover.moveOthers = handler
   }

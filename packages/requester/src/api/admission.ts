@@ -94,6 +94,12 @@ export interface Admission {
    * node until the new one has applied.
    */
   recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void
+  /**
+   * Binds a node's standing to a new personality, after which the former one no longer moves it. The node first takes the standing
+   * back from any node that got it later, so that a thief cannot lock the owner out by replacing the personality first.
+   * @returns false if another node keeps the standing
+   */
+  replacePersonality(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): boolean
   setMoveHandler(handler: MoveHandler): void
   /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void

@@ -21,6 +21,7 @@ export const recoveryCodeFeature = defineFeature({
         ? null
         : rules
     }
+    const areRulesLost = (): boolean => context.secrets.damage.stopsWork()
     const recoveryCodes = openRecoveryCodeService({
       ...context,
       mesh,
@@ -28,7 +29,12 @@ export const recoveryCodeFeature = defineFeature({
       consents,
       invitations,
       audit: stores.audit,
-      rules: { get: getRules, set: rulesService.set },
+      rules: {
+        get: getRules,
+        set: rulesService.set,
+        origin: () => (areRulesLost() ? 'lost' : rulesService.view().origin),
+      },
+      onReplaced: (former, next, previous) => requester.admission.replacePersonality(former, next, previous),
       isProjectOf: (node) =>
         recoveryTerms.areOffered() &&
         (node === undefined || requester.admission.statusOf(node) === 'admitted'),

@@ -11,7 +11,10 @@ export function createPersonalityHandlers({
 }: Uses<'personality'> & { readonly recoveryCodes: RecoveryCodeService }): RouteHandlers<
   typeof personalityRoutes & typeof recoveryCodeRoutes
 > {
-  const view = () => personality.view()
+  const view = () => {
+    const { fragments, ...rest } = personality.view()
+    return { ...rest, fragments: { ...fragments, lasting: recoveryCodes.view() } }
+  }
   return {
     personality: view,
     personalityOf: ({ params }) => {
@@ -31,6 +34,7 @@ export function createPersonalityHandlers({
       recoveryCodes.restore(body, createDisconnectSignal(reply)).then(view),
     lastingFragment: recoveryCodes.view,
     recoveryCode: async () => ({ code: await recoveryCodes.createCode(), ...recoveryCodes.view() }),
+    replaceRecoveryCode: async () => ({ code: await recoveryCodes.replaceCode(), ...recoveryCodes.view() }),
     checkRecovery: ({ body }, reply) => recoveryCodes.check(body, createDisconnectSignal(reply)),
     restoreComputer: ({ body }, reply) => recoveryCodes.restore(body, createDisconnectSignal(reply)),
     withdrawLastingFragment: () => recoveryCodes.withdraw().then(recoveryCodes.view),

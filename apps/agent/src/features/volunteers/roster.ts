@@ -24,7 +24,12 @@ const MAX_INTERVAL: Milliseconds = 2 * SAVE_PERIOD
 const IDLE_SAVE_PERIOD: Milliseconds = HOUR
 const DEFAULT_CAPACITY = 100_000
 
-export interface Volunteer extends Readonly<VolunteerRecord> {
+/** In place of the consent of a restored computer that has not yet offered work. */
+const UNKNOWN_CONSENT = ''
+
+export interface Volunteer extends Readonly<Omit<VolunteerRecord, 'consentEnds'>> {
+  /** Null while the consent is unknown. */
+  readonly consentEnds: Timestamp | null
   readonly isConnected: boolean
   /** How many of its slots hold a task now. */
   readonly busySlots: number
@@ -181,7 +186,8 @@ export function createVolunteerRoster(
       const [now, monotonic] = [clock.now(), clock.monotonic()]
       return Array.from(entries.values(), (entry) => {
         const { record, isConnected, busySlots } = entry
-        const { node, slots, consent, consentEnds, lastActive } = record
+        const { node, slots, consent, lastActive } = record
+        const consentEnds = consent === UNKNOWN_CONSENT ? null : record.consentEnds
         const taskTime = record.taskTime + uncountedTime(entry, monotonic)
         const lastSeen = isConnected ? now : record.lastSeen
         return { node, slots, consent, consentEnds, lastActive, taskTime, lastSeen, isConnected, busySlots }
@@ -193,9 +199,11 @@ export function createVolunteerRoster(
       if (retired !== undefined) {
         update(retired)
         remove(retired)
-        // The successor needs a consent of its own.
+        // The successor has a consent of its own, which it shows with its first offer.
         const consentEnds = Math.min(retired.record.consentEnds, clock.now())
-        const entry = entries.get(to) ?? add({ ...retired.record, node: to, taskTime: 0, consentEnds })
+        const entry =
+          entries.get(to) ??
+          add({ ...retired.record, node: to, taskTime: 0, consent: UNKNOWN_CONSENT, consentEnds })
         entry.record.taskTime += retired.record.taskTime
         entry.record.lastActive = clock.now()
         update(entry)

@@ -1,13 +1,16 @@
+import { existsSync } from 'node:fs'
 import type { RecoverableView, RecoverySecretRequest } from '@askee/client'
 import { type Command, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { printHint } from '../../terminal/hints.ts'
-import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
+import { escapeTerminalText, printResult } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
+import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readShareFile, readShortText, writeNewPrivateFile } from '../keys/shares.ts'
 import { collectOptionValues } from '../options.ts'
+import { describeStorage, listCodeWarnings } from './holders.ts'
 
 export interface RecoverySecretOptions extends ClientOptions {
   code?: string
@@ -43,16 +46,22 @@ export function createRecoveryCodeCommand(): Command {
   return createClientCommand('code')
     .description('show the recovery code, which brings your projects and rules to a new computer')
     .argument('[file]', 'save the code in this new file instead')
-    .action(async (file: string | undefined, options: ClientOptions) => {
-      const { code, ...fragment } = await createClient(options).recoveryCode()
+    .option('--replace', 'make a new code, and void all earlier codes and shares, as after a theft')
+    .action(async (file: string | undefined, options: ClientOptions & { replace?: boolean }) => {
+      const client = createClient(options)
+      if (options.replace && file !== undefined && existsSync(file))
+        throw usageError(`${file} exists, so nothing was replaced. Name a new file for the new code.`)
+      const { code, ...fragment } = await (options.replace
+        ? client.replaceRecoveryCode()
+        : client.recoveryCode())
       if (file !== undefined) await writeNewPrivateFile(file, `${code}\n`)
       printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
-      printNote(
-        fragment.upToDate
-          ? `Your projects and rules are stored, encrypted, on ${formatCount(fragment.holders.length, 'other computer')}.`
-          : 'No other computer holds your present projects and rules yet. Make the code again while you help a project that is online.',
-      )
-      printNote(
+      if (options.replace)
+        printWrapped(
+          'This code replaces all earlier codes and shares. What a thief has read or done is not undone: askee help recovery#my-recovery-code-was-stolen',
+        )
+      for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printWrapped(note)
+      printWrapped(
         'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
       )
       printHint('On a new computer: askee personality restore --code FILE')

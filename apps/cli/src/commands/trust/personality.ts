@@ -1,10 +1,12 @@
 import type {
   AnnouncedPersonalityView,
   ContinentSettingRequest,
+  ControlClient,
   FragmentExchangeSettingRequest,
   PartnerHistoryView,
   PartnerView,
   PersonalityView,
+  RestoredView,
 } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { Argument, Command } from 'commander'
@@ -18,11 +20,14 @@ import {
   printResult,
   printToStdout,
 } from '../../terminal/output.ts'
+import { ask, isInteractive } from '../../terminal/prompt.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
+import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { assertEmptyFolder, type SplitOptions, writeShareFiles } from '../keys/shares.ts'
 import { createIntegerParser } from '../options.ts'
+import { formatFragments, listCodeWarnings } from '../recovery/holders.ts'
 import {
   addRecoverySecretOptions,
   createRecoveryCheckCommand,
@@ -82,7 +87,7 @@ function fragmentsCommand(): Command {
   const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
   return createClientCommand('fragments')
     .description(
-      'set whether this computer exchanges fragments: it stores those of others (4 MiB of memory, 1 MiB of disk), and they store its own',
+      'set whether this computer exchanges fragments: it stores those of others (4 MiB of memory, 1 MiB of disk; more for a project), and they store its own',
     )
     .addArgument(setting.choices(SETTINGS))
     .action(async (chosen: FragmentExchangeSettingRequest['setting'], options: ClientOptions) =>
@@ -146,27 +151,34 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
 function createPersonalityRestoreCommand(): Command {
   return addRecoverySecretOptions(createClientCommand('restore'))
     .description(
-      'bring a lost personality, its rules and its projects back on this machine; the agent here must be running and have no partners yet',
+      'bring a lost personality, its rules and its projects back on this machine; the agent here must be running, and have no partners yet unless the personality is its own',
     )
     .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
-    .action(async (options: RecoverySecretOptions) => {
+    .option('--widen-rules', 'apply the saved rules even if they allow more than those of this computer')
+    .action(async (options: RecoverySecretOptions & { widenRules?: boolean }) => {
       const client = createClient(options)
       const secret = await readRecoverySecret(options)
-      const found = await client.restoreComputer(secret).catch(async (error: unknown) => {
+      // Agents up to 0.5.0 refuse `widenRules`.
+      const mayAsk =
+        isInteractive() && !options.json && (await client.personality()).fragments.lasting !== undefined
+      const widenRules = options.widenRules ?? (mayAsk ? false : undefined)
+      const found = await client.restoreComputer({ ...secret, widenRules }).catch(async (error: unknown) => {
         // Agents up to 0.4.0 take only shares.
         if (errorCode(error) !== 'control/not-found' || !('shares' in secret)) throw error
         await client.restorePersonality(secret.shares)
-        return { fragment: null }
+        return { fragment: null, widerRules: null }
       })
       const view = await client.personality()
       printResult(
         options,
-        { ...view, restored: found.fragment },
+        { ...view, restored: found.fragment, widerRules: found.widerRules },
         [...personalityLines(view), ...formatLastingFragment(found)].join('\n'),
       )
-      printHint(
-        'For one day the agent asks its former partners about it. askee personality shows what they remember.',
-      )
+      if (found.widerRules) await offerWiderRules(client, found.widerRules, mayAsk)
+      if (view.recovery !== null)
+        printHint(
+          'For one day the agent asks its former partners about it. askee personality shows what they remember.',
+        )
       printHint(
         'Consent does not move. Join each project again, and it gives this computer its earlier standing.',
       )
@@ -178,8 +190,26 @@ function createPersonalityRestoreCommand(): Command {
     })
 }
 
+async function offerWiderRules(
+  client: ControlClient,
+  { rules, text, names }: NonNullable<RestoredView['widerRules']>,
+  mayAsk: boolean,
+): Promise<void> {
+  const wider =
+    names.length > 0 ? `, because the saved ones allow more (${escapeTerminalText(names.join(', '))})` : ''
+  printWrapped(`This computer keeps its rules${wider}.`)
+  if (mayAsk) {
+    printNote(`\n${text.split('\n').map(escapeTerminalText).join('\n')}`)
+    if (/^y(es)?$/i.test((await ask('Use these saved rules instead? [y/N] '))?.trim() ?? ''))
+      return void (await client.setRules({ rules }))
+  }
+  printNote('To use the saved rules, repeat this command with --widen-rules.')
+}
+
 function showPersonality(view: PersonalityView, options: JsonOption): void {
   printResult(options, view, () => personalityLines(view).join('\n'))
+  const { lasting } = view.fragments
+  if (lasting && !options.json) for (const warning of listCodeWarnings(lasting)) printWrapped(warning)
 }
 
 const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeSettingRequest['setting'], string>> = {
@@ -190,7 +220,7 @@ const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeSettingRequest['sett
 
 function personalityLines(view: PersonalityView): string[] {
   const { place, traits, quirks, recovery, fragments } = view
-  const { others, own, active, setting } = fragments
+  const { active, setting } = fragments
   const listed = (items: readonly string[]): string => items.join(', ')
   return [
     ...identityLines(view),
@@ -201,13 +231,7 @@ function personalityLines(view: PersonalityView): string[] {
       ? []
       : [`came back    ${formatUtcMinute(recovery.since)}: ${recoveryText(recovery)}`]),
     `fragments    ${active ? 'exchanged' : 'not exchanged'}: ${SETTING_EXPLANATIONS[setting]}`,
-    ...own
-      .filter(({ at }) => at !== null)
-      .map(
-        ({ kind, holders, wanted }) =>
-          `  ${escapeTerminalText(kind)} is kept by ${holders.length} of ${wanted} computers`,
-      ),
-    `  ${formatCount(others.count, 'fragment')} of others here: ${Math.ceil(others.bytes / 1024)} KiB of at most ${others.maxBytes / 1024 ** 2} MiB of memory`,
+    ...formatFragments(fragments),
   ]
 }
 

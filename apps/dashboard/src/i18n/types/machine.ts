@@ -22,7 +22,7 @@ export type MachineMessages = MessagesOf<typeof english, {
     enforced: (many: number) => string
   }
   settings: {
-    fragments: (most: string | number) => string
+    fragments: (values: { disk: string | number; most: string | number }) => string
     of: (values: { all: string | number; used: string | number }) => string
     machineTranslated: (language: string | number) => string
     machineName: {
@@ -31,11 +31,15 @@ export type MachineMessages = MessagesOf<typeof english, {
   }
   recoveryCode: {
     stored: (values: { holders: number; when: string | number }) => string
+    dependsOn: (machine: string | number) => string
+    oldCode: (computers: string | number) => string
   }
   node: {
     stored: (fragments: number) => string
     copies: (values: { holders: number; wanted: number }) => string
     following: (projects: number) => string
     notice: (values: { issuer: string | number; until: number }) => string
+    computer: (suffix: string | number) => string
+    shortage: (values: { found: number; reason: string | boolean }) => string
   }
 }>

@@ -1,0 +1,31 @@
+import type { LastingFragmentView } from '@askee/client'
+import type { JSX } from 'preact'
+import { messages } from '../i18n/index.ts'
+
+type Placement = Pick<LastingFragmentView, 'holders' | 'shortage'>
+
+/** The names of a fragment's holders, and why there are too few. */
+export function describeHolders({ holders, shortage }: Placement, nameOf: (node: string) => string): string {
+  const reason =
+    shortage && messages.node.shortage({ reason: shortage.reason.replaceAll('-', ''), found: shortage.found })
+  return [holders.map(nameOf).join(', '), reason].filter(Boolean).join(' · ')
+}
+
+export function createNameOf({ names }: LastingFragmentView): (node: string) => string {
+  return (node) => names?.[node] ?? messages.node.computer(node.slice(-4))
+}
+
+/** Warns if the recovery code depends on one machine, or a replaced code still works somewhere. */
+export function CodeWarnings({ fragment }: { fragment: LastingFragmentView }): JSX.Element {
+  const { dependsOn, oldCode } = fragment
+  const nameOf = createNameOf(fragment)
+  const text = messages.recoveryCode
+  return (
+    <>
+      {dependsOn && <p>{text.dependsOn(`${nameOf(dependsOn.node)} (${dependsOn.host})`)}</p>}
+      {oldCode && (
+        <p>{text.oldCode([...new Set([...oldCode.projects, ...oldCode.holders])].map(nameOf).join(', '))}</p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,190 @@
+/** Voids a replaced recovery code: withdraws its fragment, and tells each project which personality has taken its place. */
+import {
+  AskeeError,
+  bytesEqual,
+  decode,
+  encode,
+  errorText,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+  type ProtocolLimits,
+  type ProtocolName,
+  SerialQueue,
+  type Startable,
+} from '@askee/core'
+import { HOUR, MINUTE } from '@askee/core/units'
+import { type NodeContext, openStateFile } from '@askee/data-directory'
+import { LASTING_FRAGMENT_LIFETIME, LastingFragmentClient } from '@askee/fragments'
+import { z } from 'zod'
+import { type PersonalityAnnouncement, signAnnouncement } from '../announcement.ts'
+import { announcementField, GREETING_LIMITS } from '../greeting.ts'
+import type { PersonalityService } from '../node/service.ts'
+import { deriveInterimSeed, deriveLastingKeys } from './content.ts'
+import { readSlot } from './slot.ts'
+
+const REPLACE: ProtocolName = '/askee/personality/replace/1'
+export const REPLACEMENT_LIMITS: ProtocolLimits = { ...GREETING_LIMITS, maxResponseBytes: 0 }
+export const replacementSchema = z.strictObject({
+  v: z.literal(1),
+  former: announcementField,
+  next: announcementField,
+})
+
+const POLL_INTERVAL: Milliseconds = 5000
+const MIN_RETRY_DELAY: Milliseconds = MINUTE
+const MAX_RETRY_DELAY: Milliseconds = 6 * HOUR
+
+const nodes = z.array(z.string().transform((id) => id as NodeId))
+/** Each replaced seed, with the projects and holders that have not confirmed the replacement. */
+const stateSchema = z.array(
+  z.object({
+    seed: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
+    at: z.number(),
+    projects: nodes,
+    holders: nodes,
+  }),
+)
+type Replaced = z.output<typeof stateSchema>[number]
+
+export interface CodeReplacementComponents extends NodeContext {
+  readonly mesh: Mesh
+  readonly personality: Pick<PersonalityService, 'genesis' | 'verify' | 'recognize'>
+  readonly hasLiveConsent: (project: NodeId) => boolean
+  /** Gives this project's standing of `former` to `next`. Returns false if another node keeps it. */
+  readonly onReplaced?:
+    | ((
+        former: PersonalityAnnouncement,
+        next: PersonalityAnnouncement,
+        previous?: PersonalityAnnouncement,
+      ) => boolean)
+    | undefined
+}
+
+export interface CodeReplacement extends Startable {
+  /** Records the present seed, which is voided as soon as the personality has another. */
+  begin(projects: readonly NodeId[], holders: readonly NodeId[]): void
+  /** Contacts all that have not confirmed. This is also repeated in the background. */
+  announce(): Promise<void>
+  unconfirmed(): { readonly projects: NodeId[]; readonly holders: NodeId[] }
+}
+
+export function createCodeReplacement(components: CodeReplacementComponents): CodeReplacement {
+  const { mesh, personality, hasLiveConsent, clock, timers, random, logger } = components
+  const file = openStateFile(components, 'replaced-codes', stateSchema)
+  const stored = file.read()
+  let state = Array.isArray(stored) ? stored : []
+  const retries = new Map<string, { readonly at: Milliseconds; readonly delay: Milliseconds }>()
+  const queue = new SerialQueue()
+  const stopping = new AbortController()
+  const { signal } = stopping
+  let subscriptions: (() => void)[] = []
+
+  const isVoid = ({ seed }: Replaced): boolean => !bytesEqual(seed, personality.genesis().seed)
+
+  function mayTry(what: string): boolean {
+    const { at = 0, delay = MIN_RETRY_DELAY } = retries.get(what) ?? {}
+    if (signal.aborted || (retries.has(what) && clock.monotonic() < at)) return false
+    retries.set(what, { at: clock.monotonic() + delay, delay: Math.min(2 * delay, MAX_RETRY_DELAY) })
+    return true
+  }
+
+  function save(next: readonly Replaced[]): void {
+    state = next.filter(({ projects, holders }) => projects.length + holders.length > 0)
+    file.write(state)
+  }
+
+  /** The former announcement is a claim to the standing, so it is sent only under a consent. */
+  async function tell(project: NodeId, { seed, at }: Replaced): Promise<boolean> {
+    if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`)) return false
+    const sign = (from: Uint8Array): Uint8Array =>
+      signAnnouncement({ ...personality.genesis(), seed: from }, mesh.self, project, Math.floor(clock.now()))
+    const request = encode({ v: 1, former: sign(seed), next: sign(personality.genesis().seed) })
+    return mesh.request(project, REPLACE, request, { maxResponseBytes: 0, signal }).then(
+      () => true,
+      (error: unknown) => {
+        logger.info({ project, error: errorText(error) }, 'a project has not replaced the recovery code')
+        return false
+      },
+    )
+  }
+
+  /** Returns the holders that may still have a version. */
+  async function withdraw({ seed, at, holders }: Replaced, isFirst: boolean): Promise<NodeId[]> {
+    if (clock.now() > at + LASTING_FRAGMENT_LIFETIME) return []
+    if ((holders.length === 0 && !isFirst) || mesh.peers().length === 0 || !mayTry(`${at}`)) return holders
+    const client = new LastingFragmentClient(mesh, clock)
+    const options = {
+      client,
+      preferred: holders,
+      formerHolders: mesh.peers().filter(hasLiveConsent),
+      now: () => clock.now(),
+      signal,
+    }
+    const read = (from: Uint8Array) => readSlot(deriveLastingKeys(from, random), options)
+    const [main, interim] = await Promise.all([read(seed), read(deriveInterimSeed(seed))])
+    const reached = await main.replace(null)
+    if (interim.versions.length > 0) await interim.replace(null)
+    return holders.filter((node) => !reached.includes(node))
+  }
+
+  async function announce(isForUser: boolean): Promise<void> {
+    for (const replaced of state.filter(isVoid)) {
+      const told = await Promise.all(replaced.projects.map((project) => tell(project, replaced)))
+      const projects = replaced.projects.filter((_, i) => !told[i])
+      const holders = await withdraw(replaced, isForUser)
+      if (projects.length < replaced.projects.length || holders.length < replaced.holders.length)
+        save(state.map((one) => (one === replaced ? { ...one, projects, holders } : one)))
+    }
+  }
+
+  return {
+    begin(projects, holders) {
+      const { seed } = personality.genesis()
+      save([
+        ...state.filter(isVoid),
+        { seed, at: clock.now(), projects: [...projects], holders: [...holders] },
+      ])
+    },
+    announce() {
+      retries.clear()
+      return queue.run(() => announce(true))
+    },
+    unconfirmed() {
+      const list = (kind: 'projects' | 'holders') => [
+        ...new Set(state.filter(isVoid).flatMap((one) => one[kind])),
+      ]
+      return { projects: list('projects'), holders: list('holders') }
+    },
+    async start() {
+      subscriptions = [
+        mesh.handle(REPLACE, REPLACEMENT_LIMITS, async ({ from, body }) => {
+          const request = decode(body, replacementSchema, REPLACEMENT_LIMITS.maxRequestBytes)
+          const [former, previous] = personality.verify(request.former)
+          const [next] = personality.verify(request.next)
+          if (former.node !== from || next.node !== from)
+            throw new AskeeError('personality/foreign', `${from} sent the announcement of another node`)
+          if (components.onReplaced?.(former, next, previous) !== true)
+            throw new AskeeError(
+              'personality/not-replaced',
+              'another computer has the standing of this personality',
+            )
+          for (const announced of [former, next]) personality.recognize(announced)
+          return new Uint8Array(0)
+        }),
+        timers.every(POLL_INTERVAL, () => {
+          queue
+            .run(() => announce(false))
+            .catch((error: unknown) =>
+              logger.warn({ error: errorText(error) }, 'a replaced recovery code was not voided'),
+            )
+        }),
+      ]
+    },
+    async stop() {
+      for (const unsubscribe of subscriptions.splice(0)) unsubscribe()
+      stopping.abort()
+      await queue.settled()
+    },
+  }
+}
