@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DAY } from '@askee/core/units'
+import type { Rules } from '@askee/governor/rules'
 import type { Page } from 'playwright-core'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
@@ -27,7 +28,7 @@ function createNeighborhood() {
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 
-async function restoreInBrowser(hasFragments: boolean) {
+async function restoreInBrowser(hasFragments: boolean, rules?: Rules) {
   const { computers } = createNeighborhood()
   const { code, holders } = await loseComputer(
     computers,
@@ -35,6 +36,7 @@ async function restoreInBrowser(hasFragments: boolean) {
   )
   if (!hasFragments) for (const { client } of holders) await client.exchangeFragments({ setting: 'off' })
   const { client } = await computers.start('new')
+  if (rules) await client.setRules({ rules })
   const browser = await openChromium()
   onTestFinished(() => browser.close())
   const page = await openDashboardPage({ client }, browser)
@@ -46,10 +48,12 @@ async function restoreInBrowser(hasFragments: boolean) {
 
 describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks', () => {
   it('PER-8 gets its rules and both projects back from the code alone', async () => {
-    const { page, client } = await restoreInBrowser(true)
+    const { page, client } = await restoreInBrowser(true, { ...LOST_RULES, traffic: 1 })
     await page.getByText('Restored.').waitFor()
     expect(await findProblemsInAllLooks(page, 'restored')).toEqual([])
-    expect((await client.rules()).rules).toEqual(LOST_RULES)
+    expect((await client.rules()).rules.traffic).toBe(1)
+    await click(page, 'Use the saved rules')
+    await expect.poll(async () => (await client.rules()).rules).toEqual(LOST_RULES)
     expect(await client.consents()).toEqual([])
     for (const name of LOST_PROJECTS) {
       await page.locator('.tasks li', { hasText: name }).getByRole('link').click()
@@ -74,6 +78,7 @@ describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks'
       .setInputFiles({ name: 'code.png', mimeType: 'image/png', buffer })
     await click(page, 'Check only')
     await page.getByText('The code is valid.').waitFor()
+    await page.getByText('My code was stolen').click()
     expect(await findProblemsInAllLooks(page, 'recovery-code')).toEqual([])
 
     await page.evaluate('void (window.print = () => {})')

@@ -50,7 +50,9 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
         {found?.fragment && <Findings fragment={found.fragment} />}
         {wider && (
           <>
-            <p>{text.widerRules}</p>
+            <p>
+              {text.widerRules} <b>{wider.names.join(', ')}</b>
+            </p>
             <pre>{wider.text}</pre>
           </>
         )}

@@ -58,7 +58,7 @@ export function createRecoveryCodeCommand(): Command {
       printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
       if (options.replace)
         printWrapped(
-          'This code replaces all earlier codes and shares. What a thief has read or done is not undone: askee help recovery#my-recovery-code-was-stolen',
+          'This code replaces all earlier codes and shares. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
         )
       for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printWrapped(note)
       printWrapped(
