@@ -13,6 +13,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { withCachedCrates } from './crate-cache.ts'
 
 const WORKSPACE = fileURLToPath(new URL('../native-sandbox/', import.meta.url))
 const flags = new Set(process.argv.slice(2))
@@ -39,13 +40,19 @@ if (withRunner && isFirstBuild) {
 }
 // Cargo needs all dependencies of the workspace, even for crates that it does not build.
 run('the crates could not be fetched', ['fetch', '--locked'])
-build('askee-warden', ...(withRunner ? [] : ['--no-default-features']))
-if (withRunner) build('askee-runner')
+if (withRunner) {
+  await withCachedCrates({ purpose: 'build', folder: 'release', cargo }, () => {
+    build('askee-warden')
+    build('askee-runner')
+  })
+} else build('askee-warden', '--no-default-features')
 // The seal is a shared library that Node loads. Only Linux confines V8.
 if (process.platform === 'linux')
   run('askee-seal could not be built', [...BUILD_ARGS, '--package', 'askee-seal', '--lib'])
 if (flags.has('--escape')) {
-  build('askee-warden', '--features', 'escape', '--target-dir', 'target/escape')
+  await withCachedCrates({ purpose: 'escape', folder: 'escape/release', cargo }, () =>
+    build('askee-warden', '--features', 'escape', '--target-dir', 'target/escape'),
+  )
   build('askee-escape', '--target-dir', 'target/escape')
 }
 log(`built ${join(WORKSPACE, 'target/release')}: askee-warden${withRunner ? ', askee-runner' : ''}`)

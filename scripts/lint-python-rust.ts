@@ -1,6 +1,7 @@
 /** Runs ruff and mypy on the Python package, and clippy on the Rust workspace. Needs python3 and cargo. */
 import { spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
+import { withCachedCrates } from './crate-cache.ts'
 
 const PYTHON_TOOLS = ['ruff==0.17.8', 'mypy==2.5.0']
 const CACHE = resolve('node_modules/.cache/lint')
@@ -12,18 +13,9 @@ run('packages/python', python, '-m', 'ruff', 'check', '--no-cache', '.')
 run('packages/python', python, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
 // The release build has compiled the macros and build scripts. Tests unwind, so with `abort` each dependency would be checked twice.
 const profile = ['--release', '--config', 'profile.release.panic="unwind"']
-run(
-  'native-sandbox',
-  'cargo',
-  'clippy',
-  '--quiet',
-  '--locked',
-  '--workspace',
-  '--all-targets',
-  ...profile,
-  '--',
-  '-D',
-  'warnings',
+const targets = ['--locked', '--workspace', '--all-targets']
+await withCachedCrates({ purpose: 'clippy', folder: 'release', cargo: 'cargo' }, () =>
+  run('native-sandbox', 'cargo', 'clippy', '--quiet', ...targets, ...profile, '--', '-D', 'warnings'),
 )
 
 function run(cwd: string, command: string, ...args: readonly string[]): void {

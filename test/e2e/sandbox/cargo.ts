@@ -1,10 +1,12 @@
 /** Runs the Rust tests of the native workspace. */
-import { spawn, spawnSync } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { withCachedCrates } from '../../../scripts/crate-cache.ts'
 
 const WORKSPACE = fileURLToPath(new URL('../../../native-sandbox/', import.meta.url))
 const RUNNER = `target/release/askee-runner${process.platform === 'win32' ? '.exe' : ''}`
@@ -41,10 +43,17 @@ export interface CargoTestResult {
  * Runs `cargo test` in the unoptimized profile, without building wasmtime. A Rust test with a missing prerequisite
  * fails instead of being skipped.
  */
-export async function runCargoTest(...args: readonly string[]): Promise<CargoTestResult> {
-  const child = spawn(cargo ?? '', ['test', '--locked', '--offline', ...args], {
-    cwd: WORKSPACE,
-    env: { ...process.env, ...QUICK_BUILD, ASKEE_TEST_EVERYTHING: '1' },
+export async function runCargoTest(
+  packages: readonly string[],
+  ...testArgs: readonly string[]
+): Promise<CargoTestResult> {
+  const args = ['test', '--locked', '--offline', ...packages.flatMap((name) => ['--package', name])]
+  const options = { cwd: WORKSPACE, env: { ...process.env, ...QUICK_BUILD, ASKEE_TEST_EVERYTHING: '1' } }
+  await withCachedCrates({ purpose: packages.join('+'), folder: 'debug', cargo: cargo ?? '' }, () =>
+    promisify(execFile)(cargo ?? '', [...args, '--no-run'], options),
+  )
+  const child = spawn(cargo ?? '', [...args, '--', ...testArgs], {
+    ...options,
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   let text = ''

@@ -11,13 +11,7 @@ describe.skipIf(missing !== null)('the built warden and runner', () => {
   it(
     'SBX-5 follow PROTOCOL.md for limits, traps, checkpoints, freezing and termination',
     async () => {
-      const { status, passed, text } = await runCargoTest(
-        '-p',
-        'askee-native-tests',
-        '--',
-        '--test-threads',
-        '1',
-      )
+      const { status, passed, text } = await runCargoTest(['askee-native-tests'], '--test-threads', '1')
       expect(status, text).toBe(0)
       expect(passed).toBeGreaterThan(20)
     },

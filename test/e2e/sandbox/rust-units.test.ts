@@ -11,7 +11,7 @@ describe.skipIf(missing !== null)('the native workspace', () => {
   it(
     'SBX-1 the unit tests of the warden and the seccomp filters pass',
     async () => {
-      const { status, passed, text } = await runCargoTest('-p', 'askee-filter', '-p', 'askee-warden')
+      const { status, passed, text } = await runCargoTest(['askee-filter', 'askee-warden'])
       expect(status, text).toBe(0)
       expect(passed).toBeGreaterThan(40)
     },
