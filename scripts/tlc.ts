@@ -4,13 +4,13 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { renameWithRetrySync } from '@askee/core'
+import { toolchainCachePath } from '@askee/toolchain/cache'
 
 const run = promisify(execFile)
 
-const CACHE = fileURLToPath(new URL('../node_modules/.cache/askee/tlc/', import.meta.url))
+const CACHE = join(toolchainCachePath(), 'tlc')
 const ARTIFACT = 'de.hhu.stups:tlatools:1.1.0'
 const JAR = 'tlatools-1.1.0.jar'
 const SHA256 = 'fc0a7b69b35076b4aeef54228a62fce9ca035f81a19619f5ed3f023f78c803b3'

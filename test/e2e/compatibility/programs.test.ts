@@ -3,6 +3,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, dirname, extname, join } from 'node:path'
+import { toolchainCachePath } from '@askee/toolchain/cache'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
 import {
@@ -16,7 +17,7 @@ import { buildReleasedVersion } from '../../fixtures/released.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
-const CACHE = join(ROOT, 'node_modules/.cache/askee')
+const CACHE = toolchainCachePath()
 const FOLDER = join(import.meta.dirname, 'programs')
 const PROGRAMS = globSync('*/*', { cwd: FOLDER }).sort()
 const INTERPRETERS: Readonly<Record<string, string>> = {
@@ -46,12 +47,15 @@ describe('programs of each release', () => {
     const modules = await compileModules(['echo'])
     cpSync(modules.path('echo'), at('files/echo.wasm'))
     modules.remove()
+    const python = installScientificPython()
     env = {
       ...process.env,
-      PATH: [at('bin'), installScientificPython(), process.env.PATH].join(delimiter),
+      PATH: [at('bin'), python, process.env.PATH].join(delimiter),
       PYTHONPATH: join(checkout, 'packages/python/src'),
-      PYTHONPYCACHEPREFIX: join(CACHE, 'programs-bytecode'),
-      ASKEE_CACHE: join(CACHE, `programs-cache${release ?? ''}`),
+      // Without bytecode, each start of Python compiles the standard library and scikit-learn.
+      PYTHONDONTWRITEBYTECODE: undefined,
+      PYTHONPYCACHEPREFIX: join(python, '../bytecode'),
+      ASKEE_CACHE: release === undefined ? CACHE : join(CACHE, `programs-${release}`),
       XDG_DATA_HOME: mesh.directory,
       PURPOSE: TEST_CONSENT_PURPOSE,
       VOLUNTEER: at('volunteer'),

@@ -17,14 +17,15 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ControlClient, createControlClient } from '@askee/client'
+import { toolchainCachePath } from '@askee/toolchain/cache'
 import { type FinishedCommand, waitForCommandExit } from '../../fixtures/askee.ts'
 import { waitForCondition } from '../../fixtures/mesh.ts'
 import { packPackage } from '../../fixtures/package.ts'
 import { runTool } from '../programs/debian.ts'
 
 export const ROOT = join(import.meta.dirname, '../../..')
-/** Caches the Debian systems. Git ignores it. */
-const BUILD = join(import.meta.dirname, 'build')
+/** Caches the Debian systems. */
+const BUILD = join(toolchainCachePath(), 'debian-13')
 const PACKAGES =
   'slurmctld slurmd slurm-client munge condor podman podman-compose aardvark-dns nftables buildah crun uidmap catatonit iproute2'
 
