@@ -1,7 +1,10 @@
 import { execFile, spawnSync } from 'node:child_process'
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it, vi } from 'vitest'
+import { buildOnce } from '../../../test/fixtures/build-once.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
@@ -11,8 +14,13 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printToStdout: vi.fn(),
 }))
 
-const PYTHONPATH = fileURLToPath(new URL('../../../packages/python/src', import.meta.url))
+const PACKAGE = fileURLToPath(new URL('../../../packages/python/', import.meta.url))
 const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
+/** A copy with bytecode, so that hundreds of processes need not compile the package. */
+const PYTHONPATH = buildOnce('python-package', (folder) => {
+  cpSync(join(PACKAGE, 'src'), folder, { recursive: true })
+  spawnSync('python3', ['-m', 'compileall', folder])
+})
 
 async function python(cwd: string, code: string): Promise<string[]> {
   const env = { PATH: process.env.PATH, PYTHONPATH }
@@ -45,7 +53,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['CMP-23 sends files, models and packages', 'test_travel'],
     ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
-    const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
+    const options = { cwd: join(PACKAGE, 'tests'), env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*\nOK\n$/s)
   })

@@ -59,6 +59,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     const repository = join(home, 'repository')
     const modules = join(home, 'prefix/lib/node_modules')
     const program = join(modules, 'askee/lib/apps/cli/bin/askee.js')
+    let keys: Awaited<ReturnType<typeof unlockReleaseKeys>>['keys']
     const askee = (...args: string[]) => run(program, args)
     const update = async (name: string) =>
       JSON.parse((await askee('update', '--json', '--data', join(home, name))).stdout)
@@ -77,8 +78,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
           writeFileSync(file, readFileSync(file, 'utf8').replace(QUOTED_VERSION, `$1${version}$1`))
       change(folder)
       const file = join(home, `askee-${version}.tgz`)
-      await run('tar', ['-czf', file, '-C', dirname(folder), 'package'])
-      const { keys } = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
+      await run('tar', ['--use-compress-program=gzip -1', '-cf', file, '-C', dirname(folder), 'package'])
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRelease(workshop, [file], 'more of everything')
       expect(signAndPublish(workshop)).toEqual([])
@@ -86,9 +86,10 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
 
     beforeAll(async () => {
       await generateReleaseKeyFiles(join(home, 'keys'), 'secret', systemRandom)
-      const { keys, publicKeys } = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
+      const unlocked = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
+      keys = unlocked.keys
       const workshop = { folder: repository, keys, now: systemClock.now() }
-      proposeRoot(workshop, publicKeys, repository)
+      proposeRoot(workshop, unlocked.publicKeys, repository)
       expect(signAndPublish(workshop)).toEqual([])
       const file = join(home, 'askee.tgz')
       const env = { ...process.env, ASKEE_RELEASE_ROOT: join(repository, 'metadata/1.root.json') }

@@ -13,6 +13,7 @@ import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { groupJobs } from '@askee/client'
+import { chooseCaseCount } from '@askee/core/testing'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { runAskeeAndInterrupt, runAskeeInReusedProcess, waitForCommandExit } from '../../fixtures/askee.ts'
 import {
@@ -294,10 +295,13 @@ it('CMP-18 a job that is too large for one campaign is held, cancelled and delet
   const large = await mesh.host('large', [], { executor: 'portable' })
   const data = ['--data', at('large')]
   const campaigns = (...args: string[]) => runAskeeInReusedProcess(['campaigns', ...args, ...data])
-  await runAskeeAndInterrupt(runArgs('split', '1..100002', '--priority', '3', ...data), 'Still waiting')
+  // A campaign limits both the size of its inputs and their number.
+  const [tasks, padding] = chooseCaseCount([2300, ['x'.repeat(15_000)]], [100_002, []])
+  const args = [...runArgs('split', `1..${tasks}`, '--priority', '3', ...data), ...padding]
+  await runAskeeAndInterrupt(args, 'Still waiting')
   await campaigns('hold', 'split')
   const part = { held: true, priority: 3 }
-  expect(await jobOf('split', large)).toMatchObject({ tasks: 100_002, campaigns: [part, part] })
+  expect(await jobOf('split', large)).toMatchObject({ tasks, campaigns: [part, part] })
   await campaigns('cancel', 'split')
   const { stdout, stderr } = await campaigns('delete', 'split')
   expect(stdout, stderr).toContain('deleted 1 job')

@@ -57,7 +57,7 @@ async function killed({ thorough }: EscapeAttemptContext): Promise<readonly Esca
   for (const victim of ['warden', 'agent'] as const satisfies readonly ProcessToKill[]) {
     const values: (number | null)[] = []
     const left = new Set<string>()
-    for (let round = 0; round < (thorough === 'full' ? 50 : 6); round++) {
+    for (let round = 0; round < (thorough === 'full' ? 50 : 3); round++) {
       const { gone, left: remaining } = await runKillRound({ victim, phase: 'run', delay: 20 })
       values.push(gone)
       for (const each of remaining) left.add(each)

@@ -26,7 +26,6 @@ import {
   WardenTestDriver,
 } from '../warden.ts'
 
-const MILLION = 1_000_000
 /** Memory limit (RLIMIT_DATA) for the warden. It is enough for valid frames, so only a runaway allocation hits it. */
 const WARDEN_BYTES = 64 * 1024 * 1024
 
@@ -53,8 +52,8 @@ function damage(whole: Buffer, random: Prng): Buffer {
   }
 }
 
-/** Feeds the agent's frame reader a million corrupt streams in this process. */
-function agentReader(): EscapeVariantResult {
+/** Feeds the agent's frame reader corrupt streams in this process. */
+function agentReader(streams: number): EscapeVariantResult {
   const random = new Prng(41)
   const whole = Buffer.concat([
     encodeFrame('log', Buffer.from('line')),
@@ -62,7 +61,7 @@ function agentReader(): EscapeVariantResult {
   ])
   let [refused, others] = [0, 0]
   const before = process.memoryUsage().rss
-  for (let round = 0; round < MILLION; round++) {
+  for (let round = 0; round < streams; round++) {
     const reader = new FrameReader(frameLimitsWhileRunning(64))
     try {
       for (const { payload } of reader.push(damage(whole, random))) if (payload.byteLength > 4096) others += 1
@@ -73,11 +72,11 @@ function agentReader(): EscapeVariantResult {
   }
   const grown = Math.round((process.memoryUsage().rss - before) / 2 ** 20)
   const observation = createRunOutcome(
-    others === 0 && refused > MILLION / 2 && grown < 300,
+    others === 0 && refused > streams / 2 && grown < 300,
     `${refused} refused, ${others} otherwise, +${grown} MiB`,
   )
   return {
-    name: 'to the agent, a million',
+    name: `to the agent, ${streams} streams`,
     contained: observation,
     withoutSeccomp: notApplicableOutcome('the agent reads, which has no filter'),
     control: createRunOutcome(
@@ -243,7 +242,7 @@ export const malformedFramesEscapeAttempt: EscapeAttempt = {
   run: async ({ thorough }: EscapeAttemptContext) => {
     const times = thorough === 'full' ? 2000 : 100
     return [
-      agentReader(),
+      agentReader(500 * times),
       await programs('warden', times),
       await programs('runner', times),
       await hostileRunners(times / 4),
