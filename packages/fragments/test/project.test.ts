@@ -82,6 +82,8 @@ describe('a project', () => {
       expect(flood('late')).toThrow('no room')
       await time.advance(6 * HOUR)
     }
+    // The strangers' fragments become the most recent ones.
+    for (const { sender } of store.all()) if (!isVolunteer(sender)) keep(sender)
     for (let i = 0; i < 20; i++) keep('volunteer-greedy', `owner-${i}`)
     expect(volunteers.filter((node) => store.get(keyOf(largest(node))) === undefined)).toEqual([])
     expect(store.all().reduce((sum, one) => sum + sizeOf(one), 0)).toBeLessThanOrEqual(

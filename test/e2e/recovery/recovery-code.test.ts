@@ -170,6 +170,7 @@ describe('a volunteer of three projects', () => {
     expect(await listSaved()).toEqual(['a'])
 
     await fresh.mesh.dial((await computers.start('b')).mesh.addresses()[0] as string)
+    expect(await listSaved()).toEqual(['a', 'b'])
     await fresh.client.recoveryCode()
     await computers.stop(['b'])
     expect(await listSaved()).toEqual(['a', 'b'])
