@@ -5,7 +5,6 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 export interface FleetAgent {
   readonly name: string
   readonly node: string
-  readonly addresses: readonly string[]
   readonly client: ControlClient
   readonly directory: string
   readonly pid: number
@@ -13,7 +12,6 @@ export interface FleetAgent {
 
 interface AgentPlan {
   readonly name: string
-  readonly bootstrap: readonly string[]
   readonly faults: readonly never[]
   readonly seed: number
   readonly executor: ExecutorPolicy
@@ -31,12 +29,13 @@ export interface Fleet {
 
 /** The port through which scenarios start real agents. The command line implements it. */
 export interface FleetLauncher {
-  /** The purpose named in the consents that `grantTo` gives. */
+  /** The purpose named in the invitations of `invite`. */
   readonly purpose: string
   /** The script that runs `foreground/main.ts`. */
   readonly foreground: string
   createFleet(): Promise<Fleet>
-  grantTo(worker: FleetAgent, requester: string): Promise<void>
+  /** Lets the workers accept a new invitation of the requester. */
+  invite(requester: FleetAgent, workers: readonly FleetAgent[]): Promise<void>
   /** Resolves when the requester is connected to at least `peers` peers. */
   untilMet(requester: FleetAgent, peers: number, signal: AbortSignal): Promise<void>
   executorOf(workers: readonly FleetAgent[]): Promise<string>

@@ -9,7 +9,7 @@ import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
 
 type Computer = Awaited<ReturnType<Neighborhood['start']>>
 
-describe('a volunteer who reaches only its project, without a DHT', () => {
+describe('a volunteer who reaches only its project', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
   const computers = new Neighborhood(folder)
   let project: Computer
@@ -20,9 +20,9 @@ describe('a volunteer who reaches only its project, without a DHT', () => {
   const countHeld = async ({ client }: Computer) => (await client.lastingFragment()).others.count
 
   beforeAll(async () => {
-    project = await computers.start('project', { network: 'public' })
-    old = await computers.start('old', { network: 'public' })
-    fresh = await computers.start('new', { network: 'public' })
+    project = await computers.start('project')
+    old = await computers.start('old')
+    fresh = await computers.start('new')
     await computers.join(old, 'project', { ramMbMax: 256 })
     const { id } = await project.client.submit({
       purpose: 'A survey',
@@ -81,7 +81,7 @@ describe('a volunteer who reaches only its project, without a DHT', () => {
 
   it('PER-8 keeps the new computer’s fragment when the old one publishes or withdraws', async () => {
     await fresh.client.recoveryCode()
-    old = await computers.start('old', { network: 'public' })
+    old = await computers.start('old')
     await old.mesh.dial(project.mesh.addresses()[0] as string)
     await old.client.withdrawLastingFragment()
     expect([await countHeld(project), (await old.client.recoveryCode()).holders]).toEqual([1, []])

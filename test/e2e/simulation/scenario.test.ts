@@ -28,13 +28,9 @@ const MUTATIONS: readonly (readonly [
     'gossip',
     'the notice to reach',
     ['await mesh.publish(NOTICES_TOPIC,bytes)', ''],
+    ['if(mayFetch?.()!==false)', 'if(false)'],
   ],
-  [
-    'reports are not gossiped',
-    'reputation',
-    'the report to reach',
-    ['await mesh.publish(REPORTS_TOPIC,', 'void('],
-  ],
+  ['reports are ignored', 'reputation', 'the report to reach', ['store.reports.take(report)', 'void 0']],
   [
     'the sandbox ignores traps',
     'sandbox',
@@ -79,6 +75,7 @@ const MUTATIONS: readonly (readonly [
     'recovery',
     'were not found',
     ['if(Array.isArray(stored))cache(', 'if(false)cache('],
+    ['read:()=>select.all().map(', 'read:()=>[].map('],
   ],
   ['markers raise no alarm', 'impostor', 'the alarm about', ['else alarm(`impostor`)', 'else;']],
 ]

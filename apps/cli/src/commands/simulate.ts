@@ -7,6 +7,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import type { DesignReport } from '../simulate/design/scenario.ts'
 import {
+  DEFAULT_ASSURANCE,
   type FaultyNodesOption,
   honestNodeShortageWarning,
   parseSimulationOptions,
@@ -152,7 +153,9 @@ export function createSimulateCommand(): Command {
       createIntegerParser(1, 10_000),
     )
     .addOption(createEnginesOption())
-    .addOption(createAssuranceOption())
+    .addOption(
+      createAssuranceOption().default(DEFAULT_ASSURANCE, `${DEFAULT_ASSURANCE}, with --virtual strict`),
+    )
   addRefereeOptions(simulating)
     .addOption(createExecutorOption())
     .addOption(createDetailsOption())
@@ -255,7 +258,13 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
   const { parseVirtualMeshOptions } = await import('../simulate/virtual/options.ts')
   const { simulateVirtually } = await import('../simulate/virtual/run.ts')
   const { formatVirtualReport } = await import('../simulate/virtual/report.ts')
-  const options = parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given })
+  const assurance = command.getOptionValueSource('assurance') === 'cli' ? given.assurance : 'strict'
+  const options = parseVirtualMeshOptions({
+    nodes: DEFAULT_VIRTUAL_NODES,
+    hours: DEFAULT_HOURS,
+    ...given,
+    assurance,
+  })
   const shortage = honestNodeShortageWarning(options)
   if (shortage !== null) printNote(shortage)
   printResult(given, await simulateVirtually(options), formatVirtualReport)
@@ -305,6 +314,8 @@ async function runRevocations(given: SimulateOptions, signal: AbortSignal): Prom
   const { simulateRevocations } = await import('@askee/scenarios/revoke')
   const { formatRevocationReport } = await import('../simulate/revocation-report.ts')
   const { scenarioLauncher } = await import('../simulate/launcher.ts')
+  const { CONDITIONS } = await import('../simulate/simulate.ts')
+  printNote(CONDITIONS)
   const { nodes = DEFAULT_AGENTS, rounds = REVOCATIONS, seed, executor } = given
   const report = await simulateRevocations(scenarioLauncher, { nodes, rounds, seed, executor }, signal)
   conclude(given, report, formatRevocationReport)

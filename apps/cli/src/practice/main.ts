@@ -20,6 +20,7 @@ import { createControlClient } from '@askee/client'
 import { errorText, systemClock, systemTimers } from '@askee/core'
 import { signalsWithoutUser } from '@askee/profile'
 import { runPractice } from '@askee/scenarios/practice'
+import { LOOPBACK_OPTIONS } from '../simulate/loopback.ts'
 
 const stopped = Promise.race(['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP'].map((name) => once(process, name)))
 const [setup] = (await once(process, 'message')) as [PracticeSetup]
@@ -38,12 +39,10 @@ const agents: Agent[] = []
 async function launch(name: string, signals: AgentInit['signals']): Promise<string> {
   const init: AgentInit = {
     ...DEFAULT_AGENT_INIT,
+    ...LOOPBACK_OPTIONS,
     dataDirectory: join(setup.directory, name),
     // The path is no longer than that of the parent's socket, so it is within the system's limit.
     controlSocket: join(setup.directory, name.charAt(0)),
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    network: 'local',
-    localDiscovery: 'off',
     signals,
     executor: setup.executor,
     inputWatcher: fileURLToPath(new URL('../../bin/freezer.js', import.meta.url)),

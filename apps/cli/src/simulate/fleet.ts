@@ -10,6 +10,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FleetAgent as LaunchedAgent } from '@askee/scenarios/launcher'
 import type { FaultKind } from '@askee/simulator/faults'
 import { z } from 'zod'
+import { LOOPBACK_FLAGS } from './loopback.ts'
 
 /** Timeout for an agent to start. On a busy machine a start can take a minute. */
 const START_TIMEOUT_MS = 240_000
@@ -26,7 +27,7 @@ const MAX_RESTART_MS = 5_000
 const AGENT = fileURLToPath(new URL('../../bin/askee.js', import.meta.url))
 const FAULTY_AGENT = fileURLToPath(new URL('../../bin/faulty-agent.js', import.meta.url))
 
-const readySchema = z.object({ node: z.string(), addresses: z.array(z.string()), socket: z.string() })
+const readySchema = z.object({ node: z.string(), socket: z.string() })
 
 /** An agent of a simulation. Its `pid` is not updated when the agent restarts. */
 export interface FleetAgent extends LaunchedAgent {
@@ -39,7 +40,6 @@ export interface FleetAgent extends LaunchedAgent {
 
 export interface AgentPlan {
   readonly name: string
-  readonly bootstrap: readonly string[]
   readonly faults: readonly FaultKind[]
   /** The number of replicas of each task. Nodes with the fault `coalition` lie only if they were assigned all replicas. */
   readonly replicas?: number
@@ -95,7 +95,6 @@ export class SimulatedFleet {
     const agent: FleetAgent = {
       name: plan.name,
       node: ready.node,
-      addresses: ready.addresses,
       client: createControlClient(ready.socket),
       directory: this.#directoryOf(plan.name),
       pid: child.pid ?? 0,
@@ -129,16 +128,15 @@ export class SimulatedFleet {
     return join(this.directory, name.replaceAll(' ', '-'))
   }
 
-  #spawn({ name, executor, faults, attended, seed, replicas = 1, bootstrap }: AgentPlan): ChildProcess {
+  #spawn({ name, executor, faults, attended, seed, replicas = 1 }: AgentPlan): ChildProcess {
     const args = faults.length === 0 ? [AGENT, 'agent'] : [FAULTY_AGENT]
     args.push('--data', this.#directoryOf(name), '--executor', executor)
     if (faults.length === 0) {
-      args.push('--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns')
+      args.push(...LOOPBACK_FLAGS)
       if (attended === undefined) args.push('--unattended')
       // Many agents share this machine, so each runs one task by default.
       args.push('--slots', `${attended?.slots ?? 1}`, '--log-level', 'error', '--lifeline', '--json')
     } else args.push('--seed', `${seed}`, '--faults', faults.join(','), '--replicas', `${replicas}`)
-    for (const address of bootstrap) args.push('--bootstrap', address)
     const { ASKEE_UNATTENDED: _, ...env } = process.env
     const child = spawn(process.execPath, ['--disable-sigusr1', ...args], {
       env,

@@ -1,4 +1,5 @@
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
+import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
 import type { ExecutionLimits, ExecutorPolicy } from '@askee/sandbox'
 import { DEFAULT_FAULTS, type FaultKind } from '@askee/simulator/faults'
 import type { RefereeOptions } from '../commands/options.ts'
@@ -8,6 +9,9 @@ import { usageError } from '../exit.ts'
 export const MAX_TOLERATED_LIARS = 10
 /** Maximum number of real agents, each of which has its own processes. */
 const MAX_AGENTS = 64
+
+/** The default of `askee run`. */
+export const DEFAULT_ASSURANCE: AssuranceMode = DEFAULT_RUN_OPTIONS.assurance
 
 /** The number of faulty nodes, as a count or a percentage. */
 export type FaultyNodesOption = number | { readonly percent: number }
@@ -82,7 +86,7 @@ export function parseSimulationOptions(
       `f = ${f} needs at least ${f + 1} nodes to agree, and ${2 * f + 1} to vote in full; --nodes is ${nodes}`,
     )
   }
-  const { executor = 'best', engines = 'any', assurance = 'strict', rounds = 1 } = given
+  const { executor = 'best', engines = 'any', assurance = DEFAULT_ASSURANCE, rounds = 1 } = given
   if (engines === 'diverse' && nodes < 2) throw usageError('--engines diverse needs at least 2 nodes')
   if (engines === 'diverse' && executor !== 'best') {
     throw usageError(

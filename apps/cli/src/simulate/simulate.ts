@@ -1,22 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
 import { AskeeError, errorText, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
-import { HOUR } from '@askee/core/units'
 import { expandInputs, readAndPrepareModule } from '@askee/jobs'
-import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
+import { chooseExecutor, type Executor } from '@askee/sandbox'
 import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
 import { createTerminalContext } from '../commands/jobs/job-events.ts'
 import { formatCount } from '../terminal/count.ts'
-import {
-  type Job,
-  pairWithExpectedResults,
-  runRound,
-  SIMULATION_PURPOSE,
-  type SimulationRound,
-} from './campaigns.ts'
+import { printNote } from '../terminal/output.ts'
+import { type Job, pairWithExpectedResults, runRound, type SimulationRound } from './campaigns.ts'
 import { type AgentPlan, type FleetAgent, SimulatedFleet } from './fleet.ts'
+import { inviteWorkers } from './invitations.ts'
 import { faultsByNode, type SimulationOptions, selectNodeExecutor } from './options.ts'
 import { SimulationProgress } from './progress.ts'
 import { ReferenceRunner } from './reference.ts'
@@ -28,6 +22,9 @@ const MEET_TIMEOUT_MS = 240_000
 /** After a failure, how long to wait for a SIGINT, which would show that Ctrl-C caused the failure. */
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
+/** How the agents of the workloads and of `--scenario revoke` differ from a user's. */
+export const CONDITIONS = `The agents have default options, except that they stay on this computer
+(127.0.0.1, no mDNS), are unattended, and run one task at a time.`
 export const EXECUTOR_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /**
@@ -46,6 +43,7 @@ export async function runSimulation(
   if (engines === 'diverse') await assertTwoEngines()
   const localExecutor = chooseExecutor(EXECUTOR_COMPONENTS, { policy: options.executor })
   const jobs = await prepareJobs(options, localExecutor)
+  printNote(CONDITIONS)
   const progress = new SimulationProgress(jobs.map((job) => job.name))
   const fleet = await SimulatedFleet.create()
   const begun = performance.now()
@@ -53,7 +51,7 @@ export async function runSimulation(
     signal.throwIfAborted()
     progress.phase(`starting ${formatCount(nodes + 1, 'agent')}`)
     const [requester] = await Promise.all([
-      fleet.launch({ name: 'requester', bootstrap: [], faults: [], seed, executor: options.executor }),
+      fleet.launch({ name: 'requester', faults: [], seed, executor: options.executor }),
       localExecutor.start(signal),
     ])
     const workers: FleetAgent[] = []
@@ -63,9 +61,7 @@ export async function runSimulation(
       const joined = await fleet.launchAll(plans)
       workers.push(...joined)
       progress.phase('meeting and granting consent')
-      await Promise.all(
-        joined.map((worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits)),
-      )
+      await inviteWorkers(requester, joined, options.modules?.limits)
       await waitForWorkers(requester, workers.length, signal)
       progress.phase(`computing on ${formatCount(workers.length, 'node')}, ${options.faulty} of them faulty`)
       emit({ type: 'workers', nodes: workers.map(({ node }) => node) })
@@ -173,12 +169,11 @@ function workerPlans(options: SimulationOptions, requester: FleetAgent): AgentPl
   const faults = faultsByNode(options)
   return Array.from({ length: options.nodes }, (_, i) => ({
     name: `worker-${i + 1}`,
-    bootstrap: requester.addresses,
     faults: faults[i] ?? [],
     replicas: { strict: 2 * options.f + 1, audited: options.f + 1, adaptive: 1 }[options.assurance],
     seed: options.seed,
     executor: selectNodeExecutor(options, i),
-    onRenamed: (worker) => grantSimulationConsent(worker, requester.node, options.modules?.limits),
+    onRenamed: (worker) => inviteWorkers(requester, [worker], options.modules?.limits),
   }))
 }
 
@@ -203,32 +198,6 @@ export async function commonExecutorName(workers: readonly FleetAgent[]): Promis
   }
   const [name = 'mixed'] = names
   return names.size === 1 ? name : 'mixed'
-}
-
-/**
- * Makes a worker consent to work for the requester, as `askee consent grant` would.
- * @param needed the limits that one task needs. Pass them if they may exceed the limits of the built-in workloads
- */
-export async function grantSimulationConsent(
-  worker: FleetAgent,
-  requester: string,
-  needed: Pick<ExecutionLimits, 'memoryBytes' | 'wallTime'> = { memoryBytes: 0, wallTime: 0 },
-): Promise<void> {
-  const hours = Math.ceil(needed.wallTime / HOUR)
-  const terms = {
-    requester,
-    purpose: SIMULATION_PURPOSE,
-    kinds: [...TASK_KINDS],
-    lifetimeMs: (hours + 1) * HOUR,
-    cpuPercentMax: 100,
-    ramMbMax: 256 + Math.max(256, needed.memoryBytes / 1_048_576),
-    storageGbMax: 1,
-    bandwidthMbpsMax: 1000,
-    maxDurationHours: Math.max(1, hours),
-    minReputation: 0,
-  }
-  const text = await worker.client.consentText(terms)
-  await worker.client.grant({ ...terms, textDigest: digestOfConsentText(text) })
 }
 
 export async function waitForWorkers(

@@ -309,7 +309,7 @@ function Actions(props: {
         {machine && button(text.kill, { action: 'kill', volunteer })}
         {button(text.add, { action: 'add' })}
       </div>
-      {able.length < 3 && <p role="status">{text.tooFew}</p>}
+      {able.length < 2 && <p role="status">{text.tooFew}</p>}
       <ErrorAlert error={runner.error} />
     </div>
   )

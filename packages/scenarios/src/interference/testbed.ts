@@ -88,14 +88,13 @@ export class InterferenceTestbed {
     const user = await SimulatedUser.start(launcher.foreground)
     const fleet = await launcher.createFleet()
     try {
-      const plan = { bootstrap: [], faults: [], seed: 0, executor }
+      const plan = { faults: [], seed: 0, executor }
       const idle = await fleet.launch({ ...plan, name: 'idle', attended: { slots: 1 } })
       const requester = await fleet.launch({ ...plan, name: 'requester' })
       const slots = availableParallelism()
-      const { addresses: bootstrap } = requester
-      const volunteer = await fleet.launch({ ...plan, name: 'volunteer', bootstrap, attended: { slots } })
+      const volunteer = await fleet.launch({ ...plan, name: 'volunteer', attended: { slots } })
       await volunteer.client.setRules({ text: alwaysRules('full') })
-      await launcher.grantTo(volunteer, requester.node)
+      await launcher.invite(requester, [volunteer])
       await launcher.untilMet(requester, 1, signal)
       await submitPrimes(requester, slots, launcher.purpose)
       const { name } = (await volunteer.client.status()).executor

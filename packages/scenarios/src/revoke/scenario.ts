@@ -47,20 +47,18 @@ export async function simulateRevocations(
   options: RevocationOptions,
   signal: AbortSignal,
 ): Promise<RevocationReport> {
-  const { grantTo, untilMet, executorOf, isInterrupted, printNote } = launcher
+  const { invite, untilMet, executorOf, isInterrupted, printNote } = launcher
   const fleet = await launcher.createFleet()
   const begun = performance.now()
   const rounds: RevocationRound[] = []
   try {
     printNote(`starting ${options.nodes + 1} agents`)
-    const plan = { bootstrap: [], faults: [], seed: options.seed, executor: options.executor }
+    const plan = { faults: [], seed: options.seed, executor: options.executor }
     const requester = await fleet.launch({ ...plan, name: 'requester' })
     const names = Array.from({ length: options.nodes }, (_, i) => `worker-${i + 1}`)
-    const workers = await fleet.launchAll(
-      names.map((name) => ({ ...plan, name, bootstrap: requester.addresses })),
-    )
+    const workers = await fleet.launchAll(names.map((name) => ({ ...plan, name })))
     printNote('meeting and granting consent')
-    await Promise.all(workers.map((worker) => grantTo(worker, requester.node)))
+    await invite(requester, workers)
     await untilMet(requester, options.nodes, signal)
     const lostLeases: Record<string, number> = {}
     void countLosses(requester, lostLeases, signal)
@@ -76,7 +74,7 @@ export async function simulateRevocations(
       if (round !== null) rounds.push(round)
       else if (++idle > MAX_IDLE)
         throw new AskeeError('simulate/revoke', `${idle} times a task ended before it was revoked`)
-      await grantTo(worker, requester.node)
+      await invite(requester, [worker])
       if (performance.now() - printedAt >= PROGRESS_MS) {
         printedAt = performance.now()
         printNote(`${rounds.length} of ${options.rounds}`)

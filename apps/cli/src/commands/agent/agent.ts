@@ -226,7 +226,8 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     if (process.stderr.isTTY)
       printHint('\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.')
   }
-  if (init.network === 'public' && init.relay === 'off' && hasPublicAddress()) {
+  const isOnLoopback = init.listen.every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
+  if (init.network === 'public' && init.relay === 'off' && !isOnLoopback && hasPublicAddress()) {
     printNote(
       'this machine has a public address: with --relay it helps nodes behind routers reach each other',
     )

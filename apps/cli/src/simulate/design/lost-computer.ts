@@ -4,11 +4,12 @@ import { type ControlClient, createControlClient, type VolunteerChoices } from '
 import { type Milliseconds, systemClock } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
-import { check, type Testbed } from './testbed.ts'
+import { LOOPBACK_OPTIONS } from '../loopback.ts'
+import type { Testbed } from './testbed.ts'
 
 export const LOST_RULES: Rules = { ...DEFAULT_RULES, away: 25, awayAfter: 42 }
 export const LOST_PROJECTS = ['Reef Atlas', 'Star Census'] as const
-const HOLDERS = ['1', '2', '3', '4', '5']
+const [STAYING, ...LEAVING] = ['1', '2', '3'] as const
 
 interface Computer extends Agent {
   readonly client: ControlClient
@@ -26,17 +27,14 @@ export class Neighborhood {
     this.#offset = offset
   }
 
-  /** Starts a new computer, or one that was stopped. It has no bootstrap peer. */
-  async start(name: string, options: Partial<AgentInit> = {}): Promise<Computer> {
+  /** Starts a new computer, or one that was stopped. */
+  async start(name: string): Promise<Computer> {
     const init: AgentInit = {
       ...DEFAULT_AGENT_INIT,
+      ...LOOPBACK_OPTIONS,
       dataDirectory: join(this.#directory, name),
-      listen: ['/ip4/127.0.0.1/tcp/0'],
-      network: 'local',
-      localDiscovery: 'off',
       executor: 'portable',
       logLevel: 'silent',
-      ...options,
     }
     const clock = { ...systemClock, now: () => systemClock.now() + this.#offset }
     const agent = await startAgent(init, {}, undefined, { ...systemEnvironment, clock })
@@ -70,44 +68,30 @@ export class Neighborhood {
 }
 
 /**
- * A volunteer prints its code, and then sets its rules and joins a second project. Its computer is lost for three weeks, in which
- * all five holders restart and three of them leave. The projects hold no copy.
- * @returns the code, and the two holders that remain
+ * A volunteer saves its code, and then sets its rules and joins a second project. Its computer is lost for three weeks. Both projects
+ * and three volunteers hold its fragment: two of these volunteers leave, and the other holders restart.
+ * @returns the code, and the holders that remain
  */
 export async function loseComputer(
   computers: Neighborhood,
   waitFor: Testbed['waitFor'],
 ): Promise<{ code: string; holders: Computer[] }> {
   const [first, second] = LOST_PROJECTS
-  const project = await computers.start(first)
-  for (const { client } of [project, await computers.start(second)])
-    await client.exchangeFragments({ setting: 'off' })
-  const waitForTable = (nodes: readonly Computer[]) =>
-    waitFor('the holders to enter the DHT', async () => {
-      const known = project.mesh.closestKnown(new Uint8Array(32), 20)
-      return nodes.every(({ node }) => project.mesh.isConnected(node) && known.includes(node))
-    })
-  const startAll = async (names: readonly string[]): Promise<Computer[]> => {
-    const started: Computer[] = []
-    for (const name of names) started.push(await computers.start(name))
-    return started
-  }
+  const startAll = (names: readonly string[]): Promise<Computer[]> =>
+    Array.fromAsync(names, (name) => computers.start(name))
+  await startAll(LOST_PROJECTS)
+  const neighbors = await startAll([STAYING, ...LEAVING])
+  for (const neighbor of neighbors) await computers.join(neighbor, first)
   const lost = await computers.start('lost')
-  const volunteers = [lost, ...(await startAll(HOLDERS))]
-  for (const volunteer of volunteers) await computers.join(volunteer, first)
-  await waitForTable(volunteers)
+  await computers.join(lost, first)
   const { code } = await lost.client.recoveryCode()
   await lost.client.setRules({ rules: LOST_RULES })
   await computers.join(lost, second, { ramMbMax: 256 })
-  const stored = await waitFor('the lasting fragment to be updated', async () => {
-    const fragment = await lost.client.lastingFragment()
-    return fragment.upToDate && fragment.holders
+  await waitFor('the lasting fragment to be updated', async () => {
+    const { upToDate, holders, wanted } = await lost.client.lastingFragment()
+    return upToDate && holders.length >= wanted
   })
-  check(stored.length === HOLDERS.length, `the lasting fragment has ${stored.length} holders`)
-  await computers.stop(['lost', ...HOLDERS])
+  await computers.stop()
   computers.skip(21 * DAY)
-  const holders = (await startAll(HOLDERS)).slice(0, 2)
-  await computers.stop(HOLDERS.slice(2))
-  await waitForTable(holders)
-  return { code, holders }
+  return { code, holders: await startAll([...LOST_PROJECTS, STAYING]) }
 }

@@ -40,7 +40,7 @@ interface PlaygroundOptions {
 /** Replaces the volunteers that the scenario has used up, then performs the actions on standard input until the signal aborts. */
 export async function keepMesh(
   bed: Testbed,
-  { project, liar, volunteers }: Participants,
+  { project, follower, liar, volunteers }: Participants,
   options: PlaygroundOptions,
 ): Promise<void> {
   const { directory, runRound, emit } = options
@@ -67,7 +67,7 @@ export async function keepMesh(
 
   let roundsLeft = 0
   let isComputing = false
-  /** Runs beside the actions, because tasks wait while fewer than three volunteers can work. */
+  /** Runs beside the actions, because tasks wait while fewer than two volunteers can work. */
   const compute = async (): Promise<void> => {
     roundsLeft = MAX_ROUNDS
     if (isComputing) return
@@ -126,6 +126,8 @@ export async function keepMesh(
     )
     const [owner] = await Promise.all(Array.from({ length: Math.max(1, VOLUNTEERS - living().length) }, add))
     bed.fragmentOwner = owner
+    // The liar was the projects' only shared volunteer.
+    if (owner) await invite(follower, [owner])
     if (emit === undefined) {
       // Otherwise the first of the printed commands would list no holders yet.
       await bed.waitFor('the fragment', async () => owner && (await findCoreFragment(owner))?.holders.length)
@@ -179,7 +181,8 @@ async function printExclusions(bed: Testbed): Promise<void> {
 
 function formatInstructions(path: string, owner: string, labels: string): string {
   const askee = process.env.npm_lifecycle_event === undefined ? 'askee' : 'npx askee'
-  return `The mesh stays, with projects A and B and volunteers ${labels}. In another terminal, in this folder:
+  return `The mesh stays, with projects A and B and volunteers ${labels}.
+Volunteer ${owner} helps both. In another terminal, in this folder:
   ${askee} personality --data ${path}/volunteer-${owner}
   ${askee} trust notices --data ${path}/project-B
   ${askee} why --data ${path}/volunteer-${owner}

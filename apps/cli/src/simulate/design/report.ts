@@ -6,8 +6,9 @@ const COLUMNS = Math.max(40, Math.min(120, process.stdout.columns || 120))
 /** Matches as many words as fit beside a step's mark and name. */
 const LINE = new RegExp(String.raw`\S.{0,${COLUMNS - NAME_WIDTH - 4}}(?=\s|$)|\S+`, 'g')
 
-export const DESIGN_INTRODUCTION = `Two projects and seven volunteers: real agents on this computer, with default
-rules. Their users' input, their load and their clocks are scripted.
+export const DESIGN_INTRODUCTION = `Two projects and seven volunteers: real agents with default options and rules.
+They stay on this computer (127.0.0.1, no mDNS), and run one task at a time.
+Input, load and clocks are scripted. Each step names what the owners do.
 `
 
 export function formatStep({ name, passed, unchecked, observed }: DesignStepView): string {

@@ -11,7 +11,7 @@ import { runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { ProgressLine } from '../../terminal/progress-line.ts'
 import type { Job } from '../campaigns.ts'
 import { SimulatedFleet } from '../fleet.ts'
-import type { SimulationOptions } from '../options.ts'
+import { DEFAULT_ASSURANCE, type SimulationOptions } from '../options.ts'
 import { EXECUTOR_COMPONENTS, isInterrupted, prepareJobs, runJob } from '../simulate.ts'
 import { evaluateWorkload, type SimulationReport, type WorkloadRun } from '../verdict.ts'
 import { observeMesh } from './observer.ts'
@@ -19,7 +19,7 @@ import { keepMesh } from './playground.ts'
 import { showConsent, showRevocation } from './steps/consent.ts'
 import { showIdleDetection } from './steps/idle.ts'
 import { showAuditLog, showFleetAlert, showSentinel } from './steps/operations.ts'
-import { CONTINENT, showFragments, showImpostor } from './steps/personality.ts'
+import { showFragments, showImpostor } from './steps/personality.ts'
 import { showRecovery } from './steps/recovery.ts'
 import { showSandbox } from './steps/sandbox.ts'
 import { findTrust, showStanding } from './steps/standing.ts'
@@ -29,7 +29,7 @@ import { type Participants, Testbed } from './testbed.ts'
 /** Generous, because tasks wait for all other programs on this computer. */
 const STEP_TIMEOUT: Milliseconds = 180_000
 const REFRESH_INTERVAL: Milliseconds = 500
-/** Seven volunteers are the fewest for a fragment's owner, its five holders, and a liar who may hold none. */
+/** Of seven volunteers, one lies and up to four are killed, so that two remain for the later steps. */
 const VOTE = {
   nodes: 7,
   faulty: 1,
@@ -38,7 +38,7 @@ const VOTE = {
   workloads: ['primes'],
   seed: 0,
   engines: 'any',
-  assurance: 'strict',
+  assurance: DEFAULT_ASSURANCE,
   rounds: 1,
 } as const satisfies Partial<SimulationOptions>
 
@@ -148,19 +148,15 @@ export async function simulateDesign(
 }
 
 async function launchParticipants(bed: Testbed): Promise<Participants> {
-  const project = await bed.launch('project', 'A')
-  const [follower, laptop, liar, victim, ...others] = await Promise.all([
-    bed.launch('project', 'B', { bootstrap: project.addresses }),
+  const [project, follower, laptop, liar, victim, ...others] = await Promise.all([
+    bed.launch('project', 'A'),
+    bed.launch('project', 'B'),
     bed.launch('volunteer', '1', { isInUse: true }),
     bed.launch('volunteer', '2', { isLiar: true }),
     bed.launch('volunteer', '3'),
     ...Array.from({ length: VOTE.nodes - 3 }, (_, i) => bed.launch('volunteer', `${i + 4}`)),
   ])
   bed.fragmentOwner = victim
-  // Set before any fragment leaves the machine, so that all copies contain it.
-  await victim.client.placePersonality({ place: CONTINENT })
-  // Following fetches earlier notices. It begins before there are any, so that only gossip can deliver one.
-  await follower.client.follow(project.node)
   return { project, follower, laptop, liar, victim, volunteers: [laptop, liar, victim, ...others] }
 }
 

@@ -1,5 +1,6 @@
 import { HOUR } from '@askee/core/units'
 import { SIMULATION_PURPOSE } from '../campaigns.ts'
+import { DEFAULT_ASSURANCE } from '../options.ts'
 import type { Machine } from './testbed.ts'
 
 /** Assembles a module with one page of memory, whose `run` consists of these few instructions. */
@@ -31,6 +32,7 @@ export async function submitTask(
     inputs: [{ base64: '' }],
     resources: { fuel: `${fuel}`, memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: HOUR / 2 },
     f,
+    assurance: DEFAULT_ASSURANCE,
     deadlineMs: HOUR,
     minReputation: 0,
   })

@@ -16,6 +16,8 @@ export interface Machine extends FleetAgent {
   /** The machine's letter or number in the report and the picture. */
   readonly label: string
   readonly nodeKey: string
+  /** The DHT keys, in hexadecimal, of the fragments that its lookups have found. */
+  readonly foundFragments: ReadonlySet<string | undefined>
   isLying: boolean
   isAlive(): boolean
   send(command: MachineCommand): Promise<TaskSample>
@@ -26,7 +28,7 @@ export interface Machine extends FleetAgent {
 /** The machines that are present from the start. */
 export interface Participants {
   readonly project: Machine
-  /** A second project, which follows the first. The liar never works for it. */
+  /** A second project, which meets the first only through the liar, a volunteer of both. */
   readonly follower: Machine
   /** All volunteers, including the three below. */
   readonly volunteers: readonly Machine[]
@@ -68,7 +70,6 @@ export class Testbed {
   async launch(role: Machine['role'], label: string, options: Partial<MachineSetup> = {}): Promise<Machine> {
     const setup: Omit<MachineSetup, 'directory'> = {
       nodeKey: randomBytes(32).toString('hex'),
-      bootstrap: [],
       isLiar: false,
       isInUse: false,
       logLevel: 'error',
@@ -79,14 +80,18 @@ export class Testbed {
     const { agent, child } = await this.#fleet.launchProgram(PROGRAM, `${role} ${label}`, setup)
     const exited = new Promise<undefined>((resolve) => child.once('exit', () => resolve(undefined)))
     const waiting: ((sample: TaskSample) => void)[] = []
-    child.on('message', (message: TaskSample | MachineEvent) =>
-      'type' in message ? this.observer?.receive(message) : waiting.shift()?.(message),
-    )
+    const foundFragments = new Set<string | undefined>()
+    child.on('message', (message: TaskSample | MachineEvent) => {
+      if (!('type' in message)) return waiting.shift()?.(message)
+      if (message.type === 'message' && message.kind === 'found') foundFragments.add(message.key)
+      this.observer?.receive(message)
+    })
     const machine: Machine = {
       ...agent,
       role,
       label,
       nodeKey: setup.nodeKey,
+      foundFragments,
       isLying: setup.isLiar,
       isAlive: () => child.connected,
       send: async (command) => {

@@ -1,6 +1,6 @@
 /**
  * A faulty agent for simulations. It is a separate program, so that the real agent has no switch that makes it cheat.
- * The fleet starts it through `bin/faulty-agent.js` with `--data DIR --bootstrap ADDR --faults LIST --seed N`.
+ * The fleet starts it through `bin/faulty-agent.js` with `--data DIR --faults LIST --seed N`.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +17,7 @@ import {
   createIntegerParser,
 } from '../../commands/options.ts'
 import { printJson } from '../../terminal/output.ts'
+import { LOOPBACK_OPTIONS } from '../loopback.ts'
 import type { FaultConfig } from './draw.ts'
 import { createFaultyExecutor } from './executor.ts'
 import { createFaultyMesh, type ResultStealer } from './mesh.ts'
@@ -46,11 +47,9 @@ const coalition = { directory: join(options.data, '..', 'coalition'), replicas: 
 const agent = await startAgent(
   {
     ...DEFAULT_AGENT_INIT,
+    ...LOOPBACK_OPTIONS,
     dataDirectory: options.data,
-    listen: ['/ip4/127.0.0.1/tcp/0'],
     bootstrap: options.bootstrap,
-    network: 'local',
-    localDiscovery: 'off',
     executor: options.executor,
     logLevel: 'silent',
   },

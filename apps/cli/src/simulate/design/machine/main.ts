@@ -24,6 +24,7 @@ import type { Database } from '@askee/store'
 import { waitForStop } from '../../../commands/agent/agent.ts'
 import { printJson } from '../../../terminal/output.ts'
 import { withOutcome } from '../../faults/executor.ts'
+import { LOOPBACK_OPTIONS } from '../../loopback.ts'
 import type { MachineCommand, MachineEvent, MachineSetup, TaskSample } from './protocol.ts'
 import { tapAgent, tapFragments, tapVotes } from './taps.ts'
 
@@ -93,11 +94,8 @@ await writeFile(paths.rawNodeKey, Buffer.from(setup.nodeKey, 'hex'), { mode: 0o6
 const agent: Agent = await startAgent(
   {
     ...DEFAULT_AGENT_INIT,
+    ...LOOPBACK_OPTIONS,
     dataDirectory: setup.directory,
-    listen: ['/ip4/127.0.0.1/tcp/0'],
-    bootstrap: setup.bootstrap,
-    network: 'local',
-    localDiscovery: 'off',
     signals: 'watch',
     executor: setup.executor,
     inputWatcher: fileURLToPath(new URL('../../../../bin/freezer.js', import.meta.url)),
@@ -121,7 +119,7 @@ const agent: Agent = await startAgent(
 flushCompileCache()
 tapAgent(agent, reply)
 process.on('message', async (command: MachineCommand) => reply(await execute(command)))
-printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
+printJson({ node: agent.node, socket: agent.socket })
 await waitForStop(agent.stopRequested, process.stdin)
 await agent.stop()
 process.exit()

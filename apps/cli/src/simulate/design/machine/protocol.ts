@@ -5,7 +5,6 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 /** The first message to a simulated machine. */
 export interface MachineSetup {
   readonly directory: string
-  readonly bootstrap: readonly string[]
   readonly executor: ExecutorPolicy
   /** The seed of the node's identity key, in hexadecimal. */
   readonly nodeKey: string

@@ -1,6 +1,6 @@
-import { digestOfConsentText } from '@askee/consent'
 import { readLinkFromFile, renderQrPng } from '@askee/discovery/pictures'
 import { SIMULATION_PURPOSE } from '../../campaigns.ts'
+import { agreeTo } from '../../invitations.ts'
 import { check, type Machine, type Participants, type Testbed } from '../testbed.ts'
 
 /** Invites volunteers on the default terms, through a picture of the QR code. They need no other address of the project. */
@@ -9,22 +9,25 @@ export async function invite(project: Machine, volunteers: readonly Machine[]): 
   const { code } = await project.client.createInvitation({ ...terms, kinds: ['scientific-compute'] })
   const link = await readLinkFromFile(renderQrPng(code))
   await Promise.all(
-    volunteers.map(async ({ client, name }) => {
+    volunteers.map(async (volunteer) => {
+      const { client, name } = volunteer
       const { id, live } = await client.join(link)
       check(!live, `${name} had consented before it saw the terms`)
-      const { text } = await client.review(id, {})
-      await client.agree(id, digestOfConsentText(text))
+      await agreeTo(volunteer, id)
       const { valid } = await project.client.verifyConsent({ token: await client.consentToken(id) })
       check(valid, `${project.name} refuses the consent of ${name}`)
     }),
   )
 }
 
-export async function showConsent(bed: Testbed, { project, volunteers }: Participants): Promise<string> {
+export async function showConsent(
+  bed: Testbed,
+  { project, follower, volunteers, liar }: Participants,
+): Promise<string> {
   bed.awaited = 'the volunteers to consent'
-  await invite(project, volunteers)
+  await Promise.all([invite(project, volunteers), invite(follower, [liar])])
   bed.facts = { volunteers: volunteers.length }
-  return `${volunteers.length} volunteers joined from a QR picture and signed the terms; ${project.name} verified each consent`
+  return `${volunteers.length} volunteers joined ${project.name} from a QR picture and signed its terms; ${liar.name} joined ${follower.name} too`
 }
 
 /** Revokes the consent of the task that the idle step left frozen. */
@@ -51,5 +54,5 @@ export async function showRevocation(
   )
   await laptop.client.resumeWork()
   bed.facts = { ms: Math.ceil(killMs) }
-  return `${laptop.name} revoked in mid task: it was killed in ${Math.ceil(killMs)} ms, and ${follower.name} refuses the consent`
+  return `${laptop.name} chose "Run anyway", then revoked in mid task: the task was killed in ${Math.ceil(killMs)} ms, and ${follower.name} refuses the consent`
 }

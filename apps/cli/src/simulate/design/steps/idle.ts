@@ -20,7 +20,7 @@ export async function showIdleDetection(
   const { completed } = (await client.status()).worker
   check(completed === 0 && (await isYielding()), `${name} did not wait while it was in use`)
 
-  // The laptop is this project's only volunteer, so it gets the task.
+  // The laptop is the only volunteer that may work for this project, so it gets the task.
   await laptop.send({ type: 'user-leaves' })
   await invite(follower, [laptop])
   await submitTask(follower, ENDLESS_LOOP, { f: 0, fuel: 10n ** 18n })
@@ -41,5 +41,5 @@ export async function showIdleDetection(
     after.cpuTime === frozenAt,
     `the task used ${Math.ceil(after.cpuTime - frozenAt)} ms of CPU time after the input`,
   )
-  return `${name} waited while in use, worked when idle, and froze at input: no CPU time in ${(window / 1000).toFixed(1)} s`
+  return `${name} waited while in use, worked for ${follower.name} when idle, and froze at input: no CPU time in ${(window / 1000).toFixed(1)} s`
 }

@@ -24,9 +24,9 @@ function generateTelemetry(now: number): string {
   return lines.join('')
 }
 
-/** Returns the two honest volunteers that outlive the fragments step. */
+/** Returns two honest volunteers that outlive the fragments step. */
 function findSurvivors({ volunteers, liar }: Participants): [Machine, Machine] {
-  return volunteers.filter((one) => one !== liar && one.isAlive()) as [Machine, Machine]
+  return volunteers.filter((one) => one !== liar && one.isAlive()).slice(0, 2) as [Machine, Machine]
 }
 
 export async function showSentinel(
@@ -45,7 +45,7 @@ export async function showSentinel(
   check(!(await listExcluded(project)).includes(calm.node), 'a volunteer with ordinary telemetry was demoted')
   check(!(await listExcluded(follower)).includes(attacked.node), 'the demotion was published')
   bed.facts = { volunteer: attacked.label, minutes: FLOOD.minutes }
-  return `a site on ${attacked.name} logged ${FLOOD.minutes} minutes of failed logins; the sentinel of ${project.name} demoted only that node`
+  return `the owner of ${project.name} turned on telemetry for two sites; the one on ${attacked.name} logged ${FLOOD.minutes} minutes of failed logins, and only that node was demoted`
 }
 
 export async function showFleetAlert(
@@ -79,7 +79,7 @@ export async function showFleetAlert(
   } finally {
     await server.close()
   }
-  return `a signed alert put a fleet's ${members.length} machines, and no others, into paranoid mode; a second one ended it`
+  return `${members.length} volunteers joined a fleet, and fetched its signed alerts with askee fleet sync; one put only them into paranoid mode, and a second ended it`
 }
 
 export async function showAuditLog(bed: Testbed, { liar }: Participants): Promise<string> {

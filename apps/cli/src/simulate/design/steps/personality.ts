@@ -7,8 +7,6 @@ import { invite } from './consent.ts'
 import { listExcluded } from './trust.ts'
 
 const DEAD_HOLDERS = 3
-/** A personality's continent is stored only in its core fragment: neither its shares nor its partners know it. */
-export const CONTINENT = 'Antarctica'
 
 /** Returns where the core fragment of a machine's personality is stored. */
 export async function findCoreFragment({
@@ -19,28 +17,22 @@ export async function findCoreFragment({
 
 export async function showFragments(
   bed: Testbed,
-  { project, volunteers, victim, liar }: Participants,
+  { volunteers, victim, liar }: Participants,
 ): Promise<string> {
   bed.awaited = 'a new machine to start'
-  // Setting the continent again publishes the fragment now, when all volunteers accept it.
-  const { id } = await victim.client.placePersonality({ place: CONTINENT })
-  const shares = await victim.client.splitPersonality({ total: 5, threshold: 3 })
-  // The lasting fragment has the continent too, and this step checks the short-lived one.
-  await victim.client.withdrawLastingFragment()
-  const replacement = await bed.launch('replacement', victim.label, { bootstrap: project.addresses })
-  const holders = await bed.waitFor('the fragment to be stored', async () => {
+  const [{ id }, { code }, replacement] = await Promise.all([
+    victim.client.personality(),
+    victim.client.recoveryCode(),
+    bed.launch('replacement', victim.label),
+  ])
+  const { key, holders } = await bed.waitFor('the fragment to be stored', async () => {
     const core = await findCoreFragment(victim)
-    return core !== undefined && core.holders.length >= core.wanted && core.holders
+    return core !== undefined && core.holders.length >= core.wanted && core
   })
-  await bed.waitFor(
-    'the new machine to connect',
-    async () => (await replacement.client.status()).peers.length > 0,
-  )
-
-  check(holders.length > DEAD_HOLDERS, `the fragment has only ${holders.length} holders`)
 
   // The owner dies first, so that it cannot replace the holders.
   await victim.kill()
+  // Later steps need the projects and the liar.
   const dead = volunteers
     .filter((machine) => machine !== liar && holders.includes(machine.node))
     .slice(0, DEAD_HOLDERS)
@@ -49,11 +41,14 @@ export async function showFragments(
   // A personality that has just been active cannot be restored.
   await bed.skip(2 * MINUTE)
   bed.awaited = 'the fragment to be found'
-  const restored = await replacement.client.restorePersonality(shares.slice(0, 3))
-  const loss = `${victim.name} was lost, with ${dead.length} of the ${holders.length} computers that stored its backup`
-  check(restored.id === id && restored.place === CONTINENT, `the fragment was lost when ${loss}`)
+  await replacement.client.restoreComputer({ code })
+  const loss = `was lost with ${dead.length} of the ${holders.length} computers that stored its backup`
+  // The answer follows all of the machine's earlier events.
+  await replacement.send({ type: 'sample' })
+  check(replacement.foundFragments.has(key), `no core fragment was found after ${victim.name} ${loss}`)
+  check((await replacement.client.personality()).id === id, 'the new machine has another personality')
   bed.facts = { killed: dead.length, holders: holders.length }
-  return `${loss}; a new machine found its personality in the DHT`
+  return `${victim.name} saved its recovery code, and ${loss}; a new machine with only that code found its fragments`
 }
 
 export async function showImpostor(bed: Testbed, { project, victim }: Participants): Promise<string> {

@@ -23,7 +23,7 @@ export async function showRecovery(bed: Testbed, directory: string): Promise<str
       'a consent was restored without its owner',
     )
     check(isDeepStrictEqual((await client.rules()).rules, LOST_RULES), 'the rules were not restored')
-    return 'in a second mesh a computer was lost for three weeks; its 5 holders restarted and 3 left. Its recovery code restored its rules and offered both projects, one of them joined after the code was printed'
+    return 'in a second mesh a volunteer saved its recovery code, then set rules and joined another project. Three weeks after its loss, 2 of its 5 holders had left and the rest had restarted; the code restored the rules and offered both projects'
   } finally {
     await computers.stop()
   }

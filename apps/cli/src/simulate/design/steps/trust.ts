@@ -39,14 +39,28 @@ export async function showVoting(
 }
 
 export async function showGossip(bed: Testbed, { project, follower, liar }: Participants): Promise<string> {
-  await bed.waitFor(`the notice to reach ${follower.name}`, async () => {
-    const { notices } = await follower.client.zoneNotices()
-    return notices.some(({ issuer, node }) => issuer === project.node && node === liar.node)
-  })
+  // A project learns who its volunteers are when they offer to work. The task waits, because a vote needs two.
+  const campaign = await submitTask(follower, NO_OPERATION)
+  const { issuer, volunteers } = await bed.waitFor(`the notice to reach ${follower.name}`, async () =>
+    (await follower.client.volunteerWarnings()).warnings.at(0),
+  )
+  check(
+    issuer === project.node && volunteers.join() === liar.node,
+    `${follower.name} was warned, but not by ${project.name} about the liar`,
+  )
+  check(
+    (await listExcluded(follower)).length === 0,
+    `${follower.name} obeyed a project that it does not follow`,
+  )
+  await follower.client.follow(issuer)
   const excluded = await listExcluded(follower)
-  check(excluded.includes(liar.node), `${follower.name} received the notice, but did not quarantine the liar`)
+  check(
+    excluded.includes(liar.node),
+    `${follower.name} follows ${project.name}, but did not quarantine the liar`,
+  )
   check(excluded.length === 1, `${follower.name} quarantined an honest volunteer`)
-  return `${follower.name} never worked with ${liar.name}, and quarantined it on the signed notice of ${project.name}`
+  await follower.client.cancelCampaign(campaign, 'a simulation')
+  return `${follower.name} began a job, and A's signed notice warned it of ${liar.name}; B's owner chose to follow A, which quarantined the liar there too`
 }
 
 /** @param credited the nodes that earned credit in the project's first campaign, after which it publishes its report */
@@ -69,9 +83,9 @@ export async function showReputation(
     heard.right > 0 && reputation > 2 * NEWCOMER_REPUTATION,
     `the report left the reputation at ${reputation}`,
   )
-  // The idle step needs this project to have no other volunteer.
+  // The idle step needs this project to have no other working volunteer.
   for (const { id, requester } of (await known.client.status()).consents.live)
     if (requester === follower.node) await known.client.revoke(id, 'a simulation')
   bed.facts = { volunteer: known.label, reputation }
-  return `${project.name} gossiped what it saw, so ${known.name} began at ${follower.name} with a reputation of ${reputation.toFixed(2)}; a newcomer has ${NEWCOMER_REPUTATION}`
+  return `${known.name} joined ${follower.name} for one task; with the report of ${project.name}, its reputation there is ${reputation.toFixed(2)}; a newcomer has ${NEWCOMER_REPUTATION}`
 }
