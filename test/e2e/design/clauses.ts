@@ -21,7 +21,7 @@ export interface Setting extends Omit<DeploymentInit, 'command'> {
 /** The laptop's owner lets it work after three seconds, whatever else this busy machine does. */
 const EAGER_RULES =
   'away: full\naway after: 3 s\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off\nmetered: work'
-const PATIENCE = { timeout: 240_000, interval: 250 }
+const PATIENCE = { timeout: 180_000, interval: 250 }
 const WORDS = ['one', 'two', 'three', 'four']
 
 /** Checks each clause of the design in turn, on the installed package. An agent gets only the options that the manual asks for. */
@@ -53,8 +53,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     project: 'a' | 'b',
     module: string,
     inputs: readonly string[],
-    f: number,
-    fuel = '1000000',
+    { f = 1, fuel = '1000000', minReputation = 0 } = {},
   ) {
     const { client } = agents[project]
     const { id } = await client.submit({
@@ -65,7 +64,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
       resources: { fuel, memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 600_000 },
       f,
       deadlineMs: 3_600_000,
-      minReputation: 0,
+      minReputation,
     })
     return id
   }
@@ -119,7 +118,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
       const { reasons, running } = await client.state()
       return { isInUse: reasons.some(({ code }) => code === 'rules/user-active'), tasks: running.length }
     }
-    endless = await submit('b', 'endless', [''], 0, '9000000000000000')
+    endless = await submit('b', 'endless', [''], { f: 0, fuel: '9000000000000000' })
     await display.touch()
     await expect.poll(state, PATIENCE).toEqual({ isInUse: true, tasks: 0 })
     await client.setRules({ text: EAGER_RULES })
@@ -153,13 +152,13 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     ) {
       expect(round).toBeLessThan(20)
       const inputs = WORDS.map((word) => `${word} ${round}`)
-      const { tasks } = await agents.a.client.wait(await submit('a', 'echo', inputs, 1))
+      const { tasks } = await agents.a.client.wait(await submit('a', 'echo', inputs))
       expect(tasks.map(({ result }) => atob(result?.output ?? ''))).toEqual(inputs)
     }
   })
 
   it('SIM-6 tasks run in a sandbox, which stops one that does not end', async () => {
-    const { tasks } = await agents.a.client.wait(await submit('a', 'endless', [''], 1))
+    const { tasks } = await agents.a.client.wait(await submit('a', 'endless', ['']))
     expect(tasks[0]?.result?.trap).toBe('out-of-fuel')
     expect((await agents.desktop.client.status()).executor).toMatchObject({
       name: 'native',
@@ -178,6 +177,8 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
 
   it('SIM-6 gossip warns another project’s owner, and counts once the owner follows', async () => {
     const { a, b, liar } = agents
+    // A project learns of its volunteers when they offer to work. None qualifies here, so it sees no lie of its own.
+    await submit('b', 'echo', WORDS, { minReputation: 0.99 })
     await expect
       .poll(async () => (await b.client.volunteerWarnings()).warnings, PATIENCE)
       .toMatchObject([{ issuer: a.node, volunteers: [liar.node], isWorking: true }])
