@@ -49,6 +49,7 @@ export const WITHDRAWN_PROTOCOL_LIMITS: ProtocolLimits = { ...INVITATION_PROTOCO
 const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
 const MAX_SECRETS = 256
+const PEER_SUFFIX = /\/p2p\/([^/]+)$/
 const REDIAL_PERIOD_MS = 60_000
 /** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
 const WITHDRAWN_TIMEOUT_MS = 5000
@@ -84,7 +85,7 @@ export const invitationsStateSchema = z.strictObject({
 export type InvitationsState = z.output<typeof invitationsStateSchema>
 
 export interface InvitationServiceComponents {
-  readonly mesh: Pick<Mesh, 'self' | 'addresses' | 'peers' | 'dial' | 'request' | 'handle'>
+  readonly mesh: Pick<Mesh, 'self' | 'addresses' | 'peers' | 'dial' | 'forget' | 'request' | 'handle'>
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -288,8 +289,13 @@ export function createInvitationService(components: InvitationServiceComponents)
       }
     }
     if (settled.size === 0 || signal.aborted) return
+    const awaited = state.awaited.filter((one) => !settled.has(one))
+    const peerOf = ({ address }: { address: string }): string | undefined => PEER_SUFFIX.exec(address)?.[1]
+    const needed = new Set(awaited.map(peerOf))
+    for (const peer of settled.values().map(peerOf))
+      if (peer !== undefined && !needed.has(peer)) mesh.forget?.(peer as NodeId)
     try {
-      persist({ awaited: state.awaited.filter((one) => !settled.has(one)) })
+      persist({ awaited })
     } catch (error) {
       const text = 'the list of awaited peers could not be saved; they are dialed again after a restart'
       logger.warn({ error: errorText(error) }, text)

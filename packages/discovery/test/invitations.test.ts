@@ -21,6 +21,7 @@ async function setUp(addresses?: string[]) {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork({ clock: time, timers: time })
   const dialled: string[] = []
+  const forgotten: string[] = []
   const answers = new Map<string, 'yes' | 'no'>()
   const pages = new Map<string, string>()
   const make = async (id: string) => {
@@ -33,6 +34,7 @@ async function setUp(addresses?: string[]) {
       request: mesh.request.bind(mesh),
       handle: mesh.handle.bind(mesh),
       addresses: () => addresses ?? [`/ip4/9.9.9.${IDS.indexOf(id)}/tcp/4001/p2p/${id}`],
+      forget: (peer: string) => void forgotten.push(peer),
       dial: async (address: string) => {
         dialled.push(address)
         const to = multiaddr(address).getComponents().at(-1)?.value as string
@@ -58,6 +60,7 @@ async function setUp(addresses?: string[]) {
   return {
     time,
     dialled,
+    forgotten,
     answers,
     pages,
     requester: await make(IDS[0] as string),
@@ -183,6 +186,21 @@ describe('invitations', () => {
     const before = dialled.length
     await time.advance(180_000)
     expect(dialled.length).toBe(before)
+  })
+
+  it('NET-7 forgets a peer once no open invitation leads to it', async () => {
+    const { time, forgotten, answers, requester, volunteer } = await setUp()
+    const reader = await volunteer.open()
+    for (const id of ['a', 'b']) {
+      answers.set(id, 'yes')
+      reader.remember(id, [`/ip4/20.0.0.1/tcp/1/p2p/${requester.mesh.self}`], time.now() + 600_000)
+    }
+    for (const id of ['a', 'b']) {
+      expect(forgotten).toEqual([])
+      answers.set(id, 'no')
+      await time.advance(60_000)
+    }
+    expect(forgotten).toEqual([requester.mesh.self])
   })
 
   it('DIS-4 CON-1 dials at most four bootstrap peers, and only while the consent lasts', async () => {

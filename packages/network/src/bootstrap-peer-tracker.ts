@@ -49,6 +49,10 @@ export class BootstrapPeerTracker {
     this.#record({ address, peer: getTargetPeerId(address), failure, at: this.#clock.monotonic() })
   }
 
+  forget(peer: string): void {
+    this.#dialled.delete(peer)
+  }
+
   list(connected: ReadonlySet<string>): BootstrapPeerStatus[] {
     const isConnected = ({ peer }: Attempt): boolean => peer !== undefined && connected.has(peer)
     const dialled = [...this.#dialled.values()].filter((one) => isConnected(one) || this.#isRecent(one))

@@ -65,6 +65,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     isConnected: (peer) => running !== undefined && connected.has(peer),
     onPeer: peerListeners.add,
     dial: async (address, signal) => started().dial(address, signal),
+    forget: (peer) => running?.forget(peer),
     request: async (to, protocol, body, options = {}) =>
       started().requests.request(to, protocol, body, options),
     handle: (protocol, limits, handler) => dispatcher.handle(protocol, limits, handler),

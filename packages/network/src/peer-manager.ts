@@ -45,7 +45,7 @@ export interface PeerManagerComponents
   readonly listensAtRelay?: () => boolean
   /** Called after the machine has slept or changed its addresses. */
   readonly onMoved?: () => void
-  /** Called when a peer has been pinned. */
+  /** Called when a peer has been pinned or unpinned. */
   readonly onPinned?: () => void
 }
 
@@ -122,6 +122,11 @@ export class PeerManager {
   /** Pins the peer: it is never pruned, and is redialled when its connection is lost. */
   pin(peer: PeerId): void {
     this.#components.known.pin(peer)
+    this.#components.onPinned?.()
+  }
+
+  unpin(peer: PeerId): void {
+    this.#components.known.update(peerDatastoreKey(peer), { kept: false })
     this.#components.onPinned?.()
   }
 

@@ -95,6 +95,7 @@ export interface RunningMesh
   addressesOf(peer: NodeId): Promise<string[]>
   neighbors(): NodeId[]
   wasReleased(peer: NodeId): boolean
+  forget(peer: NodeId): void
   readonly requests: RequestService
   readonly blocks: BlockFetcher
   readonly blockServer: BlockServer
@@ -369,6 +370,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       neighbors() {
         multicast.queryNow()
         return trusted.neighbors()
+      },
+      forget(peer) {
+        firstPeers.forget(peer)
+        peerManager.unpin(peerIdFromString(peer))
       },
       wasReleased: (peer) => peerManager.isAvoided(peer),
       async addressesOf(peer) {

@@ -87,6 +87,18 @@ describe('nodes behind a relay', () => {
     expect(all.slice(0, 2)).toEqual(closest)
   })
 
+  it('NET-7 stay connected to a dialed peer until they forget it', async () => {
+    const { relay, homes } = await startHomes(2, { keepingPeriod: 20 })
+    const [asker, other] = homes
+    await asker.dial(addressOf(other))
+    await other.stop()
+    await other.start()
+    await expect.poll(() => asker.peers()).toContain(other.self)
+    asker.forget?.(other.self)
+    await expect.poll(() => asker.peers()).toEqual([relay.self])
+    expect(asker.firstPeers?.()).toHaveLength(1)
+  })
+
   it('NET-7 close their idle connections to each other, and keep that to the relay', async () => {
     const { relay, homes } = await startHomes(3, { keepingPeriod: 20 })
     const [asker, other] = homes

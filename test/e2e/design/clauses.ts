@@ -53,7 +53,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     project: 'a' | 'b',
     module: string,
     inputs: readonly string[],
-    { f = 1, fuel = '1000000', minReputation = 0 } = {},
+    { f = 1, fuel = '1000000' } = {},
   ) {
     const { client } = agents[project]
     const { id } = await client.submit({
@@ -64,7 +64,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
       resources: { fuel, memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 600_000 },
       f,
       deadlineMs: 3_600_000,
-      minReputation,
+      minReputation: 0,
     })
     return id
   }
@@ -142,7 +142,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
   })
 
   it('SIM-6 replicas outvote a liar, whom the project quarantines', async () => {
-    await invite('b', 'desktop', 'liar')
+    await invite('b', 'liar')
     await invite('a', 'desktop', 'laptop', 'liar')
     // A job can end before the liar has offered to work.
     for (
@@ -166,26 +166,26 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     })
   })
 
-  it('SIM-6 every fragment has holders, and each project has only the core one', async () => {
+  it('SIM-6 every fragment has holders, and the project has only the core one', async () => {
     await expect.poll(() => holdersOf('desktop', 'behavior'), PATIENCE).toContain('laptop')
     await expect
       .poll(() => holdersOf('desktop', 'core'), PATIENCE)
-      .toEqual(expect.arrayContaining(['a', 'b', 'laptop']))
+      .toEqual(expect.arrayContaining(['a', 'laptop']))
     await expect.poll(() => holdersOf('desktop', 'relationships'), PATIENCE).toContain('laptop')
     expect(await holdersOf('desktop', 'relationships')).not.toContain('a')
   })
 
   it('SIM-6 gossip warns another project’s owner, and counts once the owner follows', async () => {
     const { a, b, liar } = agents
-    // A project learns of its volunteers when they offer to work. None qualifies here, so it sees no lie of its own.
-    await submit('b', 'echo', WORDS, { minReputation: 0.99 })
+    // A project learns of a volunteer when it offers to work. The task needs a second one, so no lie shows yet.
+    await submit('b', 'echo', ['one'])
     await expect
       .poll(async () => (await b.client.volunteerWarnings()).warnings, PATIENCE)
       .toMatchObject([{ issuer: a.node, volunteers: [liar.node], isWorking: true }])
     expect(await askee('b', 'status')).toContain('trust follow')
-    expect((await trustOf('b', 'desktop'))?.heard).toBeUndefined()
     await askee('b', 'trust', 'follow', a.node)
     await expect.poll(() => trustOf('b', 'liar'), PATIENCE).toMatchObject({ zone: 'quarantined' })
+    await invite('b', 'desktop')
     await expect.poll(async () => (await trustOf('b', 'desktop'))?.heard?.right, PATIENCE).toBeGreaterThan(0)
   })
 

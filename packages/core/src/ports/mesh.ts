@@ -180,6 +180,8 @@ export interface Mesh extends Startable {
   onPeer(listener: (peer: NodeId, state: 'connected' | 'disconnected') => void): () => void
   /** Connects to an address and remembers the peer. */
   dial(address: string, signal?: AbortSignal): Promise<NodeId>
+  /** Stops staying connected to a peer that `dial` has remembered. */
+  forget?(peer: NodeId): void
 
   /** Sends a request to a peer and returns its response. @throws AskeeError with a MeshErrorCode */
   request(to: NodeId, protocol: ProtocolName, body: Uint8Array, options?: RequestOptions): Promise<Uint8Array>

@@ -21,9 +21,12 @@ export async function findLastingFragment(
   signal: AbortSignal,
 ): Promise<FoundFragment | undefined> {
   const { owner, open } = deriveLastingKeys(seed, random)
+  const connected = new Set(mesh.peers())
   const dialed = (
     await Promise.all(addresses.map((address) => mesh.dial(address, signal).catch(() => [])))
   ).flat()
+  // Otherwise this computer would stay connected to the old one's holders for ever.
+  for (const peer of dialed) if (!connected.has(peer)) mesh.forget?.(peer)
   const deadline = clock.monotonic() + (dialed.length > 0 ? ROUTING_TABLE_WAIT : 0)
   while (mesh.closestKnown(owner.publicKey, 1).length === 0 && clock.monotonic() < deadline)
     await timers.sleep(POLL_INTERVAL, signal)
