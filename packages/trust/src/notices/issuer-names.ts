@@ -31,7 +31,8 @@ export const responseSchema = z.object({ name: z.string().min(1).max(100).nullab
 
 /** Limits the connections that a flood of notices can cause. */
 const REQUEST_RATE = { burst: 8, perSecond: 1 / 60 }
-const RETRY_DELAY: Milliseconds = HOUR
+/** It doubles with each attempt, so that issuers that are gone leave the rate to new ones. */
+const FIRST_RETRY_DELAY: Milliseconds = HOUR
 
 export interface IssuerNamesComponents {
   readonly mesh: Pick<Mesh, 'self' | 'request' | 'handle'>
@@ -56,22 +57,26 @@ export interface IssuerNames extends Startable {
  */
 export function createIssuerNames(components: IssuerNamesComponents): IssuerNames {
   const { mesh, store, ownName, isProject, clock, timers, logger } = components
-  const known = new BoundedMap<NodeId, { readonly askedAt: number; name?: string | null }>(2 * NOTICE_QUOTA)
+  const known = new BoundedMap<
+    NodeId,
+    { readonly retryAt: number; readonly attempts: number; name?: string | null }
+  >(2 * NOTICE_QUOTA)
   const mayRequest = createTokenBucket(clock, REQUEST_RATE)
   const stopping = new AbortController()
   const cleanup: (() => void)[] = []
 
   async function learn(issuer: NodeId): Promise<void> {
     const now = clock.monotonic()
-    const { name, askedAt = Number.NEGATIVE_INFINITY } = known.get(issuer) ?? {}
-    if (issuer === mesh.self || name !== undefined || now < askedAt + RETRY_DELAY) return
+    const { name, retryAt = Number.NEGATIVE_INFINITY, attempts = 0 } = known.get(issuer) ?? {}
+    if (issuer === mesh.self || name !== undefined || now < retryAt) return
     if (!isProject() || !mayRequest()) return
-    known.set(issuer, { askedAt: now })
+    const attempt = { retryAt: now + FIRST_RETRY_DELAY * 2 ** attempts, attempts: attempts + 1 }
+    known.set(issuer, attempt)
     try {
       const { maxResponseBytes } = LIMITS
       const options = { maxResponseBytes, signal: stopping.signal }
       const response = await mesh.request(issuer, NAME_PROTOCOL, new Uint8Array(), options)
-      known.set(issuer, { askedAt: now, ...decode(response, responseSchema, maxResponseBytes) })
+      known.set(issuer, { ...attempt, ...decode(response, responseSchema, maxResponseBytes) })
     } catch (error) {
       logger.debug({ issuer, error: errorText(error) }, 'the issuer of a notice gave no name')
     }
