@@ -56,7 +56,7 @@ import {
 import { DirectConnectionUpgrader } from './reach/direct.ts'
 import type { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { createHolePunching } from './reach/hole-punching.ts'
-import { isSignalingOnly } from './reach/limited-relays.ts'
+import { isLightlyUsed, isSignalingOnly } from './reach/limited-relays.ts'
 import { NamedRelays } from './reach/named-relays.ts'
 import { PathDiagnosis } from './reach/path-diagnosis.ts'
 import { PathTracker } from './reach/path-tracker.ts'
@@ -188,11 +188,18 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
     const { isKnown = () => false, isDormant = () => false } = init
     const peers = new ConnectedPeers({ ...parts, known, isKnown, isDormant })
+    // A node with an announced address may be behind a TCP proxy, through which every inbound peer looks local.
+    const isLocal = (one: Connection): boolean =>
+      isLocalConnection(one) &&
+      (announced.length === 0 || one.direction === 'outbound' || trusted.isNeighbor(`${one.remotePeer}`))
     const lookup = createPeerLookup(dht, { ...parts, trusted })
     limitDhtConnections(dht, peers, parts)
     trackUndialablePeers(dht, parts)
     if (init.network === 'public')
-      hidePrivateDhtAddresses(dht, node, (address) => isPublished(address, announced))
+      hidePrivateDhtAddresses(dht, node, {
+        isPublished: (address) => isPublished(address, announced),
+        isLocal,
+      })
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht, (peer) => peers.get(peer.toString() as NodeId) !== undefined)
     const maintenance = new RecordMaintenance({
@@ -259,7 +266,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       isDeclaredReachable,
       choiceOf: (relay) => relays.choiceOf(relay) ?? (usesRelays(init) ? undefined : 'never'),
     })
-    const needsDirect = (one: Connection): boolean => isSignalingOnly(one) || peers.carriesWork(one)
+    const needsDirect = (one: Connection): boolean => !(isLightlyUsed(one) && peers.isSpare(one))
     const diagnosis = new PathDiagnosis({
       ...parts,
       needsDirect,
@@ -281,9 +288,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
     node.addEventListener('connection:open', ({ detail }) => {
-      // A node with an announced address may be behind a TCP proxy, through which every peer looks local.
-      if (announced.length === 0 && isLocalConnection(detail))
-        trusted.addHost(detail.remotePeer, detail.remoteAddr)
+      if (isLocal(detail)) trusted.addHost(detail.remotePeer, detail.remoteAddr)
       probeSuperseded(detail, parts)
     })
     node.addEventListener('connection:close', ({ detail }) => {

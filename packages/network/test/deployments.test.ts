@@ -1,9 +1,12 @@
 import { type NodeId, systemClock, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import type { Libp2pMesh } from '@askee/network'
+import type { Connection } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it } from 'vitest'
 import { sharePrivateRange } from '../src/reach/addresses.ts'
+import { MAX_LIGHT_CIRCUIT_BYTES } from '../src/reach/defaults.ts'
+import { isLightlyUsed } from '../src/reach/limited-relays.ts'
 import { addressOf, startNode } from './started-nodes.ts'
 
 const KEY = utf8('key')
@@ -34,6 +37,17 @@ describe('a private network without multicast', () => {
     expect((await newcomer.getRecord({ ...record, owner: owner.self }))?.sequence).toBe(1)
   })
 
+  it('NET-9 names the private address of a peer only while that peer is connected', async () => {
+    const project = await startNode({ ...DEFAULTS, minimumPeers: 0 })
+    const gone = await join(project)
+    await gone.stop()
+    await eventually(() => project.peers().length === 0)
+    const newcomer = await join(project)
+    expect(await newcomer.closestPeers(KEY, 20)).toEqual([project.self])
+    expect(listed(project)).toContain(gone.self)
+    expect(await newcomer.addressesOf?.(gone.self)).toEqual([])
+  })
+
   it('SIM-6 keeps a node without an address in the routing table while it is connected', async () => {
     const project = await startNode(DEFAULTS)
     await (await join(project, { listen: [] })).stop()
@@ -62,6 +76,15 @@ describe('a private network without multicast', () => {
 })
 
 describe('nodes behind a relay', () => {
+  it('NET-9 need a direct connection once their circuit has carried much, or if it may carry nothing', () => {
+    const limits = { bytes: 1n << 30n }
+    const circuit = { limits } as Connection
+    expect(isLightlyUsed(circuit)).toBe(true)
+    limits.bytes -= BigInt(MAX_LIGHT_CIRCUIT_BYTES)
+    expect(isLightlyUsed(circuit)).toBe(false)
+    expect(isLightlyUsed({ limits: { bytes: 1n << 17n } } as Connection)).toBe(false)
+  })
+
   async function startHomes(count: number, init = {}) {
     const relay = await startNode({ relayServer: 'on' })
     const homes: Libp2pMesh[] = []

@@ -7,7 +7,6 @@ import { sourceOf } from './inbound-gate.ts'
 import { countsAsActivity } from './protocols.ts'
 
 const CIRCUIT_PROTOCOL_PREFIX = '/libp2p/circuit/relay/'
-const BLOCK_PROTOCOL_PREFIX = '/askee/block/'
 
 /**
  * Why this node needs a peer:
@@ -31,8 +30,6 @@ export interface ConnectedPeer {
   readonly since: number
   /** When the last request in either direction ended, on the monotonic clock. */
   lastActive: number
-  /** Whether either end has requested a block. */
-  transfersBlocks?: boolean
 }
 
 export interface ConnectedPeersComponents {
@@ -98,12 +95,6 @@ export class ConnectedPeers {
     return peer !== undefined && this.roleOf(peer) === 'none'
   }
 
-  /** Whether a connection may carry enough to be worth a direct path, which costs traffic even while it is idle. */
-  carriesWork(connection: Connection): boolean {
-    const peer = this.#peers.get(connection.remotePeer.toString() as NodeId)
-    return peer?.transfersBlocks === true || !this.isSpare(connection)
-  }
-
   /** Whether the peer is connected only through a relay or by WebRTC. */
   isBehindRouter({ id }: ConnectedPeer): boolean {
     return this.#components.libp2p.getConnections(id).every(crossesRouters)
@@ -128,9 +119,7 @@ export class ConnectedPeers {
       if (running === 0) this.#requests.delete(node)
       else this.#requests.set(node, running)
       const peer = this.#peers.get(node)
-      if (peer === undefined) return
-      peer.lastActive = this.#components.clock.monotonic()
-      peer.transfersBlocks ||= protocol.startsWith(BLOCK_PROTOCOL_PREFIX)
+      if (peer !== undefined) peer.lastActive = this.#components.clock.monotonic()
     }
   }
 

@@ -3,7 +3,9 @@
 import type { IdentifyPushComponents } from '@libp2p/identify'
 import type { Connection, Libp2p, PeerId, Startable, StreamHandler } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
+import { peerIdFromMultihash } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import { decode } from 'multiformats/hashes/digest'
 import { isLocalConnection, isRelayed, sharePrivateRange } from '../reach/addresses.ts'
 import { withOverrides } from './components.ts'
 
@@ -67,7 +69,14 @@ export function withSharedReservations<C extends Pick<IdentifyPushComponents, 'c
 }
 
 interface DhtResponse {
-  closer?: { multiaddrs: Uint8Array[] }[]
+  closer?: { id: Uint8Array; multiaddrs: Uint8Array[] }[]
+}
+
+interface DhtAudience {
+  /** Whether anybody may learn an address. */
+  readonly isPublished: AddressFilter
+  /** Whether the other end of a connection is certainly on the local network. */
+  readonly isLocal: (connection: Connection) => boolean
 }
 
 interface DhtInternals {
@@ -75,26 +84,28 @@ interface DhtInternals {
 }
 
 /**
- * Names a peer's private address only to peers in the same private range, and a private relay only to local ones. kad-dht's
- * `peerInfoMapper` cannot do that, because it does not know who asks.
- * @param isPublished whether anybody may learn an address
+ * Names a peer's private addresses only while that peer and the asker are both connected from the local network, so that a laptop
+ * does not carry them into the next one. kad-dht's `peerInfoMapper` cannot do that, because it does not know who asks.
  */
 export function hidePrivateDhtAddresses(
   dht: KadDHT,
   libp2p: Pick<Libp2p, 'getConnections'>,
-  isPublished: AddressFilter,
+  { isPublished, isLocal }: DhtAudience,
 ): void {
   const { rpc } = dht as unknown as DhtInternals
   const handleMessage = rpc.handleMessage.bind(rpc)
   rpc.handleMessage = async (from, message) => {
     const response = await handleMessage(from, message)
     if (response?.closer === undefined) return response
-    const local = libp2p.getConnections(from).filter(isLocalConnection)
-    const mayLearn: AddressFilter = (address) =>
-      isPublished(address) ||
-      local.some(({ remoteAddr }) => isRelayed(address) || sharePrivateRange(address, remoteAddr))
-    for (const peer of response.closer)
+    const asker = libp2p.getConnections(from).filter(isLocal)
+    const isInRange: AddressFilter = (address) =>
+      isRelayed(address) || asker.some(({ remoteAddr }) => sharePrivateRange(address, remoteAddr))
+    for (const peer of response.closer) {
+      const areLocal =
+        asker.length > 0 && libp2p.getConnections(peerIdFromMultihash(decode(peer.id))).some(isLocal)
+      const mayLearn: AddressFilter = (address) => isPublished(address) || (areLocal && isInRange(address))
       peer.multiaddrs = peer.multiaddrs.filter((bytes) => mayLearn(multiaddr(bytes)))
+    }
     response.closer = response.closer.filter(({ multiaddrs }) => multiaddrs.length > 0)
     return response
   }

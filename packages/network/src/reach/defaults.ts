@@ -33,6 +33,8 @@ export const RELAY_DURATION_LIMIT_MS = 12 * HOUR
 export const MIN_WORK_CIRCUIT_BYTES = 16 * MIB
 /** The same for its duration. Standard relays allow two minutes. */
 export const MIN_WORK_CIRCUIT_SECONDS = 600
+/** A circuit to a spare peer becomes a direct connection after this much data. Fragments need hours for that, and a transfer moments. */
+export const MAX_LIGHT_CIRCUIT_BYTES = 512 * KIB
 /** The TCP and STUN port of `askee serve`. It is also assumed for a relay that is known by its secure WebSocket. */
 export const DEFAULT_RELAY_PORT = 4001
 /** Delay before a relay that refused a reservation is asked again. */
