@@ -20,51 +20,75 @@ interface Charge {
   readonly bytes: number
 }
 
-/** Divides a project's space among its volunteers. A fragment replaces only its sender's, or a stranger's if the space is full. */
+const sumOf = (sizes?: ReadonlyMap<string, number>): number =>
+  [...(sizes?.values() ?? [])].reduce((sum, size) => sum + size, 0)
+
+/** Divides a project's space. A volunteer may exceed its share, but loses the excess to others when the space is full. */
 export class ProjectQuota {
   readonly #maxBytes: number
-  readonly #maxPerSender: number
   readonly #charges = new Map<string, Charge>()
   /** Each sender's sizes by key, least recently stored first. */
   readonly #senders = new Map<NodeId, Map<string, number>>()
   #bytes = 0
 
-  constructor(maxBytes: number, maxPerSender: number) {
+  constructor(maxBytes: number) {
     this.#maxBytes = maxBytes
-    this.#maxPerSender = maxPerSender
   }
 
   get bytes(): number {
     return this.#bytes
   }
 
+  keysOf(sender: NodeId): string[] {
+    return [...(this.#senders.get(sender)?.keys() ?? [])]
+  }
+
   /**
    * Returns the keys that must be evicted before a fragment is added.
+   * @param replaced keys that are evicted in any case
    * @throws AskeeError `fragments/full`
    */
-  plan(key: string, { sender, bytes }: Charge, project: FragmentProject): string[] {
-    const evicted: string[] = []
-    let total = this.#bytes + bytes - (this.#charges.get(key)?.bytes ?? 0)
+  plan(
+    key: string,
+    { sender, bytes }: Charge,
+    project: FragmentProject,
+    replaced: readonly string[] = [],
+  ): string[] {
     const share = this.#maxBytes / PROJECT_CAPACITY
-    let used = bytes
-    const own = [...(this.#senders.get(sender) ?? [])].filter(([other]) => other !== key).reverse()
-    for (const [index, [other, size]] of own.entries()) {
-      used += size
-      if (used <= share && index + 1 < this.#maxPerSender) continue
-      evicted.push(other)
-      total -= size
+    const evicted = new Set<string>()
+    let total = this.#bytes + bytes - (this.#charges.get(key)?.bytes ?? 0)
+    const evict = (other: string): void => {
+      if (other === key || evicted.has(other)) return
+      evicted.add(other)
+      total -= this.#charges.get(other)?.bytes ?? 0
     }
+    for (const other of replaced) evict(other)
     if (total > this.#maxBytes && project.knows(sender)) {
-      for (const [other, charge] of this.#charges) {
+      for (const other of this.#evictable(key, { sender, bytes }, project)) {
+        evict(other)
         if (total <= this.#maxBytes) break
-        if (other === key || project.knows(charge.sender)) continue
-        evicted.push(other)
-        total -= charge.bytes
       }
     }
     if (bytes > share || total > this.#maxBytes)
       throw new AskeeError('fragments/full', 'there is no room for more fragments')
-    return evicted
+    return [...evicted]
+  }
+
+  /** Strangers' fragments, and then the excess of the senders that would still use more than this one, largest user first. */
+  *#evictable(key: string, { sender, bytes }: Charge, project: FragmentProject): Generator<string> {
+    for (const [other, charge] of this.#charges) if (!project.knows(charge.sender)) yield other
+    const own = this.#senders.get(sender)
+    const limit = Math.max(this.#maxBytes / PROJECT_CAPACITY, sumOf(own) - (own?.get(key) ?? 0) + bytes)
+    const users = [...this.#senders.values()]
+      .filter((sizes) => sizes !== own)
+      .map((sizes) => ({ sizes, used: sumOf(sizes) }))
+    for (const user of users.sort((a, b) => b.used - a.used)) {
+      for (const [other, size] of user.sizes) {
+        if (user.used <= limit) break
+        user.used -= size
+        yield other
+      }
+    }
   }
 
   add(key: string, charge: Charge): void {

@@ -7,7 +7,7 @@ import { type FragmentProject, MAX_PROJECT_FRAGMENT_BYTES, ProjectQuota } from '
 export class ProjectFragmentStore {
   /** In the order of expiry, because all entries have the same lifetime. */
   readonly #entries = new Map<string, { readonly fragment: Fragment; readonly until: Milliseconds }>()
-  readonly #quota = new ProjectQuota(MAX_PROJECT_FRAGMENT_BYTES, 1)
+  readonly #quota = new ProjectQuota(MAX_PROJECT_FRAGMENT_BYTES)
 
   get count(): number {
     return this.#entries.size
@@ -24,7 +24,8 @@ export class ProjectFragmentStore {
     if ((this.#entries.get(key)?.fragment.at ?? -1) >= fragment.at)
       throw new AskeeError('fragments/stale', 'this node already holds the same or a newer fragment')
     const charge = { sender: fragment.node, bytes: fragment.bytes.byteLength }
-    for (const evicted of [...this.#quota.plan(key, charge, project), key]) this.#drop(evicted)
+    const replaced = this.#quota.keysOf(charge.sender)
+    for (const evicted of [...this.#quota.plan(key, charge, project, replaced), key]) this.#drop(evicted)
     this.#entries.set(key, { fragment, until: now + FRAGMENT_KINDS.core.lifetime })
     this.#quota.add(key, charge)
   }

@@ -84,11 +84,37 @@ describe('a project', () => {
     }
     // The strangers' fragments become the most recent ones.
     for (const { sender } of store.all()) if (!isVolunteer(sender)) keep(sender)
-    for (let i = 0; i < 20; i++) keep('volunteer-greedy', `owner-${i}`)
+    expect(() => {
+      for (let i = 0; i < 30; i++) keep('volunteer-greedy', `owner-${i}`)
+    }).toThrow('no room')
+    // Only the greedy volunteer's excess can make room now.
+    volunteers.push('volunteer-last')
+    keep('volunteer-last')
     expect(volunteers.filter((node) => store.get(keyOf(largest(node))) === undefined)).toEqual([])
     expect(store.all().reduce((sum, one) => sum + sizeOf(one), 0)).toBeLessThanOrEqual(
       MAX_PROJECT_LASTING_BYTES,
     )
+  })
+
+  const fragmentOf = (owner: string, at = 0): LastingFragment => {
+    const bytes = new Uint8Array(MAX_LASTING_FRAGMENT_BYTES)
+    return { owner: owner as NodeId, at, sealed: bytes, bytes }
+  }
+
+  it('PER-8 keeps a volunteer’s own fragment among the replicas that it sends before and after it', () => {
+    const store = new ProjectLastingStore(createTable(), OPEN_PROJECT, new VirtualTime())
+    for (const owner of [...'abcde', 'own', ...'fghij']) store.keep(fragmentOf(owner), 'volunteer' as NodeId)
+    expect(store.all().map(({ fragment }) => fragment.owner)).toContain('own')
+    expect(() => {
+      for (let i = 0; i < 17; i++) store.keep(fragmentOf(`owner-${i}`), 'stranger' as NodeId)
+    }).toThrow('at most 16')
+  })
+
+  it('PER-8 charges a fragment to the restored volunteer instead of its retired node', () => {
+    const store = new ProjectLastingStore(createTable(), OPEN_PROJECT, new VirtualTime())
+    for (const [at, node] of ['retired', 'volunteer-restored', 'stranger', 'volunteer-holder'].entries())
+      store.keep(fragmentOf('own', at), node as NodeId)
+    expect(store.all().map(({ sender }) => sender)).toEqual(['volunteer-restored'])
   })
 
   it('PER-8 keeps lasting fragments across a restart, including those that version 0.5.0 stored', async () => {

@@ -12,8 +12,8 @@ import { type LastingFragment, lastingDhtKey, verifyLastingFragment } from './do
 
 /** An upper bound for what the disk stores with each fragment. */
 const ENTRY_OVERHEAD_BYTES = 160
-/** A volunteer's present fragment, and the withdrawals of codes that it has replaced. */
-const MAX_PER_VOLUNTEER = 4
+/** A known volunteer has no such limit: version 0.5.0 also sends others' fragments, which cannot be told from its own. */
+const MAX_PER_STRANGER = 16
 /** A volunteer publishes after each change, and otherwise at most four times a day. */
 const VOLUNTEER_WRITE_RATE = { burst: 30, perSecond: 1 / 600 }
 /** Shared by the nodes that an open project admits without knowing them. They can write about 600 MB a day. */
@@ -22,7 +22,7 @@ const MAX_WRITERS = 10_000
 
 export interface HeldFragment {
   readonly fragment: LastingFragment
-  /** The node that sent the first version, and whose quota is charged. */
+  /** The node whose quota is charged, usually the sender of the first version. */
   readonly sender: NodeId
   readonly overdueHours: number
 }
@@ -51,7 +51,7 @@ export class ProjectLastingStore {
   readonly #project: FragmentProject
   readonly #clock: Clock
   readonly #entries = new Map<string, HeldFragment>()
-  readonly #quota = new ProjectQuota(MAX_PROJECT_LASTING_BYTES, MAX_PER_VOLUNTEER)
+  readonly #quota = new ProjectQuota(MAX_PROJECT_LASTING_BYTES)
   readonly #writers = new BoundedMap<NodeId, () => boolean>(MAX_WRITERS)
   readonly #mayStrangerWrite: () => boolean
 
@@ -77,10 +77,18 @@ export class ProjectLastingStore {
     return [...this.#entries.values()]
   }
 
-  /** @throws AskeeError `fragments/full`, or the table's error */
+  /** @throws AskeeError `fragments/full`, `fragments/too-many`, or the table's error */
   keep(fragment: LastingFragment, from: NodeId): void {
     const before = this.#entries.get(keyOf(fragment))
-    const entry = { fragment, sender: before?.sender ?? from, overdueHours: 0 }
+    const isKnown = this.#project.knows(from)
+    if (before === undefined && !isKnown && this.#quota.keysOf(from).length >= MAX_PER_STRANGER)
+      throw new AskeeError(
+        'fragments/too-many',
+        `expected at most ${MAX_PER_STRANGER} fragments from one node`,
+      )
+    // The project no longer knows a node that a restore has retired.
+    const staysCharged = before !== undefined && (!isKnown || this.#project.knows(before.sender))
+    const entry = { fragment, sender: staysCharged ? before.sender : from, overdueHours: 0 }
     const charge = { sender: entry.sender, bytes: sizeOf(entry) }
     const evicted = this.#quota.plan(keyOf(fragment), charge, this.#project)
     const isWithdrawal = fragment.sealed === null && before?.fragment.sealed != null
