@@ -195,7 +195,12 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['fragments/keep-lasting/1', STORE_LIMITS, 'a lasting fragment', "no bytes, or the holder's newer one"],
     ['fragments/find-lasting/1', FETCH_LIMITS, 'its address', 'the fragment, or no bytes'],
     ['personality/greet/1', greeting.GREETING_LIMITS, greeting.requestSchema, greeting.responseSchema],
-    ['personality/replace/1', replacement.REPLACEMENT_LIMITS, replacement.replacementSchema, NOTHING],
+    [
+      'personality/replace/1',
+      replacement.REPLACEMENT_LIMITS,
+      replacement.replacementSchema,
+      'no bytes, or `01`',
+    ],
   ],
   backups: [
     ['recovery/objects/1', backups.BACKUP_HOSTING_LIMITS, backups.hostingRequestSchema, 'depends on `do`'],

@@ -257,31 +257,56 @@ describe('a restored personality', () => {
 })
 
 describe('a replaced personality', () => {
-  const claim = (personality: string, node: NodeId) => ({
+  const claim = (personality: string, node: NodeId, since = 3) => ({
     personality: personality as NodeId,
     node,
-    since: 3,
+    since,
   })
 
   it('PER-8 no longer moves the standing, which the new one does', () => {
     const { admission, apply, status } = createProject()
-    expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe(true)
-    admission.identify({ ...claim('p', B), since: 9 }, claim('p', A))
-    admission.replacePersonality({ ...claim('p', B), since: 9 }, claim('thief', B))
+    expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe('voided')
+    admission.identify(claim('p', B, 9), claim('p', A))
+    admission.replacePersonality(claim('p', B, 9), claim('thief', B), claim('p', A))
     expect([apply(B, { personality: 'p', since: 9 }), status(A)]).toEqual(['invitation-full', 'admitted'])
     expect([apply(C, { personality: 'q', since: 9 }), status(A)]).toEqual(['admitted', 'retired'])
   })
 
-  it('PER-8 is taken back from a thief who replaced it first, for good', () => {
-    const { admission, apply, status } = createProject()
+  it.each([
+    ['later', B],
+    ['first', A],
+  ])('PER-8 stays valid beside the new one if the %s of two nodes replaces it', (_, node) => {
+    const { admission, database, apply } = createProject()
     apply(B, RESTORED)
-    admission.replacePersonality(claim('p', B), claim('thief', B))
-    expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe(true)
-    for (const personality of ['p', 'thief']) {
-      expect(admission.replacePersonality(claim(personality, B), claim('again', B))).toBe(false)
-      apply(B, { personality, since: 9 })
-    }
-    expect([status(A), status(B)]).toEqual(['admitted', 'retired'])
+    expect(admission.replacePersonality(claim('p', node), claim('q', node))).toBe('shared')
+    admission.open(database)
+    expect(apply(C, { personality: 'p', since: 4 })).toBe('admitted')
+    expect(apply(node, { personality: 'q', since: 5 })).toBe('admitted')
+  })
+
+  it('PER-8 takes back a standing that a thief has merged with its own', () => {
+    const { admission, apply, decide, status } = createProject()
+    decide(C, 'approved')
+    apply(C)
+    apply(B, RESTORED)
+    apply(B, { personality: C, since: 3 })
+    admission.replacePersonality(claim(C, B), claim('thief', B))
+    admission.replacePersonality(claim('p', A, 4), claim('q', A))
+    expect([A, B].map(status)).toEqual(['admitted', 'retired'])
+    admission.replacePersonality(claim('thief', B, 5), claim('again', B))
+    expect(apply(A, { personality: 'q', since: 6 })).toBe('admitted')
+  })
+
+  it('PER-8 moves the standing again once the project forgets the computer that replaced it', () => {
+    const { admission, database, apply, decide, status } = createProject()
+    admission.replacePersonality(claim('p', A), claim('thief', A))
+    decide(B, 'approved')
+    apply(B, { personality: 'p', since: 4 })
+    decide(A, 'forgotten')
+    expect(admission.replacePersonality(claim('p', A), claim('again', A))).toBe('shared')
+    admission.change(B, { label: 'new' })
+    admission.open(database)
+    expect([apply(B, { personality: 'p', since: 5 }), status(A)]).toEqual(['admitted', 'retired'])
   })
 })
 

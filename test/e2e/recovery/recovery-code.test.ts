@@ -194,7 +194,7 @@ describe('a volunteer of three projects', () => {
     await computers.stop(['careful'])
   })
 
-  it('PER-8 voids a stolen code, and takes its standing back from the thief', async () => {
+  it('PER-8 replaces a stolen code, and takes its standing back from the thief', async () => {
     await a.client.changeVolunteer(fresh.node, { label: 'kitchen' })
     const labeled = () => a.requester.admission.members().find(({ label }) => label === 'kitchen')?.node
     await fresh.mesh.dial(a.mesh.addresses()[0] as string)
@@ -211,6 +211,7 @@ describe('a volunteer of three projects', () => {
     const replaced = await fresh.client.replaceRecoveryCode()
     expect([labeled(), (await fresh.client.personality()).traits]).toEqual([fresh.node, traits])
     expect(replaced.oldCode?.projects ?? []).not.toContain(a.node)
+    expect(replaced.oldCode?.validIn).toEqual([a.node])
     expect([await listSaved(), await listSaved(replaced.code)]).toEqual([undefined, ['a']])
 
     const heir = await computers.start('heir')

@@ -19,13 +19,14 @@ export function createNameOf({ names }: LastingFragmentView): (node: string) => 
 export function CodeWarnings({ fragment }: { fragment: LastingFragmentView }): JSX.Element {
   const { dependsOn, oldCode } = fragment
   const nameOf = createNameOf(fragment)
+  const pending = [...new Set([...(oldCode?.projects ?? []), ...(oldCode?.holders ?? [])])]
+  const validIn = oldCode?.validIn ?? []
   const text = messages.recoveryCode
   return (
     <>
       {dependsOn && <p>{text.dependsOn(`${nameOf(dependsOn.node)} (${dependsOn.host})`)}</p>}
-      {oldCode && (
-        <p>{text.oldCode([...new Set([...oldCode.projects, ...oldCode.holders])].map(nameOf).join(', '))}</p>
-      )}
+      {pending.length > 0 && <p>{text.oldCode(pending.map(nameOf).join(', '))}</p>}
+      {validIn.length > 0 && <p>{text.staysValid(validIn.map(nameOf).join(', '))}</p>}
     </>
   )
 }

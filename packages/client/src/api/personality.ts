@@ -52,7 +52,12 @@ export const lastingFragmentSchema = z.object({
   dependsOn: z.object({ node: z.string(), host: z.string() }).nullable().optional(),
   /** The projects and holders that have not yet confirmed that a replaced code is void. */
   oldCode: z
-    .object({ projects: z.array(z.string()), holders: z.array(z.string()) })
+    .object({
+      projects: z.array(z.string()),
+      holders: z.array(z.string()),
+      /** The projects in which it stays valid, because the standing there has been on several computers. */
+      validIn: z.array(z.string()),
+    })
     .nullable()
     .optional(),
   /** The lasting fragments that this machine stores for peers, on disk. */

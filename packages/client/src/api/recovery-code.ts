@@ -69,7 +69,8 @@ export const recoveryCodeRoutes = {
   }),
   /** @throws AskeeError `personality/fragments-off` */
   replaceRecoveryCode: post('/v1/recovery-code/replace', {
-    summary: 'Returns a new code, and voids all earlier codes and shares; this computer keeps its standing',
+    summary:
+      'Returns a new code, and voids earlier codes and shares, except where `oldCode` lists them as working',
     response: lastingFragmentSchema.extend({ code: z.string() }),
   }),
   /** @throws AskeeError `personality/code`, `keys/share*` */
@@ -81,7 +82,7 @@ export const recoveryCodeRoutes = {
   /** @throws AskeeError as `checkRecovery`, and `personality/no-fragment`, `personality/in-use`, `personality/alive` */
   restoreComputer: post('/v1/recovery-code/restore', {
     summary:
-      'Restores the personality, and rules that allow no more, and opens an invitation of each project; grants no consent',
+      'Restores the personality and rules, and opens an invitation of each project; grants no consent. Rules that allow more apply only with `widenRules`, whose default is true on a computer with no consent and no rules of its own',
     body: restoreSchema,
     response: restoredSchema,
   }),

@@ -1,6 +1,7 @@
 /** Merges the versions of a lasting fragment with each other and with this computer's state. Only a removal drops a project. */
 import { type Digest, digestOf, encode, orUndefined, type Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import { isPostdated } from '@askee/fragments'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
 import {
   decodeRelationshipFragment,
@@ -91,11 +92,22 @@ export function mergeVersions(backup: Backup, versions: readonly PublishedVersio
     // Version 0.5.0 records no removals, but omits the project from its later versions.
     if (removed === undefined && superseded.has(node)) continue
     if (removed === undefined) superseded.add(node)
+    // A time far ahead would prevail over all later changes.
+    const isCredible = (time: number): boolean => !isPostdated(time, at)
+    const orZero = (time: number): number => (isCredible(time) ? time : 0)
     const projects = content.projects.flatMap((project) => {
       const id = orUndefined(() => readSavedProject(project).id)
-      return id === undefined ? [] : { ...project, id, at: project.at ?? consentedAt }
+      return id === undefined ? [] : { ...project, id, at: orZero(project.at ?? consentedAt) }
     })
-    merged = merge(merged, { projects, removed: removed ?? [], rules, rulesAt, relationships })
+    merged = merge(merged, {
+      projects,
+      removed: removed?.filter((removal) => isCredible(removal.at)) ?? [],
+      rules,
+      rulesAt: orZero(rulesAt),
+      relationships: encodeRelationshipFragment(
+        decodeRelationshipFragment(relationships).filter(({ seen }) => isCredible(seen)),
+      ),
+    })
   }
   return merged
 }
@@ -107,7 +119,8 @@ export function mergeLocalState(
   now: Timestamp,
 ): Backup {
   const saved = new Map(backup.projects.map((project) => [project.id, project]))
-  const removed = keepLatest([...backup.removed, ...local.removals((id) => saved.has(id))])
+  const listed = new Set([...saved.keys(), ...local.projects.map(({ id }) => id)])
+  const removed = keepLatest([...backup.removed, ...local.removals((id) => listed.has(id))])
   const removedAt = new Map(removed.map(({ id, at }) => [id, at]))
   const projects = local.projects.map(({ isLive, ...project }) => {
     const before = saved.get(project.id)

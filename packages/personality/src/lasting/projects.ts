@@ -18,12 +18,13 @@ export interface ProjectStores {
 
 export interface LocalProjects {
   readonly projects: readonly (Backup['projects'][number] & { readonly isLive: boolean })[]
-  /** All revoked consents, and the declined invitations of saved projects. */
+  /** The revoked consents that no later one continues, and the declined invitations of saved projects. */
   removals(isSaved: (id: string) => boolean): Backup['removed']
 }
 
-/** The reason in the history of an invitation that was dropped without the user's doing. */
-const CROWDED_OUT = 'too many open invitations'
+export const INVITATION_WITHDRAWN = 'it was withdrawn'
+/** The reasons in the history of an invitation that was refused without the user's doing. */
+const AUTOMATIC_REFUSALS: readonly unknown[] = ['too many open invitations', INVITATION_WITHDRAWN]
 const OPEN_PHASES: readonly ConsentEntry['phase'][] = [
   'invited',
   'reviewed',
@@ -64,12 +65,21 @@ export function listProjects(consents: ConsentRegistry): ConsentEntry[] {
 
 export function readLocalProjects({ consents, invitations }: ProjectStores): LocalProjects {
   const isDeclined = ({ id, phase }: ConsentEntry): boolean =>
-    phase === 'refused' && !consents.history.entries(id).some(({ content }) => content.reason === CROWDED_OUT)
+    phase === 'refused' &&
+    !consents.history.entries(id).some(({ content }) => AUTOMATIC_REFUSALS.includes(content.reason))
   const removals: LocalProjects['removals'] = (isSaved) =>
-    consents.list().flatMap((entry) => {
-      const id = idOf(entry.manifest)
-      const isRemoved = entry.phase === 'revoked' || (isSaved(id) && isDeclined(entry))
-      return isRemoved ? { id, at: Math.max(entry.changed, entry.claims?.notBefore ?? 0) } : []
+    [...Map.groupBy(consents.list(), ({ manifest }) => idOf(manifest))].flatMap(([id, entries]) => {
+      // A new consent revokes the one that it replaces.
+      const kept = entries.flatMap(({ phase, claims }) =>
+        phase !== 'revoked' && claims ? claims.notBefore : [],
+      )
+      const continuedAt = Math.max(-1, ...kept)
+      return entries.flatMap((entry) => {
+        const grantedAt = entry.claims?.notBefore ?? 0
+        const isRemoved =
+          entry.phase === 'revoked' ? grantedAt > continuedAt : isSaved(id) && isDeclined(entry)
+        return isRemoved ? { id, at: Math.max(entry.changed, grantedAt) } : []
+      })
     })
   const projects = listProjects(consents).map(({ id, manifest, signed, terms, restored, claims, live }) => {
     const { permissions, purposes, data } = restored?.terms ?? terms

@@ -42,9 +42,13 @@ const REFRESH_PERIOD: Milliseconds = 24 * HOUR
 const MIN_RETRY_DELAY: Milliseconds = MINUTE
 const MAX_RETRY_DELAY: Milliseconds = 6 * HOUR
 
+const MAX_FORMER_HOLDERS = 32
+
 const stateSchema = z.object({
   enabled: z.boolean(),
   holders: z.array(z.string().transform((id) => id as NodeId)),
+  /** The holders while another computer publishes, which may be a thief's. */
+  formerHolders: z.array(z.string().transform((id) => id as NodeId)).optional(),
   at: z.number().nullable(),
   fingerprint: z.string().nullable(),
   /** All that was published or found, so that it outlasts both the holders' absence and a loss of other files. */
@@ -62,6 +66,7 @@ const UNPUBLISHED = { holders: [], at: null, fingerprint: null }
 const INITIAL: State = {
   enabled: false,
   ...UNPUBLISHED,
+  formerHolders: [],
   seenRules: null,
   unseenUntil: 0,
   withdrawnAt: 0,
@@ -110,7 +115,9 @@ export interface LastingPublisher extends Startable {
     },
     apply: (backup: Backup) => void,
   ): Backup
-  /** Forgets the holders, because the seed has changed. The content stays. */
+  /** The nodes that may have a version, whichever computer has published it. */
+  knownHolders(): NodeId[]
+  /** Starts again after the seed has changed, with only this computer's state: a thief may have written the rest. */
   restart(): void
   /** Runs a change of the seed between two publications. */
   exclusively<T>(change: () => Promise<T>): Promise<T>
@@ -132,6 +139,8 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   const header = (): Header | null | undefined => (state.enabled ? components.header() : null)
   const compose = (backup = state.backup ?? EMPTY_BACKUP): Backup =>
     mergeLocalState(backup, state.seenRules, local(), now())
+
+  const knownHolders = (): NodeId[] => [...new Set([...state.holders, ...(state.formerHolders ?? [])])]
 
   function readState(): State {
     const stored = file.read() ?? INITIAL
@@ -180,7 +189,10 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
       !isPostdated(newest.consentedAt, now())
     const target = interim && !main.isFound && now() < state.unseenUntil ? interim : main
     outcome = { asked: target.asked, isSuperseded }
-    if (isSuperseded) return save(UNPUBLISHED)
+    if (isSuperseded) {
+      const known = new Set([...knownHolders(), ...main.holders, ...(interim?.holders ?? [])])
+      return save({ ...UNPUBLISHED, formerHolders: [...known].slice(0, MAX_FORMER_HOLDERS) })
+    }
 
     // Stored first, because the new version replaces those that were just read.
     const backup = compose(mergeVersions(state.backup ?? EMPTY_BACKUP, versions))
@@ -195,7 +207,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
       })
     const fingerprint = fingerprintOf(head, backup)
     attempt = { ...attempt, fingerprint }
-    save({ holders, at: now(), fingerprint, ...(target === main && { unseenUntil: 0 }) })
+    save({ holders, formerHolders: [], at: now(), fingerprint, ...(target === main && { unseenUntil: 0 }) })
   }
 
   /** Also asks the peers that lacked the protocol, because they may only have been starting. */
@@ -259,7 +271,8 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
       else restart({ ...adopted, unseenUntil: isComplete ? 0 : now() + LASTING_FRAGMENT_LIFETIME })
       return backup
     },
-    restart: () => restart({ backup: compose() }),
+    knownHolders,
+    restart: () => restart({ backup: EMPTY_BACKUP }),
     exclusively: (change) => queue.run(change),
     async start() {
       stopPolling = timers.every(POLL_INTERVAL, poll)

@@ -1,4 +1,5 @@
 /** Voids a replaced recovery code: withdraws its fragment, and tells each project which personality has taken its place. */
+import { isDeepStrictEqual } from 'node:util'
 import {
   AskeeError,
   bytesEqual,
@@ -24,7 +25,7 @@ import { deriveInterimSeed, deriveLastingKeys } from './content.ts'
 import { readSlot } from './slot.ts'
 
 const REPLACE: ProtocolName = '/askee/personality/replace/1'
-export const REPLACEMENT_LIMITS: ProtocolLimits = { ...GREETING_LIMITS, maxResponseBytes: 0 }
+export const REPLACEMENT_LIMITS: ProtocolLimits = { ...GREETING_LIMITS, maxResponseBytes: 1 }
 export const replacementSchema = z.strictObject({
   v: z.literal(1),
   former: announcementField,
@@ -36,13 +37,14 @@ const MIN_RETRY_DELAY: Milliseconds = MINUTE
 const MAX_RETRY_DELAY: Milliseconds = 6 * HOUR
 
 const nodes = z.array(z.string().transform((id) => id as NodeId))
-/** Each replaced seed, with the projects and holders that have not confirmed the replacement. */
+/** Each replaced seed, with the projects and holders that have not confirmed the replacement, and those where it stays valid. */
 const stateSchema = z.array(
   z.object({
     seed: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
     at: z.number(),
     projects: nodes,
     holders: nodes,
+    validIn: nodes,
   }),
 )
 type Replaced = z.output<typeof stateSchema>[number]
@@ -51,13 +53,13 @@ export interface CodeReplacementComponents extends NodeContext {
   readonly mesh: Mesh
   readonly personality: Pick<PersonalityService, 'genesis' | 'verify' | 'recognize'>
   readonly hasLiveConsent: (project: NodeId) => boolean
-  /** Gives this project's standing of `former` to `next`. Returns false if another node keeps it. */
+  /** Gives this project's standing of `former` to `next`. After `shared`, both move it. */
   readonly onReplaced?:
     | ((
         former: PersonalityAnnouncement,
         next: PersonalityAnnouncement,
         previous?: PersonalityAnnouncement,
-      ) => boolean)
+      ) => 'voided' | 'shared' | 'refused')
     | undefined
 }
 
@@ -66,7 +68,7 @@ export interface CodeReplacement extends Startable {
   begin(projects: readonly NodeId[], holders: readonly NodeId[]): void
   /** Contacts all that have not confirmed. This is also repeated in the background. */
   announce(): Promise<void>
-  unconfirmed(): { readonly projects: NodeId[]; readonly holders: NodeId[] }
+  unconfirmed(): Record<'projects' | 'holders' | 'validIn', NodeId[]>
 }
 
 export function createCodeReplacement(components: CodeReplacementComponents): CodeReplacement {
@@ -90,21 +92,24 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   }
 
   function save(next: readonly Replaced[]): void {
-    state = next.filter(({ projects, holders }) => projects.length + holders.length > 0)
+    state = next.filter(
+      ({ projects, holders, validIn }) => projects.length + holders.length + validIn.length > 0,
+    )
     file.write(state)
   }
 
   /** The former announcement is a claim to the standing, so it is sent only under a consent. */
-  async function tell(project: NodeId, { seed, at }: Replaced): Promise<boolean> {
-    if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`)) return false
+  async function tell(project: NodeId, { seed, at }: Replaced): Promise<'voided' | 'shared' | undefined> {
+    if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`))
+      return undefined
     const sign = (from: Uint8Array): Uint8Array =>
       signAnnouncement({ ...personality.genesis(), seed: from }, mesh.self, project, Math.floor(clock.now()))
     const request = encode({ v: 1, former: sign(seed), next: sign(personality.genesis().seed) })
-    return mesh.request(project, REPLACE, request, { maxResponseBytes: 0, signal }).then(
-      () => true,
+    return mesh.request(project, REPLACE, request, { maxResponseBytes: 1, signal }).then(
+      (response) => (response.byteLength === 0 ? 'voided' : 'shared'),
       (error: unknown) => {
         logger.info({ project, error: errorText(error) }, 'a project has not replaced the recovery code')
-        return false
+        return undefined
       },
     )
   }
@@ -125,7 +130,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
     const [main, interim] = await Promise.all([read(seed), read(deriveInterimSeed(seed))])
     const reached = await main.replace(null)
     if (interim.versions.length > 0) await interim.replace(null)
-    return holders.filter((node) => !reached.includes(node))
+    return [...new Set([...holders, ...main.holders])].filter((node) => !reached.includes(node))
   }
 
   async function announce(isForUser: boolean): Promise<void> {
@@ -133,8 +138,9 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
       const told = await Promise.all(replaced.projects.map((project) => tell(project, replaced)))
       const projects = replaced.projects.filter((_, i) => !told[i])
       const holders = await withdraw(replaced, isForUser)
-      if (projects.length < replaced.projects.length || holders.length < replaced.holders.length)
-        save(state.map((one) => (one === replaced ? { ...one, projects, holders } : one)))
+      const validIn = [...replaced.validIn, ...replaced.projects.filter((_, i) => told[i] === 'shared')]
+      const next = { ...replaced, projects, holders, validIn }
+      if (!isDeepStrictEqual(next, replaced)) save(state.map((one) => (one === replaced ? next : one)))
     }
   }
 
@@ -143,7 +149,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
       const { seed } = personality.genesis()
       save([
         ...state.filter(isVoid),
-        { seed, at: clock.now(), projects: [...projects], holders: [...holders] },
+        { seed, at: clock.now(), projects: [...projects], holders: [...holders], validIn: [] },
       ])
     },
     announce() {
@@ -151,10 +157,10 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
       return queue.run(() => announce(true))
     },
     unconfirmed() {
-      const list = (kind: 'projects' | 'holders') => [
+      const list = (kind: 'projects' | 'holders' | 'validIn') => [
         ...new Set(state.filter(isVoid).flatMap((one) => one[kind])),
       ]
-      return { projects: list('projects'), holders: list('holders') }
+      return { projects: list('projects'), holders: list('holders'), validIn: list('validIn') }
     },
     async start() {
       subscriptions = [
@@ -164,13 +170,14 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
           const [next] = personality.verify(request.next)
           if (former.node !== from || next.node !== from)
             throw new AskeeError('personality/foreign', `${from} sent the announcement of another node`)
-          if (components.onReplaced?.(former, next, previous) !== true)
+          const outcome = components.onReplaced?.(former, next, previous) ?? 'refused'
+          if (outcome === 'refused')
             throw new AskeeError(
               'personality/not-replaced',
               'another computer has the standing of this personality',
             )
           for (const announced of [former, next]) personality.recognize(announced)
-          return new Uint8Array(0)
+          return outcome === 'shared' ? Uint8Array.of(1) : new Uint8Array(0)
         }),
         timers.every(POLL_INTERVAL, () => {
           queue

@@ -40,6 +40,8 @@ import { type CodeReplacementComponents, createCodeReplacement } from './replace
 import { listWiderRules } from './rules.ts'
 import { type FoundFragment, findLastingFragment } from './search.ts'
 
+export { INVITATION_WITHDRAWN } from './projects.ts'
+
 export interface RecoveryCodeComponents
   extends NodeContext,
     ProjectStores,
@@ -67,7 +69,7 @@ export interface RecoveryCodeService extends Startable {
   enable(): void
   /** Publishes the lasting fragment, and returns the code that finds it. All codes of a personality stay valid. */
   createCode(): Promise<string>
-  /** Like `createCode`, after replacing the personality, which voids all earlier codes and shares. */
+  /** Like `createCode`, after replacing the personality. `view().oldCode` lists where earlier codes and shares still work. */
   replaceCode(): Promise<string>
   check(secret: RecoverySecretRequest, signal: AbortSignal): Promise<RecoverableView>
   restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoredView>
@@ -170,7 +172,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
       shortage: explainShortage({ holders, wanted, obstacle, asked, hasPeers: mesh.peers().length > 0 }),
       names,
       dependsOn: enabled ? findSoleEntry(addresses) : null,
-      oldCode: unconfirmed.projects.length + unconfirmed.holders.length > 0 ? unconfirmed : null,
+      oldCode: Object.values(unconfirmed).flat().length > 0 ? unconfirmed : null,
       others: { ...holder.holds(), maxBytes: ownSpace + (project.admits() ? MAX_PROJECT_LASTING_BYTES : 0) },
     }
   }
@@ -237,12 +239,12 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     createCode,
     async replaceCode() {
       assertOn()
-      // Copies that only the old code finds are merged first.
-      await publisher.publish()
       await publisher.exclusively(async () => {
         const granted = consents.list().flatMap(({ claims, manifest }) => (claims ? manifest.requester : []))
         const saved = publisher.backup().projects.map((one) => readSavedProject(one).requester)
-        replacement.begin([...new Set([...granted, ...saved])], publisher.view().holders)
+        const projects = listProjects(consents).map(({ manifest }) => manifest.requester)
+        const holders = new Set([...publisher.knownHolders(), ...projects])
+        replacement.begin([...new Set([...granted, ...saved])], [...holders])
         await personality.replaceSeed()
         publisher.restart()
       })

@@ -9,6 +9,8 @@ export interface Slot {
   readonly isFound: boolean
   /** The readable versions since the last withdrawal, newest first. */
   readonly versions: readonly PublishedVersion[]
+  /** The nodes that have a version other than a withdrawal. */
+  readonly holders: readonly NodeId[]
   readonly asked: readonly NodeId[]
   /** Stores a new version, or a withdrawal, at the closest nodes and wherever a version was. Returns its holders. */
   replace(content: LastingContentDraft | null): Promise<NodeId[]>
@@ -36,6 +38,7 @@ export async function readSlot({ owner, seal, open }: LastingKeys, options: Slot
       const content = at > withdrawnAt && orUndefined(() => sealed && open(sealed))
       return content ? { at, content } : []
     }),
+    holders: found.flatMap(({ holder, sealed }) => (sealed === null ? [] : holder)),
     asked: [...new Set([...preferred, ...candidates])],
     async replace(content) {
       const at = Math.max(Math.floor(now()), (valid[0]?.at ?? 0) + 1)

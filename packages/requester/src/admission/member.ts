@@ -19,10 +19,10 @@ export interface MemberRecord {
   /** The digest of the root that certified the node, and when its certificate expires. */
   readonly fleet?: { readonly root: Digest; readonly until: Timestamp } | undefined
   readonly personality?: { readonly id: NodeId; readonly since: Timestamp } | undefined
-  /** The personalities that no longer move this standing, each with the node that replaced it. */
-  readonly replaced?: readonly { readonly id: NodeId; readonly by: NodeId }[] | undefined
-  /** The nodes that have had this standing, in the order in which they first got it. */
-  readonly seniority?: readonly NodeId[] | undefined
+  /** Further personalities that move this standing. */
+  readonly aliases?: readonly NodeId[] | undefined
+  /** The personalities that no longer move this standing. */
+  readonly replaced?: readonly NodeId[] | undefined
   /** The site whose record applies instead of this one. A site's record names itself. */
   readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */
@@ -43,6 +43,10 @@ export function imposedStatus(
   return record?.decision === 'approved' ? 'admitted' : record?.decision
 }
 
+export function personalitiesOf({ personality, aliases = [] }: MemberRecord): readonly NodeId[] {
+  return personality ? [personality.id, ...aliases] : aliases
+}
+
 /** The id of the invitation in which the node takes a place. */
 export function placeOf(record: MemberRecord | undefined): string | undefined {
   return record?.isForgotten ? undefined : record?.invitation
@@ -54,7 +58,11 @@ export function applyDecision(
   decision: Exclude<MemberChange['decision'], undefined>,
   invitations: number,
 ): MemberRecord {
-  if (decision === 'forgotten') return { ...record, isForgotten: true, removedAfter: invitations }
+  if (decision === 'forgotten') {
+    // This is the way back for an owner whose stolen computer has replaced the recovery code.
+    const revived = record.replaced && { aliases: [...(record.aliases ?? []), ...record.replaced] }
+    return { ...record, ...revived, replaced: undefined, isForgotten: true, removedAfter: invitations }
+  }
   const stack = [...(record.earlier ?? []), ...(record.decision === undefined ? [] : [record.decision])]
   if (decision === null) {
     const rest = record.isForgotten ? stack : stack.slice(0, -1)

@@ -27,6 +27,7 @@ import type {
   MoveHandler,
   PersonalityClaim,
   PrivateInvitation,
+  ReplacementOutcome,
   Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
@@ -249,11 +250,13 @@ export class AdmissionRegistry implements Admission {
     this.#listeners.emit(claim.node)
   }
 
-  replacePersonality(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): boolean {
-    const retired = this.#mover.reclaim(former) ?? this.#mover.move(former, previous)
-    const isReplaced = this.#mover.replace(former, next, previous)
-    if (retired !== undefined) for (const node of [retired, former.node]) this.#listeners.emit(node)
-    return isReplaced
+  replacePersonality(
+    former: PersonalityClaim,
+    next: PersonalityClaim,
+    previous?: PersonalityClaim,
+  ): ReplacementOutcome {
+    this.identify(former, previous)
+    return this.#mover.replace(former, next, previous)
   }
 
   setMoveHandler(handler: MoveHandler): void {

@@ -1,7 +1,7 @@
 import type { Clock, NodeId } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import type { MoveHandler, PersonalityClaim } from '../api.ts'
-import { type MemberRecord, mergeMembers, subtractTotals } from './member.ts'
+import type { MoveHandler, PersonalityClaim, ReplacementOutcome } from '../api.ts'
+import { type MemberRecord, mergeMembers, personalitiesOf, subtractTotals } from './member.ts'
 import type { AdmissionStore } from './store.ts'
 
 /** How many retired nodes one standing can leave behind. A move back adds none. */
@@ -17,11 +17,6 @@ interface StandingMoverComponents {
   readonly recordOf: (node: NodeId) => MemberRecord
 }
 
-/** Version 0.5.0 did not record the order. */
-function seniorityOf(node: NodeId, { seniority, predecessors = [] }: MemberRecord): readonly NodeId[] {
-  return seniority ?? [...predecessors, node]
-}
-
 /** Tracks which node has each personality's standing, and moves it when the personality is restored on another node. */
 export class StandingMover {
   readonly #components: StandingMoverComponents
@@ -35,55 +30,13 @@ export class StandingMover {
   /** Moves the standing to the claim's node, if the claim is the newest. Returns the node that was retired, if any. */
   move(claim: PersonalityClaim, previous?: PersonalityClaim): NodeId | undefined {
     const { clock, recordOf } = this.#components
-    const last = this.#storedClaim(claim.personality) ?? previous
+    const store = this.#components.store()
+    const last = this.#lastClaim(claim.personality, previous)
     const latest = clock.now() + MAX_CLOCK_SKEW
     if (last === undefined || last.node === claim.node || claim.since > latest) return undefined
     // A claim that was stored under a wrong clock must not hold the standing for years.
     if (claim.since <= last.since && last.since <= latest) return undefined
-    if (recordOf(last.node).replaced?.some(({ id }) => id === claim.personality)) return undefined
-    return this.#transfer(last.node, claim)
-  }
-
-  /** Moves the standing back to a retired node, if only nodes that got it later have used or replaced the claim's personality. */
-  reclaim(claim: PersonalityClaim): NodeId | undefined {
-    const { recordOf } = this.#components
-    let node = claim.node
-    for (let moves = 0; moves <= MAX_MOVES; moves++) node = recordOf(node).successor ?? node
-    const holder = recordOf(node)
-    const order = seniorityOf(node, holder)
-    const isLater = (other: NodeId): boolean => order.indexOf(other) > order.indexOf(claim.node)
-    const user =
-      holder.personality?.id === claim.personality
-        ? node
-        : holder.replaced?.find(({ id }) => id === claim.personality)?.by
-    if (node === claim.node || user === undefined || !isLater(user)) return undefined
-    return this.#transfer(node, claim, ({ by }) => !isLater(by))
-  }
-
-  /** Binds the standing of `former` to `next`. Returns false if another node has either personality. */
-  replace(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): boolean {
-    const { node } = former
-    const record = this.#components.recordOf(node)
-    const { replaced = [] } = record
-    if (record.site || replaced.some(({ id }) => id === former.personality)) return true
-    const last = this.#storedClaim(former.personality) ?? previous
-    if (record.successor || (this.#storedClaim(next.personality)?.node ?? node) !== node) return false
-    if (last === undefined) return true
-    if (last.node !== node || replaced.length >= MAX_REPLACEMENTS) return false
-    const personality = { id: next.personality, since: next.since }
-    const changed = { personality, replaced: [...replaced, { id: former.personality, by: node }] }
-    this.#components.store().write(['member', node, { ...record, ...changed }])
-    return true
-  }
-
-  /** @param staysReplaced which of the standing's replaced personalities remain void; default: all */
-  #transfer(
-    holder: NodeId,
-    claim: PersonalityClaim,
-    staysReplaced: (replacement: { readonly by: NodeId }) => boolean = () => true,
-  ): NodeId | undefined {
-    const { recordOf } = this.#components
-    const store = this.#components.store()
+    const holder = last.node
     const [from, to] = [recordOf(holder), recordOf(claim.node)]
     const isReturn = from.predecessors?.includes(claim.node) === true
     if (from.successor !== undefined || (to.successor !== undefined && !isReturn)) return undefined
@@ -98,16 +51,46 @@ export class StandingMover {
       successor: claim.node,
       earned: subtractTotals(totals, from.inherited),
     }
+    // Otherwise a thief could put the standing out of its owner's reach, by merging it with another.
+    const aliases = new Set([...personalitiesOf(from), ...(to.predecessors ? personalitiesOf(to) : [])])
+    aliases.delete(claim.personality)
     store.writeMove(holder, retired, claim.node, {
       ...mergeMembers(from, to),
       personality: { id: claim.personality, since: claim.since },
       predecessors,
-      seniority: [...new Set([...seniorityOf(holder, from), claim.node])],
-      replaced: from.replaced?.filter(staysReplaced),
+      aliases: aliases.size > 0 ? [...aliases] : undefined,
+      replaced: from.replaced,
       // Version 0.4.0 did not record what a retired node had earned.
       inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
     })
     return holder
+  }
+
+  /**
+   * Lets `next` move the standing of `former`, and voids `former` if no other node can be its owner. Once a standing has moved,
+   * the owner and a thief look alike: either may have come to this project first.
+   */
+  replace(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): ReplacementOutcome {
+    const { node } = former
+    const store = this.#components.store()
+    const record = this.#components.recordOf(node)
+    const { replaced = [], aliases = [] } = record
+    const last = this.#lastClaim(former.personality, previous)
+    if (record.site || last === undefined) return 'voided'
+    if (last.node !== node && replaced.includes(former.personality)) return 'voided'
+    const nextNode = this.#storedClaim(next.personality)?.node
+    if (record.successor || last.node !== node || (nextNode ?? node) !== node) return 'refused'
+    const isShared = record.predecessors !== undefined || aliases.length > 0
+    if (isShared && nextNode === node) return 'shared'
+    if (replaced.length + aliases.length >= MAX_REPLACEMENTS) return 'refused'
+    const changed = isShared
+      ? { aliases: [...aliases, next.personality] }
+      : {
+          personality: { id: next.personality, since: next.since },
+          replaced: [...replaced, former.personality],
+        }
+    store.write(['member', node, { ...record, ...changed }])
+    return isShared ? 'shared' : 'voided'
   }
 
   /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */
@@ -123,9 +106,19 @@ export class StandingMover {
     this.#components.store().write(['member', node, { ...record, personality: { id, since } }])
   }
 
+  /** @param previous the personality's last greeting, which counts only if its node has not replaced it since */
+  #lastClaim(personality: NodeId, previous?: PersonalityClaim): PersonalityClaim | undefined {
+    const isVoid = previous && this.#components.recordOf(previous.node).replaced?.includes(personality)
+    return this.#storedClaim(personality) ?? (isVoid ? undefined : previous)
+  }
+
   #storedClaim(personality: NodeId): PersonalityClaim | undefined {
-    const node = this.#components.store().personalities.get(personality)
-    const stored = node && this.#components.recordOf(node).personality
-    return node && stored?.id === personality ? { personality, node, since: stored.since } : undefined
+    const { aliases, personalities } = this.#components.store()
+    for (const node of [aliases.get(personality), personalities.get(personality)]) {
+      const record = node && this.#components.recordOf(node)
+      if (node && record?.personality && personalitiesOf(record).includes(personality))
+        return { personality, node, since: record.personality.since }
+    }
+    return undefined
   }
 }

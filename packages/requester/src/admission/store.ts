@@ -24,6 +24,8 @@ export class AdmissionStore {
   readonly invitations = new Map<Digest, InvitationRecord>()
   /** The node that each personality was last seen on. Its record may name another personality by now. */
   readonly personalities = new Map<NodeId, NodeId>()
+  /** The same for aliases. They come first, because a node may have joined with a personality while that was void. */
+  readonly aliases = new Map<NodeId, NodeId>()
   readonly #database: Database
 
   constructor(database: Database) {
@@ -112,5 +114,6 @@ export class AdmissionStore {
     else if (kind === 'member') this.members.set(key, value)
     else this.invitations.set(key, value)
     if (kind === 'member' && value.personality) this.personalities.set(value.personality.id, key)
+    if (kind === 'member') for (const alias of value.aliases ?? []) this.aliases.set(alias, key)
   }
 }

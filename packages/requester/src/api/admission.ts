@@ -94,12 +94,12 @@ export interface Admission {
    * node until the new one has applied.
    */
   recordGreeting(claim: PersonalityClaim, previous: PersonalityClaim): void
-  /**
-   * Binds a node's standing to a new personality, after which the former one no longer moves it. The node first takes the standing
-   * back from any node that got it later, so that a thief cannot lock the owner out by replacing the personality first.
-   * @returns false if another node keeps the standing
-   */
-  replacePersonality(former: PersonalityClaim, next: PersonalityClaim, previous?: PersonalityClaim): boolean
+  /** Moves the standing of `former` to its node, as `identify` does, and lets `next` move it from then on. */
+  replacePersonality(
+    former: PersonalityClaim,
+    next: PersonalityClaim,
+    previous?: PersonalityClaim,
+  ): ReplacementOutcome
   setMoveHandler(handler: MoveHandler): void
   /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void
@@ -114,3 +114,6 @@ export interface Admission {
   /** Calls the listener after each stored change, with the node that it concerns, or undefined if it concerns all or none. */
   onChange(listener: (node: NodeId | undefined) => void): () => void
 }
+
+/** `shared`: both personalities move the standing, because it has been on several nodes. `refused`: only the former does. */
+export type ReplacementOutcome = 'voided' | 'shared' | 'refused'

@@ -11,6 +11,7 @@ import { flattenLimits } from '@askee/consent/terms'
 import { AskeeError, type Clock, errorCode, type Milliseconds } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import { type DomainDiscovery, type InvitationService, refuseInvitation } from '@askee/discovery'
+import { INVITATION_WITHDRAWN } from '@askee/personality/lasting'
 import { toConsentView } from '../../http/views.ts'
 
 /** How long an expired consent without renewals is listed. One with renewals is listed until the user decides. */
@@ -151,7 +152,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         if (textDigest !== undefined) return await agree(invitation.id, textDigest)
       } catch (error) {
         // A withdrawn invitation must not wait for the user's answer.
-        if (errorCode(error) === 'invitation/unknown') consents.refuse(invitation.id, 'it was withdrawn')
+        if (errorCode(error) === 'invitation/unknown') consents.refuse(invitation.id, INVITATION_WITHDRAWN)
         // The new invitation shares no purpose or kind of work with the consent.
         if (errorCode(error) !== 'consent/limits') throw error
       }

@@ -46,7 +46,7 @@ export function createRecoveryCodeCommand(): Command {
   return createClientCommand('code')
     .description('show the recovery code, which brings your projects and rules to a new computer')
     .argument('[file]', 'save the code in this new file instead')
-    .option('--replace', 'make a new code, and void all earlier codes and shares, as after a theft')
+    .option('--replace', 'make a new code in place of all earlier codes and shares, as after a theft')
     .action(async (file: string | undefined, options: ClientOptions & { replace?: boolean }) => {
       const client = createClient(options)
       if (options.replace && file !== undefined && existsSync(file))
@@ -58,7 +58,7 @@ export function createRecoveryCodeCommand(): Command {
       printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
       if (options.replace)
         printWrapped(
-          'This code replaces all earlier codes and shares. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
+          'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
         )
       for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printWrapped(note)
       printWrapped(

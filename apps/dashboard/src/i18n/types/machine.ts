@@ -33,6 +33,7 @@ export type MachineMessages = MessagesOf<typeof english, {
     stored: (values: { holders: number; when: string | number }) => string
     dependsOn: (machine: string | number) => string
     oldCode: (computers: string | number) => string
+    staysValid: (computers: string | number) => string
   }
   node: {
     stored: (fragments: number) => string
