@@ -1,6 +1,6 @@
 /**
- * `npx node test/bench/crowd-versions.ts [--volunteers N] [RELEASE…]`: runs the crowd of M-24 against this requester and then against
- * released ones, and prints the times of the start and the requester's costs. The volunteers always run this checkout's code.
+ * `npx node test/bench/crowd-versions.ts [--volunteers N] VERSION…`: runs the crowd of M-24 against each requester in turn, such as
+ * `current 0.5.0`, and prints the times of the start and the requester's costs. The volunteers always run this checkout's code.
  */
 import { parseArgs } from 'node:util'
 import { buildReleasedVersion, RECENT_RELEASES } from '../fixtures/released.ts'
@@ -8,10 +8,10 @@ import { CrowdRun } from './crowd-run.ts'
 import { formatMarkdownTable } from './documentation.ts'
 
 const TASK_SECONDS = 60
-const STEADY_SECONDS = 120
+const STEADY_SECONDS = 90
 /** Enough for ten minutes, with two replicas of each. */
 const TASKS_PER_VOLUNTEER = 5
-const CURRENT = 'this version'
+const CURRENT = 'current'
 
 const { values, positionals } = parseArgs({
   options: { volunteers: { type: 'string', default: '1000' } },
@@ -28,7 +28,7 @@ function buildCommand(release: string): { command?: string } {
 }
 
 const rows = [['requester', 'all have joined', 'then all have a task', 'busy', 'CPU', 'peak memory']]
-for (const release of [CURRENT, ...positionals]) {
+for (const release of positionals) {
   const init = { count, kind: 'light', path: 'direct', taskSeconds: TASK_SECONDS } as const
   const run = new CrowdRun({ ...init, ...buildCommand(release) }, console.error)
   const time = async (action: () => Promise<unknown>): Promise<string> => {
@@ -54,3 +54,5 @@ for (const release of [CURRENT, ...positionals]) {
   }
 }
 console.log(formatMarkdownTable(rows))
+// The commands of the unfinished jobs would wait for their agents for minutes.
+process.exit()

@@ -2,7 +2,7 @@ import { type Mesh, type NodeId, sha256 } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_PROTOCOL, DHT_REPLICATION_FACTOR, DHT_STEP_TIMEOUT_MS, DHT_TIMEOUT_MS } from './defaults.ts'
+import { DHT_REPLICATION_FACTOR, DHT_STEP_TIMEOUT_MS, DHT_TIMEOUT_MS } from './defaults.ts'
 import { withDialDeadline } from './dial-deadline.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
@@ -127,15 +127,9 @@ async function connectByRelay(components: Components, peer: PeerId, signal: Abor
   )
 }
 
-/**
- * Keeps the peers that nobody can dial directly in the routing table exactly while they are connected. kad-dht admits no peer without an
- * address, and would let a relay list volunteers who left long ago.
- */
-export function trackUndialablePeers(dht: KadDHT, { libp2p }: MeshParts<'libp2p'>): void {
+/** Removes a peer without a direct address from the routing table when it disconnects. A relay would list volunteers who left long ago. */
+export function dropDepartedPeers(dht: KadDHT, { libp2p }: MeshParts<'libp2p'>): void {
   const table = getRoutingTable(dht)
-  libp2p.addEventListener('peer:identify', ({ detail: { peerId, listenAddrs, protocols } }) => {
-    if (listenAddrs.length === 0 && protocols.includes(DHT_PROTOCOL)) table.add(peerId).catch(() => undefined)
-  })
   const forget = async (peer: PeerId): Promise<void> => {
     const { direct } = await readAddresses(libp2p, peer)
     if (direct.length === 0 && libp2p.getConnections(peer).length === 0) await table.remove(peer)

@@ -7,7 +7,7 @@ import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, testRelay
 import { BlockFetcher } from './blocks/fetching.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { createPeerLookup, trackUndialablePeers } from './closest-peers.ts'
+import { createPeerLookup, dropDepartedPeers } from './closest-peers.ts'
 import { monitorConnections, probeConnection, probeSuperseded } from './connection-monitor.ts'
 import { ConnectedPeers } from './connections/connected-peers.ts'
 import { FullPeers } from './connections/full-peers.ts'
@@ -194,7 +194,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       (announced.length === 0 || one.direction === 'outbound' || trusted.isNeighbor(`${one.remotePeer}`))
     const lookup = createPeerLookup(dht, { ...parts, trusted })
     limitDhtConnections(dht, peers, parts)
-    trackUndialablePeers(dht, parts)
+    dropDepartedPeers(dht, parts)
     if (init.network === 'public')
       hidePrivateDhtAddresses(dht, node, {
         isPublished: (address) => isPublished(address, announced),

@@ -13,6 +13,13 @@ const KEY = utf8('key')
 /** An agent's defaults, except that nothing leaves loopback. */
 const DEFAULTS = { network: 'public', autonat: 'off' } as const
 
+const createRecord = () => ({
+  namespace: 'test',
+  name: 'a',
+  value: KEY,
+  sequence: 1,
+  expires: systemClock.now() + 1e6,
+})
 const idsOf = (nodes: readonly Libp2pMesh[]): NodeId[] => nodes.map(({ self }) => self).sort()
 const listed = (node: Libp2pMesh): NodeId[] => node.closestKnown(KEY, 20).sort()
 
@@ -27,7 +34,7 @@ describe('a private network without multicast', () => {
   it('SIM-6 has a DHT, in which a new node finds the others and their records', async () => {
     const project = await startNode({ ...DEFAULTS, minimumPeers: 0 })
     const [owner, other] = [await join(project), await join(project)]
-    const record = { namespace: 'test', name: 'a', value: KEY, sequence: 1, expires: systemClock.now() + 1e6 }
+    const record = createRecord()
     await owner.putRecord(record, { quorum: 1 })
     const newcomer = await join(project)
     await expect
@@ -48,10 +55,17 @@ describe('a private network without multicast', () => {
     expect(await newcomer.addressesOf?.(gone.self)).toEqual([])
   })
 
-  it('SIM-6 keeps a node without an address in the routing table while it is connected', async () => {
+  it('SIM-6 lets nodes without an address, as behind a forwarded port, find each other’s records', async () => {
     const project = await startNode(DEFAULTS)
-    await (await join(project, { listen: [] })).stop()
-    await expect.poll(() => listed(project)).toEqual([])
+    const [owner, reader] = [
+      await startNode({ ...DEFAULTS, listen: [] }),
+      await startNode({ ...DEFAULTS, listen: [] }),
+    ]
+    for (const node of [owner, reader]) await node.dial(addressOf(project))
+    await eventually(() => listed(owner).length + listed(reader).length === 2)
+    await owner.putRecord(createRecord(), { quorum: 1 })
+    await owner.stop()
+    expect((await reader.getRecord({ ...createRecord(), owner: owner.self }))?.sequence).toBe(1)
   })
 
   it('NET-9 a node with an announced address takes no private address from an inbound peer', async () => {

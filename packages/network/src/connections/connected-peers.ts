@@ -2,7 +2,7 @@ import type { Clock, NodeId } from '@askee/core'
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
 import { DHT_PROTOCOL } from '../defaults.ts'
 import { type PeerEvictionTracker, peerDatastoreKey } from '../peer-eviction.ts'
-import { crossesRouters, getRelayPeerId } from '../reach/addresses.ts'
+import { crossesRouters, getRelayPeerId, isRelayed } from '../reach/addresses.ts'
 import { sourceOf } from './inbound-gate.ts'
 import { countsAsActivity } from './protocols.ts'
 
@@ -30,6 +30,8 @@ export interface ConnectedPeer {
   readonly since: number
   /** When the last request in either direction ended, on the monotonic clock. */
   lastActive: number
+  /** Whether the peer has identified itself with no address, or only with relayed ones. */
+  isUndialable?: boolean
 }
 
 export interface ConnectedPeersComponents {
@@ -55,6 +57,10 @@ export class ConnectedPeers {
     libp2p.addEventListener('peer:disconnect', ({ detail }) => {
       this.#peers.delete(detail.toString() as NodeId)
       known.setConnected(peerDatastoreKey(detail), false)
+    })
+    libp2p.addEventListener('peer:identify', ({ detail: { peerId, listenAddrs } }) => {
+      const peer = this.#peers.get(peerId.toString() as NodeId)
+      if (peer !== undefined) peer.isUndialable = listenAddrs.every(isRelayed)
     })
     libp2p.addEventListener('self:peer:update', () => {
       this.#relays = new Set(libp2p.getMultiaddrs().flatMap((address) => getRelayPeerId(address) ?? []))

@@ -1,6 +1,6 @@
 import { AskeeError, type NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
-import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
+import { type KadDHT, MessageType, type QueryEvent } from '@libp2p/kad-dht'
 import type { ConnectedPeers } from '../connections/connected-peers.ts'
 import {
   CROWDED_SPARE_PEERS,
@@ -18,7 +18,11 @@ interface DhtInternals {
   readonly routingTable?: { add(peer: PeerId, options?: unknown): Promise<void> }
   readonly routingTableRefresh?: { refreshTable(): void }
   readonly network?: {
-    sendRequest(to: PeerId, message: unknown, options: { signal?: AbortSignal }): AsyncGenerator<QueryEvent>
+    sendRequest(
+      to: PeerId,
+      message: { type: MessageType },
+      options: { signal?: AbortSignal },
+    ): AsyncGenerator<QueryEvent>
   }
 }
 
@@ -29,6 +33,8 @@ interface DhtInternals {
  * - The table is not refreshed by up to 16 concurrent lookups every five minutes. The hourly lookup of this node's id remains.
  * - Lookups dial a few peers at a time. On a crowded node, they also wait for the trimmer to close those connections.
  * - Peers behind a relay are queried only over a direct connection. libp2p would open a circuit for each message, and then refuse to use it.
+ * - A crowded node asks no peer for a record that has dialed in from behind a router. Owners cannot store their records there, and a
+ *   requester looks up several for each volunteer.
  * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
 export function limitDhtConnections(
@@ -77,6 +83,9 @@ export function limitDhtConnections(
     }
   }
   network.sendRequest = async function* (to, message, options) {
+    const peer = peers.get(to.toString() as NodeId)
+    const isLeaf = peer?.isUndialable === true && peer.direction === 'inbound'
+    if (isLeaf && message.type === MessageType.GET_VALUE && peers.size > CROWDED_SPARE_PEERS) return
     if (isConnected(to)) return yield* send(to, message, options)
     if (libp2p.getConnections(to).length > 0) return
     const { direct, relayed } = await readAddresses(libp2p, to)

@@ -115,7 +115,6 @@ export async function sendFindNode(
 interface DhtTable {
   /** Returns the closest peers in the routing table. @param key the SHA-256 of the lookup key */
   closestPeers(key: Uint8Array, options: { count: number }): PeerId[]
-  add(peer: PeerId): Promise<void>
   remove(peer: PeerId): Promise<void>
 }
 
