@@ -12,7 +12,9 @@ const PATIENCE = { timeout: 180_000, interval: 250 }
 it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== undefined)(
   'NET-1 PER-2 volunteers of 0.4.0, 0.5.0 and this version vote together, and hold each other’s fragments',
   async () => {
-    const released = (['0.4.0', '0.5.0'] as const).map((name) => buildReleasedVersion(RECENT_RELEASES[name]).main)
+    const released = (['0.4.0', '0.5.0'] as const).map(
+      (name) => buildReleasedVersion(RECENT_RELEASES[name]).main,
+    )
     const modules = await compileModules(['echo'])
     const deployment = new Deployment({ command: ASKEE, homes: 3 })
     onTestFinished(async () => {
