@@ -57,6 +57,10 @@ describe('a volunteer who reaches only its project', () => {
     expect(await read()).toEqual(before)
   })
 
+  it('PER-8 replaces no code on a computer that has neither made nor restored one', async () => {
+    await expect(fresh.client.replaceRecoveryCode()).rejects.toMatchObject({ code: 'personality/no-code' })
+  })
+
   it('PER-8 restores after 30 days, and neither moves the standing nor replaces the fragment', async () => {
     await computers.stop(['old'])
     computers.skip(30 * DAY)
@@ -65,6 +69,7 @@ describe('a volunteer who reaches only its project', () => {
     expect(await fresh.client.partners()).toMatchObject([{ node: project.node }])
     // The project has been greeted.
     await expect.poll(() => project.client.partners()).toMatchObject([{ node: fresh.node }])
+    await expect(fresh.client.replaceRecoveryCode()).rejects.toMatchObject({ code: 'personality/not-joined' })
     expect((await fresh.client.recoveryCode()).holders).toEqual([])
     await fresh.client.withdrawLastingFragment()
     expect([members(), await countHeld(project)]).toEqual([[old.node], 1])
@@ -213,6 +218,9 @@ describe('a volunteer of three projects', () => {
     expect(replaced.oldCode?.projects ?? []).not.toContain(a.node)
     expect(replaced.oldCode?.validIn).toEqual([a.node])
     expect([await listSaved(), await listSaved(replaced.code)]).toEqual([undefined, ['a']])
+
+    expect((await fresh.client.checkRecovery({ code })).missing).toBe('withdrawn')
+    await expect(fresh.client.restoreComputer({ code })).rejects.toThrow('the code was replaced')
 
     const heir = await computers.start('heir')
     await heir.client.restoreComputer({ code: replaced.code })

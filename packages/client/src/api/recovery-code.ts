@@ -43,6 +43,8 @@ const recoverableSchema = z.object({
       ),
     })
     .nullable(),
+  /** Why there is no fragment, if that is known. Replacing a code also withdraws its fragment. */
+  missing: z.enum(['withdrawn', 'unreachable']).optional(),
 })
 export type RecoverableView = z.output<typeof recoverableSchema>
 
@@ -67,7 +69,7 @@ export const recoveryCodeRoutes = {
       'Publishes the lasting fragment and returns the code; anybody with it can take over this personality',
     response: lastingFragmentSchema.extend({ code: z.string() }),
   }),
-  /** @throws AskeeError `personality/fragments-off` */
+  /** @throws AskeeError `personality/fragments-off`, `personality/no-code`, `personality/not-joined` */
   replaceRecoveryCode: post('/v1/recovery-code/replace', {
     summary:
       'Returns a new code, and voids earlier codes and shares, except where `oldCode` lists them as working',

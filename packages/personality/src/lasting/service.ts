@@ -38,7 +38,7 @@ import {
 import { createLastingPublisher, type LastingPublisherComponents } from './publisher.ts'
 import { type CodeReplacementComponents, createCodeReplacement } from './replacement.ts'
 import { listWiderRules } from './rules.ts'
-import { type FoundFragment, findLastingFragment } from './search.ts'
+import { findLastingFragment } from './search.ts'
 
 export { INVITATION_WITHDRAWN } from './projects.ts'
 
@@ -76,6 +76,14 @@ export interface RecoveryCodeService extends Startable {
   withdraw(): Promise<void>
   /** Erases others' fragments if the user no longer allows them. */
   enforcePermission(): void
+}
+
+const NO_FRAGMENT_ADVICE = {
+  withdrawn: 'They were withdrawn, or the code was replaced. Use the newer code if you have one',
+  unreachable:
+    'No other computer could be reached. Check the connection and try later, or add a current invitation link after the code',
+  unknown:
+    'Check the connection and the date, and try later, or add a current invitation link after the code',
 }
 
 async function readSecret(secret: RecoverySecretRequest): Promise<RecoveryCode> {
@@ -185,6 +193,21 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
       )
   }
 
+  function assertReplaceable(): void {
+    if (!publisher.view().enabled)
+      throw new AskeeError(
+        'personality/no-code',
+        'this computer has no recovery code, so nothing was replaced. First restore the stolen code here, and join its projects again: askee help operators/recovery#my-recovery-code-was-stolen',
+      )
+    // The old fragment would be withdrawn, and no new one is published before a consent.
+    const hasPast = publisher.backup().projects.length > 0 || personality.view().recovery !== null
+    if (hasPast && header() === undefined)
+      throw new AskeeError(
+        'personality/not-joined',
+        'nothing was replaced, because a new code would not find your projects yet. First join them again on this computer, and then replace the code. To list their invitations: askee consent list --all',
+      )
+  }
+
   async function createCode(): Promise<string> {
     assertOn()
     await audit.append({ action: 'personality.code-shown', subject: 'system', outcome: 'done', content: {} })
@@ -201,16 +224,21 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
   async function find(code: RecoveryCode, signal: AbortSignal) {
     const [main, interim] = await Promise.all(
       [code.seed, deriveInterimSeed(code.seed)].map((one) =>
-        findLastingFragment(components, { ...code, seed: one }, signal),
+        findLastingFragment(components, { ...code, seed: one }, preferredHolders(), signal),
       ),
     )
-    const versions = [main, interim].flatMap((found) => found ?? []).sort((a, b) => b.at - a.at)
-    return { versions, isComplete: main !== undefined, isOwn: bytesEqual(code.seed, seed()) }
+    const versions = [main, interim].filter((found) => typeof found === 'object').sort((a, b) => b.at - a.at)
+    // The interim version is also withdrawn when it has been merged, which explains nothing.
+    const missing = typeof main === 'string' ? main : undefined
+    return { versions, missing, isComplete: typeof main === 'object', isOwn: bytesEqual(code.seed, seed()) }
   }
 
-  function describe(code: RecoveryCode, versions: readonly FoundFragment[]): RecoverableView {
+  function describe(
+    code: RecoveryCode,
+    { versions, missing }: Awaited<ReturnType<typeof find>>,
+  ): RecoverableView {
     const identity = { personality: deriveSigningIdentity(code.seed).id, own: bytesEqual(code.seed, seed()) }
-    if (versions[0] === undefined) return { ...identity, fragment: null }
+    if (versions[0] === undefined) return { ...identity, fragment: null, ...(missing && { missing }) }
     const { at, holders } = versions[0]
     const saved = mergeVersions(EMPTY_BACKUP, versions)
     const projects = saved.projects.map(readSavedProject).map(({ id: _, ...shown }) => shown)
@@ -239,6 +267,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     createCode,
     async replaceCode() {
       assertOn()
+      assertReplaceable()
       await publisher.exclusively(async () => {
         const granted = consents.list().flatMap(({ claims, manifest }) => (claims ? manifest.requester : []))
         const saved = publisher.backup().projects.map((one) => readSavedProject(one).requester)
@@ -253,7 +282,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     },
     async check(secret, signal) {
       const code = await readSecret(secret)
-      return describe(code, (await find(code, signal)).versions)
+      return describe(code, await find(code, signal))
     },
     async restore(request, signal) {
       const code = await readSecret(request)
@@ -263,7 +292,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
       if (newest === undefined && !isRemembered && 'code' in request && request.withoutFragment !== true)
         throw new AskeeError(
           'personality/no-fragment',
-          'the code is valid, but its projects and rules were not found, so nothing was changed. Check the connection and the date, and try later, or add a current invitation link after the code. To restore only your standing, use --without-fragment',
+          `the code is valid, but its projects and rules were not found, so nothing was changed. ${NO_FRAGMENT_ADVICE[found.missing ?? 'unknown']}. To restore only your standing, use --without-fragment`,
         )
       let widerRules: RestoredView['widerRules'] = null
       await publisher.exclusively(() =>
@@ -276,7 +305,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
         }),
       )
       if (!found.isOwn) publisher.recordCode(code.addresses)
-      return { ...describe(code, found.versions), widerRules }
+      return { ...describe(code, found), widerRules }
     },
     async start(signal) {
       await holder.start(signal)

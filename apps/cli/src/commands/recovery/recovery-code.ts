@@ -79,9 +79,20 @@ export function createRecoveryCheckCommand(): Command {
     })
 }
 
-export function formatLastingFragment({ fragment }: Pick<RecoverableView, 'fragment'>): string[] {
+const MISSING_REASONS = {
+  withdrawn: 'they were withdrawn, or the code was replaced by a newer one',
+  unreachable: 'no other computer could be reached, so try again later',
+}
+
+export function formatLastingFragment({
+  fragment,
+  missing,
+}: Pick<RecoverableView, 'fragment' | 'missing'>): string[] {
   if (fragment === null)
-    return ['saved        no projects or rules were found; the standing does not need them']
+    return [
+      'saved        no projects or rules were found; the standing does not need them',
+      ...(missing ? [`reason       ${MISSING_REASONS[missing]}`] : []),
+    ]
   const { at, holders, hasRules, partners, projects } = fragment
   return [
     `saved        ${formatUtcMinute(at)}, on ${formatCount(holders, 'computer')}: ${hasRules ? 'your rules, ' : ''}${formatCount(partners, 'partner')} and ${formatCount(projects.length, 'project')}`,
