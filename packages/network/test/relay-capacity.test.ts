@@ -96,14 +96,18 @@ function preferredRelay(self: NodeId, relays: readonly NodeId[]): NodeId | undef
   return spreadOverRelays(self)(known, 1)[0]
 }
 
-it('NET-7 nodes that cannot connect directly open at most one circuit each to spare peers, and none for the DHT', async () => {
+it('NET-7 nodes that cannot connect directly open no circuit for spare peers or records, and one for each result of a lookup', async () => {
   const relay = await startRelay()
   const init = { listen: [], relayClient: 'on', keepingPeriod: 100, bootstrap: relay.addresses() } as const
   const nodes: Libp2pMesh[] = []
   for (let i = 0; i < 6; i++) nodes.push(await started(init))
-  await eventually(() => nodes.every((node) => node.peers().length > 1))
-  for (const node of nodes) expect(await node.closestPeers(utf8('key'), 20)).toEqual([relay.self])
-  expect(relay.relayStats()!.circuitsOpened).toBeLessThanOrEqual(nodes.length)
+  const [asker] = nodes as [Libp2pMesh]
+  for (const { self } of nodes) await eventually(async () => (await relay.addressesOf?.(self))?.length !== 0)
+  await eventually(() => relay.closestKnown(utf8('key'), 20).length === nodes.length)
+  for (const node of nodes) await node.getRecord({ namespace: 'test', owner: asker.self, name: 'a' })
+  expect(relay.relayStats()?.circuitsOpened).toBe(0)
+  await expect.poll(() => asker.closestPeers(utf8('key'), 20)).toHaveLength(nodes.length)
+  expect(relay.relayStats()?.circuitsOpened).toBeGreaterThanOrEqual(nodes.length - 1)
 })
 
 it('NET-7 a relay carries more than 300 circuits to one peer', async () => {
