@@ -1,6 +1,7 @@
 import { networkInterfaces } from 'node:os'
-import { BoundedMap, errorText, type Milliseconds, shuffled } from '@askee/core'
+import { BoundedMap, errorText, type Milliseconds, orUndefined, shuffled } from '@askee/core'
 import type { Connection, PeerId } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import {
@@ -22,6 +23,7 @@ import { explainDialFailure } from './dial-failures.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
+import { RELAY_RESERVATION_COUNT } from './reach/defaults.ts'
 import { readAddresses } from './reach/stored-addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
 
@@ -41,8 +43,8 @@ export interface PeerManagerComponents
   readonly discoverPeers: () => Promise<void>
   /** Whether the node has just joined a large network. */
   readonly isSettling?: () => boolean
-  /** Whether the node listens at a relay. */
-  readonly listensAtRelay?: () => boolean
+  /** Returns the number of relays at which the node listens. */
+  readonly countRelays?: () => number
   /** Called after the machine has slept or changed its addresses. */
   readonly onMoved?: () => void
   /** Called when a peer has been pinned or unpinned. */
@@ -68,7 +70,8 @@ interface Backoff {
  * - Pinned peers (bootstrap or explicitly dialled) are redialled until they respond. The first attempt waits for the next
  *   round, so the peers of a restarted node arrive spread over one period.
  * - Spare peers from the peer store are dialled while fewer than `minimumPeers` are connected, but never through a relay. A node that
- *   listens at a relay seeks them only on its local network, or a crowd would besiege the few volunteers with a public address.
+ *   listens at a relay seeks them only on its local network and among its pinned peers' relays,
+ *   or a crowd would besiege the few volunteers with a public address.
  * - If the peer store has too few peers, connected peers are asked for more, because a single peer may not forward all gossip.
  * - After sleep or an address change, dead connections are detected by ping and all backoffs are reset.
  */
@@ -224,8 +227,9 @@ export class PeerManager {
     wanted: (peer: PeerId) => boolean,
     missing: number,
   ): Promise<[PeerId, Multiaddr[]][]> {
-    const { libp2p, known, random, listensAtRelay } = this.#components
-    const isLocalOnly = listensAtRelay?.() ?? false
+    const { libp2p, known, random, countRelays } = this.#components
+    const relayCount = countRelays?.() ?? 0
+    const isLocalOnly = relayCount > 0
     const state = [connections.length, isLocalOnly, known.size].join()
     if (state !== this.#unsuitable.state || this.#unsuitable.rounds-- <= 0)
       this.#unsuitable = { state, rounds: RESCAN_ROUNDS, entries: new Set() }
@@ -236,7 +240,8 @@ export class PeerManager {
       .slice(0, LOOKUPS_PER_ROUND)
       .map(peerIdFromDatastoreKey)
       .filter((peer) => wanted(peer) && (connections.length === 0 || !this.isAvoided(peer.toString())))
-    const found: [PeerId, Multiaddr[]][] = []
+    const needsRelay = isLocalOnly && relayCount < RELAY_RESERVATION_COUNT
+    const found = needsRelay ? await this.#findRelays(connections, wanted) : []
     for (const peer of candidates) {
       if (found.length >= Math.min(missing, REDIALS_PER_ROUND)) break
       const { direct } = await readAddresses(libp2p, peer)
@@ -245,6 +250,22 @@ export class PeerManager {
       else unsuitable.add(peerDatastoreKey(peer))
     }
     return found
+  }
+
+  /** Returns the relays of the connected pinned peers, so that a volunteer uses its project's second relay too. */
+  async #findRelays(
+    connections: readonly Connection[],
+    wanted: (peer: PeerId) => boolean,
+  ): Promise<[PeerId, Multiaddr[]][]> {
+    const { libp2p, known } = this.#components
+    const pinned = connections.filter(({ remotePeer }) => known.priority(peerDatastoreKey(remotePeer)).kept)
+    const stored = await Promise.all(pinned.map(({ remotePeer }) => readAddresses(libp2p, remotePeer)))
+    const addresses = stored.flatMap(({ relayed }) => relayed.map((one) => one.decapsulate('/p2p-circuit')))
+    return [...Map.groupBy(addresses, getTargetPeerId)].flatMap(([relay, at]): [PeerId, Multiaddr[]][] => {
+      // A peer's address may name an invalid relay.
+      const id = orUndefined(() => peerIdFromString(relay ?? ''))
+      return id !== undefined && !id.equals(libp2p.peerId) && wanted(id) ? [[id, at]] : []
+    })
   }
 
   /** Asks connected peers for more peers to dial. It asks less and less often, because a small network may have no more peers. */

@@ -235,7 +235,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       busyTime: () => performance.eventLoopUtilization().active,
     })
     // A lookup from behind a router opens few connections, except in a large local network.
-    const countDialable = (): number => (peers.listensAtRelay ? trusted.neighbors().length : known.size)
+    const countDialable = (): number => (peers.relayCount > 0 ? trusted.neighbors().length : known.size)
     const settling = new SettlingPeriod({ ...parts, countDialable })
     const discoverPeers = createPeerDiscovery(dht, lookup, parts)
     const peerManager = new PeerManager(
@@ -245,10 +245,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         firstPeers,
         ping: (connection, timeout) => probeConnection(connection, parts, timeout),
         async discoverPeers() {
-          if (!peers.listensAtRelay) await discoverPeers()
+          if (peers.relayCount === 0) await discoverPeers()
           settling.askedForPeers()
         },
-        listensAtRelay: () => peers.listensAtRelay,
+        countRelays: () => peers.relayCount,
         isSettling: () => settling.isRunning,
         onMoved: () => multicast.restart(),
         onPinned: () => save.soon(),

@@ -52,7 +52,7 @@ it.for([false, true])(
         firstPeers: new BootstrapPeerTracker([], time),
         ping: async () => {},
         discoverPeers: async () => {},
-        listensAtRelay: () => listensAtRelay,
+        countRelays: () => Number(listensAtRelay),
       },
       { bootstrap: [], minimumPeers: 8, period: REDIAL_INTERVAL_MS },
     )

@@ -71,9 +71,9 @@ export class ConnectedPeers {
     return this.#peers.size
   }
 
-  /** Whether this node listens at a relay, and so is probably behind a router. */
-  get listensAtRelay(): boolean {
-    return this.#relays.size > 0
+  /** The number of relays at which this node listens. With any, it is probably behind a router. */
+  get relayCount(): number {
+    return this.#relays.size
   }
 
   get(node: NodeId): ConnectedPeer | undefined {
