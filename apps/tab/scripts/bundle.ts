@@ -79,6 +79,15 @@ const trimDht: Plugin = {
   load: { filter: { id: /kad-dht.*generated-prefix-list/ }, handler: () => 'export default []' },
 }
 
+/** Removes the parts of kad-dht that answer queries and provide content. A tab does neither. */
+const trimDhtServer: Plugin = {
+  name: 'trim-dht-server',
+  load: {
+    filter: { id: /kad-dht.*(rpc.index|reprovider)\.js$/ },
+    handler: () => 'export class RPC { handlers = {}; handleMessage() {} }; export class Reprovider {}',
+  },
+}
+
 /** Removes libp2p's debug messages, which a tab cannot turn on. */
 const trimLogs: Plugin = {
   name: 'trim-logs',
@@ -117,6 +126,8 @@ export async function bundleForWorker(
       deduplicate(/^(p-event|p-timeout|protons-runtime|uint8arraylist|uint8arrays)(\/|$)/),
       trimSqlite,
       trimDht,
+      // The tests of the mesh run whole DHT nodes in a browser.
+      !input.includes('/test/') && trimDhtServer,
       trimLogs,
       trimZod,
     ],
