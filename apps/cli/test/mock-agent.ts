@@ -124,6 +124,7 @@ export class MockAgent {
     if (route === 'admission') return { mode: this.admission, fleet: null }
     if (route === 'volunteers')
       return { ...(emptyValue(ROUTES.volunteers.response as z.ZodType) as object), matches: this.volunteers }
+    if (route === 'volunteer-warnings') return { total: 0, warnings: [] }
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
     if (action === 'schedule') return this.#schedule(Number(id?.[0]), JSON.parse(body.toString()))

@@ -20,8 +20,8 @@ from ._progress import Progress, duration_text
 from ._queue import Queued
 
 _LOG = logging.getLogger("askee")
-#: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MAX_VOLUNTEER_WARNINGS = 3
+#: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
 _STORAGE_REMEDIES = {
