@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { listLeafDescendants, readMainThreadCpuTime } from '../../../packages/sandbox/bench/processes.ts'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { waitForCommandExit } from '../../fixtures/askee.ts'
 import { acceptInvitation, Deployment, type DeploymentInit } from '../../fixtures/internet/deployment.ts'
@@ -22,6 +23,8 @@ export interface Setting extends Omit<DeploymentInit, 'command'> {
 const EAGER_RULES =
   'away: full\naway after: 3 s\nprocessor: off\nnetwork: off\nmemory: off\nbattery: off\ntemperature: off\nmetered: work'
 const PATIENCE = { timeout: 180_000, interval: 250 }
+/** Nanoseconds of CPU time, which none of an agent's helper processes needs. */
+const BUSY = 2_000_000_000n
 const WORDS = ['one', 'two', 'three', 'four']
 
 /** Checks each clause of the design in turn, on the installed package. An agent gets only the options that the manual asks for. */
@@ -68,6 +71,8 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     })
     return id
   }
+  const listBusyTasks = (): number[] =>
+    listLeafDescendants(agents.laptop.pid).filter((pid) => (readMainThreadCpuTime(pid) ?? 0n) > BUSY)
   const trustOf = async (project: 'a' | 'b', role: Role) =>
     (await agents[project].client.trust()).find(({ node }) => node === agents[role].node)
   async function holdersOf(role: Role, kind: string): Promise<string[]> {
@@ -123,6 +128,7 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     await expect.poll(state, PATIENCE).toEqual({ isInUse: true, tasks: 0 })
     await client.setRules({ text: EAGER_RULES })
     await expect.poll(state, PATIENCE).toEqual({ isInUse: false, tasks: 1 })
+    await expect.poll(listBusyTasks, PATIENCE).toHaveLength(1)
     await expect
       .poll(() => display.touch().then(() => client.state()), PATIENCE)
       .toMatchObject({ reasons: [{ code: 'rules/user-active', action: 'freeze' }], running: [{}] })
@@ -133,8 +139,9 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
     const id = (await client.status()).consents.live[0]?.id as string
     const token = await client.consentToken(id)
     expect(await agents.b.client.verifyConsent({ token })).toMatchObject({ valid: true })
+    expect(listBusyTasks()).toHaveLength(1)
     await client.revoke(id, 'a test')
-    expect((await client.state()).running).toEqual([])
+    await expect.poll(listBusyTasks, PATIENCE).toEqual([])
     await expect
       .poll(() => agents.b.client.verifyConsent({ token }), PATIENCE)
       .toMatchObject({ valid: false })
