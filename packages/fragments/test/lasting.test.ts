@@ -1,6 +1,6 @@
 import { type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
-import { DAY, HOUR } from '@askee/core/units'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import {
@@ -11,6 +11,7 @@ import {
   MAX_HELD_LASTING_BYTES,
   signLastingFragment,
 } from '../src/index.ts'
+import { FETCH_LIMITS } from '../src/lasting/protocol.ts'
 
 const { signal } = new AbortController()
 
@@ -56,7 +57,7 @@ async function createNetwork() {
       },
     }
   }
-  const addClient = async () => new LastingFragmentClient(await startNode(), clock)
+  const addClient = async () => new LastingFragmentClient(await startNode(), clock, time)
   const [client, owner, holder] = [await addClient(), createIdentity(systemRandom), await addHolder()]
   const start = time.now()
   const place = async (version: number, to = holder.id, sealed: Uint8Array | null = Uint8Array.of(1)) =>
@@ -116,6 +117,15 @@ describe('a lasting fragment', () => {
     await misled.restart()
     await time.advance(HOUR)
     expect(await find(misled.id)).toEqual([2])
+  })
+
+  it('PER-8 is found by a node that has used up the holder’s rate limit', async () => {
+    const { time, holder, place, find } = await createNetwork()
+    await place(0)
+    for (let i = 0; i < FETCH_LIMITS.burst; i++) await find(holder.id)
+    const found = find(holder.id)
+    await time.advance(MINUTE)
+    expect(await found).toEqual([0])
   })
 
   it('PER-8 is acknowledged only once it is on disk', async () => {

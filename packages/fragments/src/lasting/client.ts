@@ -7,9 +7,11 @@ import {
   type NodeId,
   type ProtocolName,
   sha256,
+  systemTimers,
+  type Timers,
   toHex,
 } from '@askee/core'
-import { HOUR } from '@askee/core/units'
+import { HOUR, SECOND } from '@askee/core/units'
 import {
   LASTING_FRAGMENT_COPIES,
   type LastingFragment,
@@ -17,11 +19,13 @@ import {
   MAX_LASTING_FRAGMENT_BYTES,
   verifyLastingFragment,
 } from './document.ts'
-import { FETCH_PROTOCOL, STORE_PROTOCOL } from './protocol.ts'
+import { FETCH_PROTOCOL, STORE_LIMITS, STORE_PROTOCOL } from './protocol.ts'
 
 /** How many of the closest nodes, and how many connected ones, are tried. */
 const CANDIDATES = 20
 const TIMEOUT: Milliseconds = 10_000
+/** The time after which a holder's rate limit admits the next request. */
+const RETRY_DELAY: Milliseconds = SECOND / STORE_LIMITS.ratePerSecond
 /** How long to skip a peer without the protocols, because it penalizes each such request. */
 const UNSUPPORTED_BACKOFF: Milliseconds = HOUR
 const MAX_UNSUPPORTED = 1000
@@ -42,11 +46,13 @@ interface Placement {
 export class LastingFragmentClient {
   readonly #mesh: LastingFragmentMesh
   readonly #clock: Clock
+  readonly #timers: Timers
   readonly #unsupported = new BoundedMap<NodeId, Milliseconds>(MAX_UNSUPPORTED)
 
-  constructor(mesh: LastingFragmentMesh, clock: Clock) {
+  constructor(mesh: LastingFragmentMesh, clock: Clock, timers: Timers = systemTimers) {
     this.#mesh = mesh
     this.#clock = clock
+    this.#timers = timers
   }
 
   /** The closest nodes in the routing table, and then connected ones, because the table lacks nodes behind a relay. */
@@ -119,13 +125,31 @@ export class LastingFragmentClient {
     const now = this.#clock.monotonic()
     if (node === this.#mesh.self || now < (this.#unsupported.get(node) ?? now)) return 'failed'
     try {
-      const options = { timeout: TIMEOUT, maxResponseBytes: MAX_LASTING_FRAGMENT_BYTES, signal }
-      const response = await this.#mesh.request(node, protocol, body, options)
+      const response = await this.#send(node, protocol, body, signal)
       return response.byteLength === 0 ? 'empty' : verifyLastingFragment(response)
     } catch (error) {
       if (errorCode(error) === 'mesh/unsupported-protocol')
         this.#unsupported.set(node, now + UNSUPPORTED_BACKOFF)
       return 'failed'
+    }
+  }
+
+  /** Waits for a holder's rate limit. Otherwise a few checks in a row would make an existing backup seem to be missing. */
+  async #send(
+    node: NodeId,
+    protocol: ProtocolName,
+    body: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const options = { timeout: TIMEOUT, maxResponseBytes: MAX_LASTING_FRAGMENT_BYTES, signal }
+    const deadline = this.#clock.monotonic() + TIMEOUT
+    for (;;) {
+      try {
+        return await this.#mesh.request(node, protocol, body, options)
+      } catch (error) {
+        if (errorCode(error) !== 'mesh/rate-limited' || this.#clock.monotonic() >= deadline) throw error
+      }
+      await this.#timers.sleep(RETRY_DELAY, signal)
     }
   }
 }

@@ -81,7 +81,7 @@ const totalSize = (entries: readonly HeldFragment[]): number =>
 export function createLastingHolder(components: LastingHolderComponents): LastingHolder {
   const { mesh, file, permission, project, clock, timers, logger } = components
   const volunteers = project && new ProjectLastingStore(project.table, project, clock)
-  const client = new LastingFragmentClient(mesh, clock)
+  const client = new LastingFragmentClient(mesh, clock, timers)
   const mayWrite = createTokenBucket(clock, WRITE_RATE)
   const stopping = new AbortController()
   let entries = new Map<string, Entry>()

@@ -126,7 +126,7 @@ export interface LastingPublisher extends Startable {
 export function createLastingPublisher(components: LastingPublisherComponents): LastingPublisher {
   const { mesh, seed, local, preferredHolders, clock, timers, random, logger } = components
   const file = openStateFile(components, 'lasting-fragment', stateSchema)
-  let client = new LastingFragmentClient(mesh, clock)
+  let client = new LastingFragmentClient(mesh, clock, timers)
   const queue = new SerialQueue()
   const stopping = new AbortController()
   const { signal } = stopping
@@ -212,7 +212,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
 
   /** Also asks the peers that lacked the protocol, because they may only have been starting. */
   function synchronizeForUser(): Promise<void> {
-    client = new LastingFragmentClient(mesh, clock)
+    client = new LastingFragmentClient(mesh, clock, timers)
     return queue.run(synchronize)
   }
 

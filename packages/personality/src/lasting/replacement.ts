@@ -118,7 +118,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   async function withdraw({ seed, at, holders }: Replaced, isFirst: boolean): Promise<NodeId[]> {
     if (clock.now() > at + LASTING_FRAGMENT_LIFETIME) return []
     if ((holders.length === 0 && !isFirst) || mesh.peers().length === 0 || !mayTry(`${at}`)) return holders
-    const client = new LastingFragmentClient(mesh, clock)
+    const client = new LastingFragmentClient(mesh, clock, timers)
     const options = {
       client,
       preferred: holders,

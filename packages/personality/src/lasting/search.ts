@@ -40,7 +40,7 @@ export async function findLastingFragment(
   const deadline = clock.monotonic() + (dialed.length > 0 ? ROUTING_TABLE_WAIT : 0)
   while (mesh.closestKnown(owner.publicKey, 1).length === 0 && clock.monotonic() < deadline)
     await timers.sleep(POLL_INTERVAL, signal)
-  const client = new LastingFragmentClient(mesh, clock)
+  const client = new LastingFragmentClient(mesh, clock, timers)
   const candidates = await client.lookUpCandidates(owner.id, signal)
   const versions = await client.fetch(owner.id, [...dialed, ...candidates], signal)
   signal.throwIfAborted()

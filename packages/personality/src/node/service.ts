@@ -235,7 +235,7 @@ export async function openPersonalityService(
     audit,
     clock,
   })
-  const lasting = new LastingFragmentClient(mesh, clock)
+  const lasting = new LastingFragmentClient(mesh, clock, base.timers)
   const recovery = createPersonalityRecovery({
     ...base,
     mesh,
