@@ -1,3 +1,4 @@
+import { constants, zstdDecompressSync } from 'node:zlib'
 import { type BlockStore, type Digest, digestOf, systemRandom, utf8 } from '@askee/core'
 import { createMemoryBlockStore, eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -86,6 +87,13 @@ describe('fetching blocks', () => {
     const zeros = await provider.putBlock(new Uint8Array(8 * BLOCK_CHUNK_BYTES))
     await client.getBlock(zeros, { providers: [provider.self], compressed: true })
     expect(sent.filter((bytes) => bytes >= 2048)).toHaveLength(Math.floor(sent.length / 8))
+  })
+
+  it('NET-5 compresses a piece so that its receiver needs no more memory than the piece', async () => {
+    const piece = new Uint8Array(2 ** 13).map((_, i) => i % 7)
+    const params = { [constants.ZSTD_d_windowLogMax]: 13 }
+    expect(new Uint8Array(zstdDecompressSync(await compressChunk(piece), { params }))).toEqual(piece)
+    expect(await decompressChunk(await compressChunk(new Uint8Array(0)))).toHaveLength(0)
   })
 
   it('NET-5 refuses a compressed chunk that is invalid or decompresses to more than the chunk size', async () => {

@@ -34,7 +34,7 @@ export function createBackupCipher(key: Identity, random: Random): BackupCipher 
   return {
     nameOf: (piece) => createHmac('sha256', nameKey).update(piece).digest('hex'),
     async seal(name, piece) {
-      const small = await compress(piece)
+      const small = await compress(piece, { pledgedSrcSize: piece.byteLength })
       // Databases are already encrypted and do not compress.
       const isSmaller = small.byteLength < piece.byteLength
       return files.seal(name, isSmaller ? concat(COMPRESSED, small) : concat(PLAIN, piece))

@@ -43,8 +43,13 @@ function bufferBytesFor(contentBytes: number): number {
   return Math.min(256 * 1024, contentBytes + 1024)
 }
 
+/**
+ * Without the pledged size, both sides allocate a window of 2 MiB for the smallest piece. V8 counts that as external memory,
+ * and answers every few dozen pieces with a full garbage collection.
+ */
 export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
-  return promisify(zstdCompress)(chunk, { chunkSize: bufferBytesFor(chunk.byteLength) })
+  const options = { chunkSize: bufferBytesFor(chunk.byteLength), pledgedSrcSize: chunk.byteLength }
+  return promisify(zstdCompress)(chunk, options)
 }
 
 /** Decompresses a Zstandard frame. Returns undefined if the frame is invalid or its content exceeds `maxBytes`. */
