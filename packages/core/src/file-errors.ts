@@ -40,6 +40,16 @@ export function toFileError(error: unknown, path?: string): AskeeError | undefin
     : undefined
 }
 
+/**
+ * Whether a write failed, or was refused, for lack of disk space rather than because of a storage limit. Released requesters
+ * blame a volunteer for a code that they do not know, so a block store reports this as `blocks/full` with `{ disk: true }`.
+ */
+export function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof AskeeError)) return classify(error)?.[1] === 'disk-full'
+  if (error.code === 'blocks/full') return (error.details as { disk?: unknown }).disk === true
+  return error.code === 'file/disk-full' || isDiskFull(error.cause)
+}
+
 /** Returns the cause of a file error, or else the system's error code, for a message that already names the file. */
 export function fileErrorReason(error: unknown): string {
   return classify(error)?.[2] ?? String((error as { code?: unknown } | undefined)?.code ?? error)

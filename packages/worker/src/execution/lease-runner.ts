@@ -3,9 +3,9 @@ import {
   AskeeError,
   errorCode,
   errorText,
+  isDiskFull,
   type LeaseId,
   MIN_RESUMABLE_BLOCK_BYTES,
-  toFileError,
 } from '@askee/core'
 import { type CommittedResult, type LeaseData, permitOf } from '../data/lease-data.ts'
 import { isRetained, WORKER_PAUSED_CODE } from '../protocol/admitted.ts'
@@ -56,10 +56,6 @@ async function compute(context: ExecutionContext, run: Run, data: LeaseData): Pr
     else logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
     leases.step({ type: 'failed', now: clock.now(), lease: id, code })
   }
-}
-
-function isDiskFull(error: unknown): boolean {
-  return (errorCode(error) ?? toFileError(error)?.code) === 'file/disk-full'
 }
 
 async function commit(
