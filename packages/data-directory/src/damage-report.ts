@@ -4,7 +4,7 @@ import { type DamageView, damageSchema } from '@askee/client'
 import { orUndefined, renameWithRetrySync, systemClock, utf8 } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
-import { classifyFile } from './file-classes.ts'
+import { classifyFile } from './layout.ts'
 import type { AgentPaths } from './paths.ts'
 
 /** The damage that the owner has yet to acknowledge. It is not encrypted, because it is also written while no key can be read. */

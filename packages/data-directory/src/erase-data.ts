@@ -1,20 +1,12 @@
 import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { AskeeError, errorCode, shellQuote } from '@askee/core'
 import { lockDirectory } from '@askee/store'
+import { treatmentOf } from './layout.ts'
 import { agentPaths } from './paths.ts'
 
-const LOCK = 'lock'
 /** The paths of the agent's files, relative to the data directory. */
 const RELATIVE = agentPaths('.', 'control.sock')
-/** The names of the files and folders that Askee creates in a data directory. `agent.log` is written by the desktop app. */
-const OWN_NAMES = new Set([
-  ...Object.values(RELATIVE).filter((path) => dirname(path) === '.'),
-  'control.sock',
-  'agent.log',
-])
-/** Suffixes of SQLite's auxiliary files, of a second copy, and of a temporary file that was not renamed yet. */
-const AUXILIARY_SUFFIX = /(?:\.(?:next|tmp|copy))?(?:-(?:wal|shm|journal))?$/
 
 /**
  * Whether `directory` is an agent's data directory, even an incomplete one. At least two of the agent's files must be
@@ -26,9 +18,10 @@ export function isDataDirectory(directory: string): boolean {
   return markers.filter((path) => isFile(join(directory, path))).length >= 2
 }
 
-/** Whether an agent creates an entry of this name in its data directory. */
+/** Whether an agent creates an entry of this name in its data directory. The files of the lock do not count. */
 export function isAgentFile(name: string): boolean {
-  return OWN_NAMES.has(name.replace(AUXILIARY_SUFFIX, ''))
+  const { belongsTo } = treatmentOf(name)
+  return belongsTo === 'node' || belongsTo === 'machine'
 }
 
 function isFile(path: string): boolean {
@@ -68,7 +61,7 @@ export function eraseData(directory: string): string[] {
   } finally {
     release()
   }
-  rmSync(join(directory, LOCK), { force: true })
+  rmSync(join(directory, RELATIVE.lock), { force: true })
   if (links.length > 0) {
     const paths = links.map((link) => realpathSync(link))
     const text = `Data behind symbolic links was not erased: ${links.join(', ')}. Everything else was. Check that nothing else is stored there, then delete it: rm -r ${paths.map(shellQuote).join(' ')}`

@@ -1,4 +1,4 @@
-/** The class of every file in a data directory, which decides what happens when the file is damaged, missing or rolled back. */
+/** The classes that decide what happens when a file is damaged, missing or rolled back, and those of the state files. */
 
 /**
  * - `restriction`: limits what others may do. Its loss restricts more, and the owner is notified
@@ -20,15 +20,15 @@ export interface StoredFile {
   readonly fallback?: 'stop-work' | 'turn-off' | 'suspend-consents' | 'close-admission'
 }
 
-function restriction(content: string, fallback: NonNullable<StoredFile['fallback']>): StoredFile {
+export function restriction(content: string, fallback: NonNullable<StoredFile['fallback']>): StoredFile {
   return { class: 'restriction', content, fallback }
 }
 
-function irreplaceable(content: string): StoredFile {
+export function irreplaceable(content: string): StoredFile {
   return { class: 'irreplaceable', content }
 }
 
-function replaceable(content: string): StoredFile {
+export function replaceable(content: string): StoredFile {
   return { class: 'replaceable', content }
 }
 
@@ -74,54 +74,3 @@ export const STATE_FILES = {
 } as const satisfies Record<string, StoredFile>
 
 export type StateFileName = keyof typeof STATE_FILES
-
-export const DATABASE_FILES: Readonly<Record<string, StoredFile>> = {
-  'audit.db': { class: 'audit', content: 'the audit log' },
-  'witness.db': { class: 'audit', content: 'checkpoints of other nodes’ audit logs' },
-  'consents.db': restriction('consents and revocations', 'suspend-consents'),
-  'compute.db': restriction('your project’s jobs, admission and blocks', 'close-admission'),
-  'trust.db': restriction('the reputation and exclusion of volunteers', 'close-admission'),
-  'credit.db': replaceable('credit and interrupted tasks'),
-  'personality.db': replaceable('the history with partners, and volunteers’ recovery fragments'),
-}
-
-/** The first pattern that matches a path applies. */
-const OTHER_FILES: readonly (readonly [RegExp, StoredFile])[] = [
-  [/^set-aside\//, replaceable('damaged files and their report')],
-  [/^cloned\//, replaceable('the data of a node that was cloned')],
-  [/^(blocks|results)\/.*\.part$/, replaceable('a partial transfer')],
-  [/\.(tmp|next|partial|broken)$|^keys\.restoring\//, replaceable('an unfinished write')],
-  [/^generations$/, irreplaceable('the record of each file’s newest version')],
-  [
-    /^keys\/(device\.passphrase|(device|store|node|owner)\.key|secrets\/[^/]+\.secret)$/,
-    irreplaceable('a key'),
-  ],
-  [/^blocks\//, replaceable('programs, inputs and checkpoints')],
-  [/^results\//, replaceable('large results')],
-  [/^(compiled|proofs)\//, replaceable('compiled programs and proofs')],
-  [/^peers\//, replaceable('addresses of peers')],
-  [/^window-jobs\//, replaceable('files of the window’s jobs')],
-  [/^kept\//, replaceable('backups of other nodes')],
-  [/^drill\//, replaceable('a trial restore')],
-  [/^updates\//, replaceable('downloaded updates and their metadata')],
-  [/^\.askee-try\//, replaceable('the temporary agents of the practice project')],
-  [/^server\//, replaceable('the settings and certificates of askee serve')],
-  [
-    /^(lock|lock-host|alone|unsure|repair-(needed|requested)|runtime\.json|agent\.log|control\.sock)$/,
-    replaceable('the state of the running agent'),
-  ],
-]
-
-/** Returns the file to which a second copy or one of SQLite's auxiliary files belongs, or else the file itself. */
-export function mainFileOf(file: string): string {
-  return file.replace(/(-wal|-shm|-journal|\.copy)$/, '')
-}
-
-/** @param file a path within the data directory, with forward slashes */
-export function classifyFile(file: string): StoredFile | undefined {
-  const main = mainFileOf(file)
-  const name = /^remembered\/(.+)\.sealed$/.exec(main)?.[1] ?? ''
-  if (Object.hasOwn(STATE_FILES, name)) return STATE_FILES[name as StateFileName]
-  if (Object.hasOwn(DATABASE_FILES, main)) return DATABASE_FILES[main]
-  return OTHER_FILES.find(([pattern]) => pattern.test(main))?.[1]
-}

@@ -10,7 +10,7 @@ import {
   writeDurably,
 } from '@askee/store'
 import { DamageReport } from './damage-report.ts'
-import { mainFileOf } from './file-classes.ts'
+import { mainFileOf } from './layout.ts'
 import type { AgentPaths } from './paths.ts'
 
 function listKeyFiles({ deviceKey, passphraseKey, storeKey, secrets, generations }: AgentPaths): string[] {

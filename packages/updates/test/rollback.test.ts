@@ -5,7 +5,10 @@ import { afterAll, expect, it, vi } from 'vitest'
 import { copyData, restoreData } from '../src/install/data-copy.ts'
 import { tryAgent } from '../src/install/trial.ts'
 
-vi.mock('@askee/client', () => ({ createControlClient: () => ({ status: async () => ({}) }) }))
+vi.mock('@askee/client', async (importOriginal) => ({
+  ...(await importOriginal<object>()),
+  createControlClient: () => ({ status: async () => ({}) }),
+}))
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-rollback-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { agentPaths, classifyFile, eraseData } from '@askee/data-directory'
+import { classifyFile, eraseData } from '@askee/data-directory'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import { isChromiumInstalled, openChromium } from '../../fixtures/browser/chromium.ts'
@@ -27,16 +27,8 @@ describe('a damaged data directory', { timeout: 300_000 }, () => {
       ...listFiles(fixture.path(role, 'stop')),
       ...listFiles(fixture.path(role, 'power-cut')),
     ])
-    const named = Object.entries(agentPaths('.')).filter(
-      ([key]) => !['directory', 'keys', 'secrets', 'remembered', 'socket'].includes(key),
-    )
-    const declared = named.map(([, path]) => path.replaceAll('\\', '/'))
-    const unknown = ['new.db', 'remembered/new.sealed', 'keys/new']
-    expect(
-      [...found, ...declared, ...unknown].filter(
-        (file) => !classifyFile(file) && !classifyFile(`${file}/any`),
-      ),
-    ).toEqual(unknown)
+    const unknown = ['new.db', 'new/a.tmp', 'remembered/new.sealed', 'keys/new']
+    expect([...found, ...unknown].filter((file) => !classifyFile(file))).toEqual(unknown)
   })
 
   it.each([

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { AskeeError, type NodeId, renameWithRetry, systemClock, systemRandom } from '@askee/core'
 import {
   agentPaths,
@@ -79,7 +78,7 @@ export async function restoreKeyBackup(init: KeyRestoreInit): Promise<NodeId> {
   await mkdir(init.dataDirectory, { recursive: true, mode: 0o700 })
   const release = lockDirectory(init.dataDirectory)
   const final = agentPaths(init.dataDirectory, 'control.sock')
-  const draft = join(init.dataDirectory, 'keys.restoring')
+  const draft = final.keysDraft
   try {
     await assertEmpty(final.keys)
     await rm(draft, { recursive: true, force: true })

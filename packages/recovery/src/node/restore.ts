@@ -15,6 +15,7 @@ import {
   agentPaths,
   type DeviceKeyChoice,
   eraseData,
+  listBackedUpAs,
   openSecrets,
 } from '@askee/data-directory'
 import { encodePaperKey, type Identity } from '@askee/keys'
@@ -176,7 +177,7 @@ async function writeFiles(paths: AgentPaths, found: FoundBackup, read: Read): Pr
     // Skip databases of a newer version.
     if (known.includes(name)) await writeFile(join(paths.directory, name), read(entry))
   }
-  for (const part of ['remembered', 'peers'] as const) {
+  for (const part of listBackedUpAs('sealed-files')) {
     await mkdir(paths[part], { recursive: true, mode: 0o700 })
     for (const [name, entry] of partsOf(found, part)) {
       if (entry.name !== HOSTING_STATE_ENTRY) await writeFile(join(paths[part], basename(name)), read(entry))
@@ -204,7 +205,7 @@ async function writeRest(
 ): Promise<void> {
   const secrets = await openSecrets(deviceKey, paths, systemRandom)
   try {
-    for (const part of ['blocks', 'results'] as const) {
+    for (const part of listBackedUpAs('own-blocks')) {
       const sealing = { key: secrets.sealing.key, random: systemRandom }
       const options = { directory: paths[part], maxBytes: Number.POSITIVE_INFINITY, sealing }
       const store = await createBlockStore({ clock: systemClock }, options)

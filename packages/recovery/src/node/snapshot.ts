@@ -3,13 +3,14 @@ import { open } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Requester } from '@askee/compute'
 import { type BlockStore, type Digest, errorCode, type Milliseconds, type Timers } from '@askee/core'
-import type { AgentPaths } from '@askee/data-directory'
+import { type AgentPaths, type BackedUpAs, listBackedUpAs } from '@askee/data-directory'
 import { type FrozenDatabase, freezeDatabaseFiles } from '@askee/store'
 import type { BackupSourceFile } from '../write.ts'
 
 /** The file name under which a backup stores the node's keys. */
 export const KEYS_ENTRY_NAME = 'keys'
-export type SnapshotSection = 'database' | 'remembered' | 'peers' | 'blocks' | 'results'
+/** A folder's section has the folder's key in the table of the data directory. */
+export type SnapshotSection = 'database' | BackedUpAs<'sealed-files' | 'own-blocks'>
 
 const READ_BYTES = 1024 * 1024
 const RETRY_AFTER: Milliseconds = 200
@@ -36,8 +37,7 @@ export interface BackupSnapshot {
 
 /** The paths of all databases of an agent. */
 export function databasePaths(paths: AgentPaths): string[] {
-  const { audit, witness, consents, journal, ledger, trust, personality } = paths
-  return [audit, witness, consents, journal, ledger, trust, personality]
+  return listBackedUpAs('database').map((key) => paths[key])
 }
 
 /**
@@ -46,7 +46,7 @@ export function databasePaths(paths: AgentPaths): string[] {
  * @throws AskeeError `store/busy`
  */
 export async function takeSnapshot(components: SnapshotComponents): Promise<BackupSnapshot> {
-  const { paths, requester, blocks, results, backUpKeys } = components
+  const { paths, requester, backUpKeys } = components
   const keys = await backUpKeys()
   const databases = await freezeDatabases(components)
   // Read without awaiting, so that these match the frozen journal.
@@ -55,7 +55,7 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Back
     for (const database of databases) database.release()
   }
   // These small files may be rewritten at any time, so read them now and every target gets the same bytes.
-  const files = (part: 'remembered' | 'peers'): BackupSourceFile[] =>
+  const files = (part: BackedUpAs<'sealed-files'>): BackupSourceFile[] =>
     (existsSync(paths[part]) ? readdirSync(paths[part]) : [])
       // Other names are temporary files.
       .filter((name) => name.endsWith('.sealed'))
@@ -64,10 +64,10 @@ export async function takeSnapshot(components: SnapshotComponents): Promise<Back
     const sources = [
       memorySource(KEYS_ENTRY_NAME, keys),
       ...databases.map(({ path }) => databaseSource(path)),
-      ...files('remembered'),
-      ...files('peers'),
-      ...needed.blocks.map((digest) => blockSource('blocks', blocks, digest)),
-      ...needed.results.map((digest) => blockSource('results', results, digest)),
+      ...listBackedUpAs('sealed-files').flatMap(files),
+      ...listBackedUpAs('own-blocks').flatMap((part) =>
+        needed[part].map((digest) => blockSource(part, components[part], digest)),
+      ),
     ]
     return { sources, release }
   } catch (error) {

@@ -4,13 +4,14 @@ import { AskeeError, errorCode, orUndefined, systemRandom } from '@askee/core'
 import {
   type AgentPaths,
   agentPaths,
-  DATABASE_FILES,
+  classifyFile,
   openSecrets,
   restoreKeyFiles,
 } from '@askee/data-directory'
 import { lockDirectory } from '@askee/store'
 import { acceptDatabase, isDamage, replaceDatabase } from './damaged-databases.ts'
 import { type RepairInit, repairData } from './repair.ts'
+import { databasePaths } from './snapshot.ts'
 
 /** Enough for the keys and each replaceable database. It ends the attempts on a disk that keeps failing. */
 const MAX_RETRIES = 4
@@ -47,7 +48,9 @@ async function repairUnasked({ deviceKey }: RepairInit, paths: AgentPaths, faile
   try {
     if (restoreKeyFiles(paths)) return true
     const path = failed.replace(/-wal$/, '')
-    if (DATABASE_FILES[basename(path)]?.class !== 'replaceable') return false
+    const name = basename(path)
+    const isDatabase = databasePaths(paths).some((database) => basename(database) === name)
+    if (!isDatabase || classifyFile(name)?.class !== 'replaceable') return false
     const secrets = await openSecrets(deviceKey, paths, systemRandom)
     try {
       secrets.damage.add(path, 'rebuilt', replaceDatabase(secrets, path))

@@ -8,25 +8,18 @@ import {
   realpathSync,
   rmSync,
 } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { join, relative } from 'node:path'
 import { renameWithRetrySync } from '@askee/core'
-
-/**
- * Matches the data directory entries that are not copied for the trial run. In `blocks` and `results` only the `key-check`
- * files are copied, so that the trial run can verify the encryption keys of these stores.
- */
-const NOT_COPIED =
-  /^(?:blocks|results)\/(?!key-check$)|^(?:cloned|compiled|kept|drill|server|set-aside|updates|lock|control\.sock)(?:\/|$)/
-
-/** Matches the entries that a migration may change. They are restored together, because `generations` covers them all. */
-const MIGRATED = /^(?:keys|generations(?:\.copy)?|remembered|peers|.+\.db(?:-wal|-shm|-journal)?)$/
+import { treatmentOf } from '@askee/data-directory/layout'
 
 /** Copies an agent's keys, databases and settings. No agent may use the directory meanwhile. */
 export function copyData(data: string, to: string): void {
   rmSync(to, { recursive: true, force: true })
   // Entry by entry, because Node refuses to copy a folder into itself.
   for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
-    const isWanted = (path: string): boolean => !NOT_COPIED.test(join(name, path).replaceAll(sep, '/'))
+    const { update } = treatmentOf(name)
+    if (update === 'none') continue
+    const isWanted = (path: string): boolean => update !== 'key-check' || path === '' || path === 'key-check'
     // Through a copied symbolic link, the trial would upgrade the real data.
     copyTree(realpathSync(join(data, name)), join(to, name), isWanted)
   }
@@ -37,7 +30,7 @@ export function copyData(data: string, to: string): void {
  * neither a full disk nor a crash leaves the agent without its keys.
  */
 export function restoreData(from: string, data: string): void {
-  restoreFolder(from, data, (name) => MIGRATED.test(name))
+  restoreFolder(from, data, (name) => treatmentOf(name).update === 'rollback')
 }
 
 function restoreFolder(from: string, to: string, isWanted: (name: string) => boolean = () => true): void {
