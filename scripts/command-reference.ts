@@ -1,7 +1,8 @@
-/** Generates docs/reference/command-reference.md from the definitions of the commands. Run it after you change a command or option. */
+/** Generates docs/reference/command-reference.md and the hints' list from the command tree. Run it after you change a command or option. */
 import { writeFileSync } from 'node:fs'
 import { defaultDataDirectory } from '../apps/cli/src/commands/options.ts'
 import { createProgram } from '../apps/cli/src/program.ts'
+import { COMMAND_LIST, renderCommandList } from './command-hints.ts'
 
 type Command = ReturnType<typeof createProgram>
 
@@ -83,4 +84,7 @@ function escapeMarkdown(text: string): string {
   return text.replace(/[|*<]/g, '\\$&')
 }
 
-if (import.meta.main) writeFileSync(REFERENCE_PAGE, renderCommandReference())
+if (import.meta.main) {
+  writeFileSync(REFERENCE_PAGE, renderCommandReference())
+  writeFileSync(COMMAND_LIST, renderCommandList())
+}

@@ -1,7 +1,9 @@
+import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { expect, it } from 'vitest'
+import { COMMAND_LIST, renderCommandList } from '../../../scripts/command-hints.ts'
 import { createProgram } from '../src/program.ts'
-import { withInheritedOptions } from '../src/terminal/hints.ts'
+import { withInheritedOptions, withNpxPrefix } from '../src/terminal/hints.ts'
 import { withLocalQuotes } from './quotes.ts'
 
 /**
@@ -21,6 +23,26 @@ function leaves(command: Command, path: string[] = []): [string, Command][] {
   if (command.commands.length === 0) return [[path.join(' '), command]]
   return command.commands.flatMap((inner) => leaves(inner, [...path, inner.name()]))
 }
+
+it('CLI-1 the list of suggested commands matches the command tree', () => {
+  const remedy = 'the list is outdated; run: npx node scripts/command-reference.ts'
+  expect(readFileSync(COMMAND_LIST, 'utf8'), remedy).toBe(renderCommandList())
+})
+
+it.each(['build make', 'cc -O2', 'c++ a.cpp', 'f77.', 'fc', 'campaigns', 'keys root create', '--help'])(
+  'CLI-1 the suggestion askee %s gets the prefix npx',
+  (command) => expect(withNpxPrefix(`use askee ${command}`, 'askee')).toBe(`use npx askee ${command}`),
+)
+
+it.each([
+  'askee is',
+  'askee builds',
+  'askee c',
+  'askee build-farm',
+  'askee fc2',
+  '/opt/askee cc',
+  'my-askee build',
+])('CLI-1 the text %s gets no prefix', (text) => expect(withNpxPrefix(text, 'askee')).toBe(text))
 
 it('CLI-1 every suggested command inherits --data, --control and --host if and only if it accepts them', () => {
   const argv = ['--data', 'D', '--control', 'C', '--host', 'H']

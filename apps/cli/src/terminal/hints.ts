@@ -1,66 +1,38 @@
 import { shellQuote } from '@askee/core'
+import { COMMANDS } from './command-list.ts'
 import { printNote } from './output.ts'
 
-const AGENT_OPTIONS = ['--data', '--control']
-const REMOTE_OPTIONS = [...AGENT_OPTIONS, '--host']
+export const REMOTE_OPTIONS = ['--data', '--control', '--host']
 export const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
-const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
+export const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
-/**
- * Messages may suggest another `askee` command. This table says which options each suggested command inherits from the current
- * command line. A command inherits none if it is meant for a new directory or for another machine (`fleet join`, `recovery
- * keep-for`, `status --id`).
- */
-const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
-  [
-    'agent|discover|doctor|finish|join|leave|pair|pause|profile|resume|serve|start|stop|update|why',
-    AGENT_OPTIONS,
-  ],
-  ['announce|results|runtime|status(?! --id)|submit|ui', REMOTE_OPTIONS],
-  [
-    'volunteers(?: (?:admit|approve|block|disown|forget|label|list|own|readmit|remove|unblock))?',
-    REMOTE_OPTIONS,
-  ],
-  [
-    'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:dismiss|follow|history|list|notices|proof|publish|show|unfollow)',
-    REMOTE_OPTIONS,
-  ],
-  ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  [
-    '(?:jobs|campaigns)(?: cancel| delete| hold| list| priority| release| story| waiting| why)?',
-    REMOTE_OPTIONS,
-  ],
-  [
-    'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
-    AGENT_OPTIONS,
-  ],
-  ['fleet (?:leave|show|sync)|monitor (?:accept|attach|detach|partners|sources)', AGENT_OPTIONS],
-  ['inbox(?: (?:block|close|list|open|unblock))?', AGENT_OPTIONS],
-  ['keys (?:backup|emergency|list|paranoid(?: enter| leave)?|request|rotate)', AGENT_OPTIONS],
-  ['keys root (?:certify|create|publish)', AGENT_OPTIONS],
-  ['personality(?: (?:check|code|fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
-  ['recovery (?:appoint|backup|dismiss|drill|forget|key|status|use)', AGENT_OPTIONS],
-  ['rules (?:set|show|test)', AGENT_OPTIONS],
-  ['keys (?:restore|passphrase(?! --backup))', ['--data']],
-  ['data acknowledge', AGENT_OPTIONS],
-  ['data repair', [...AGENT_OPTIONS, ...TOKEN_OPTIONS, '--passphrase-file']],
-  ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
-  ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)|fleet alert', AUTHORITY_OPTIONS],
-]
+/** The options that each suggested command inherits from the current command line. */
+const INHERITED_OPTIONS = new Map<string, readonly string[]>([
+  ...COMMANDS.map((line) => {
+    const [command = '', ...options] = line.split(/ (?=--)/)
+    return [command, options] as const
+  }),
+  // These are meant for another machine and for a backup's file.
+  ['status --id', []],
+  ['keys passphrase --backup', []],
+])
 
 /** Matches the command name `askee`, but not at the end of a path or of a longer word. */
 const PROGRAM = String.raw`(?<![\w/\\.-])askee `
 
-/** Matches a suggested command, with one capture group for each row of `INHERITED_OPTIONS`. */
-const SUGGESTION = new RegExp(
-  `${PROGRAM}(?:${INHERITED_OPTIONS.map(([commands]) => `(${commands})`).join('|')})(?=$|[\\s.,;:)'])`,
-  'g',
-)
+/** Longer commands come first, so that a group does not match in place of its subcommand. */
+const COMMAND = [...INHERITED_OPTIONS.keys()]
+  .sort((a, b) => b.length - a.length)
+  .map((command) => command.replaceAll('+', '\\+'))
+  .join('|')
 
-const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|jobs|join|keys|leave|lend|monitor|new|pair|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|start|status|stop|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
-  'g',
-)
+/** Words that read as a part of their command, so the inherited options follow them. */
+const LAST_WORD = '(?<=consent list) --all|(?<=keys paranoid) (?:enter|leave)'
+
+/** Matches a suggested command. */
+const SUGGESTION = new RegExp(`${PROGRAM}(${COMMAND})(?:${LAST_WORD})?(?=$|[\\s.,;:)'])`, 'g')
+
+const ANY_COMMAND = new RegExp(`(?<!npx )${PROGRAM}(?=(?:${COMMAND}|--help|--version)(?![\\w+-]))`, 'g')
 
 /** Prefixes the `askee` commands in `text` with `npx` if this process was started through npx. */
 export function withNpxPrefix(text: string, script = process.env.npm_lifecycle_script): string {
@@ -93,9 +65,9 @@ export function extractKeyUnlockOptions(argv: readonly string[]): string {
 
 /** Adds `--data` and similar options from `argv` to the commands in `text`, so that a pasted command reaches the same agent. */
 export function withInheritedOptions(text: string, argv: readonly string[]): string {
-  return text.replaceAll(SUGGESTION, (command, ...groups: unknown[]) => {
-    const [, options = []] = INHERITED_OPTIONS[groups.findIndex((group) => group !== undefined)] ?? []
-    const end = (groups[INHERITED_OPTIONS.length] as number) + command.length
+  return text.replaceAll(SUGGESTION, (command, name: string, start: number) => {
+    const options = INHERITED_OPTIONS.get(name) ?? []
+    const end = start + command.length
     const [rest = ''] = text.slice(end).split(/\n| askee /, 1)
     const missing = options.filter((option) => !rest.includes(` ${option} `))
     return command + extractAgentOptions(argv, missing)

@@ -1,5 +1,6 @@
 import { Command } from 'commander'
-import { printNote, writeStderr, writeStdout } from '../../terminal/output.ts'
+import { printNpxHint } from '../../terminal/hints.ts'
+import { writeStderr, writeStdout } from '../../terminal/output.ts'
 
 const COMPILERS = {
   cc: ['C', 'CC'],
@@ -30,14 +31,14 @@ export async function runCompiler([name = '', ...args]: readonly string[]): Prom
   const isKnown = name === 'build' || Object.hasOwn(COMPILERS, name)
   if (name !== 'build-worker' && (!isKnown || wantsHelp)) return false
   const toolchain = await import('@askee/toolchain')
-  const output = { note: printNote, stdout: writeStdout, stderr: writeStderr }
+  const output = { note: printNpxHint, stdout: writeStdout, stderr: writeStderr }
   if (name === 'build') process.exitCode = await toolchain.runBuild(args, output)
   else if (isKnown)
     process.exitCode = await toolchain.runCompiler(name as keyof typeof COMPILERS, args, output)
   else
     toolchain.serveBuildCalls(
       async (...call) => (await import('./build-runner.ts')).runBuildProgram(...call),
-      printNote,
+      printNpxHint,
     )
   return true
 }
