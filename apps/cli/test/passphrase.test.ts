@@ -14,7 +14,6 @@ import { systemRandom } from '@askee/core'
 import { lockWithPassphrase, openPassphraseDeviceKey, unlockWithPassphrase } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
 import { changeKeyPassphrase } from '../src/commands/keys/backup.ts'
-import { readShareFile } from '../src/commands/keys/shares.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-passphrase-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -83,9 +82,4 @@ describe('askee keys passphrase', () => {
   it('KEY-2 fails if the data directory is not protected by a passphrase', async () => {
     await expect(change(latin1, decomposed, { data: folder })).rejects.toThrow('has no passphrase')
   })
-})
-
-it('REC-1 reads a share file that was saved as UTF-16', async () => {
-  const file = fileOf('share', Buffer.from('\ufeffshare ABC-DEF\r\nadoption AQI=\r\n', 'utf16le'))
-  expect(await readShareFile(file)).toEqual({ share: 'ABC-DEF', adoptions: [Uint8Array.of(1, 2)] })
 })

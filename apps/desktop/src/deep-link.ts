@@ -1,3 +1,5 @@
+import { searchCopiedText } from '@askee/core/copied-text'
+
 /** Maximum length of a link passed by another program. */
 const MAX_LINK = 16_384
 
@@ -8,5 +10,6 @@ export function findLinkArgument(args: readonly string[]): string | null {
 
 /** Whether the text looks like an invitation link. Only the scheme is checked, because the agent verifies the link. */
 export function isInvitationLink(text: string): boolean {
-  return text.length <= MAX_LINK && /^[\s<>([`'"]*askee:\/\/join\/[\s!-~]+$/i.test(text)
+  const match = (reading: string): string[] => /^[\s<([`'"“]*askee:\/\/join\/[\s!-~”]+$/i.exec(reading) ?? []
+  return text.length <= MAX_LINK && searchCopiedText(text, match).length > 0
 }

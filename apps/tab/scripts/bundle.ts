@@ -88,6 +88,16 @@ const trimDhtServer: Plugin = {
   },
 }
 
+/** Removes the code that finds and opens links. A tab gets its invitation from the page, which has verified it. */
+const trimLinkReader: Plugin = {
+  name: 'trim-link-reader',
+  load: {
+    filter: { id: /discovery.src.open\.ts$/ },
+    handler: () =>
+      "export const createInvitationOpener = () => () => Promise.reject(new Error('a tab opens no links'))",
+  },
+}
+
 /** Removes libp2p's debug messages, which a tab cannot turn on. */
 const trimLogs: Plugin = {
   name: 'trim-logs',
@@ -128,6 +138,7 @@ export async function bundleForWorker(
       trimDht,
       // The tests of the mesh run whole DHT nodes in a browser.
       !input.includes('/test/') && trimDhtServer,
+      trimLinkReader,
       trimLogs,
       trimZod,
     ],

@@ -117,4 +117,4 @@ export function decodeText(
   }
 }
 
-export { parsePairingCode } from './pairing-code.ts'
+export { formatPairingCode, listPairingCodes, parsePairingCode } from './pairing-code.ts'

@@ -10,6 +10,8 @@ export type InvitationErrorCode =
   /** The link or QR code is not an Askee invitation. */
   | 'invitation/not-askee'
   | 'invitation/damaged'
+  /** The text has the readiness codes of several volunteers. */
+  | 'invitation/several'
   /** The link has an unsupported format version. */
   | 'invitation/version'
   /** The manifest does not match its signer or the digest in the link. */

@@ -16,7 +16,7 @@ export {
   invitationError as refuseInvitation,
   ownInvitationError,
 } from './errors.ts'
-export { findInvitationLink } from './find-link.ts'
+export { findInvitationLink, listLinkWarnings } from './find-link.ts'
 export { deliverInvitation } from './inbox/delivery.ts'
 export { createInbox, type Inbox, inboxStateSchema } from './inbox/inbox.ts'
 export { listReadinessSignals, signReadinessCode, verifyReadinessCode } from './inbox/signal.ts'

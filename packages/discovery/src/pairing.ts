@@ -19,7 +19,7 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import { parsePairingCode, replaceInvisible } from '@askee/core/text'
+import { listPairingCodes, replaceInvisible } from '@askee/core/text'
 import { SECOND } from '@askee/core/units'
 import { toBase32 } from '@askee/keys'
 import { z } from 'zod'
@@ -97,7 +97,7 @@ export function offerPairing({ mesh, clock, random }: PairingComponents, terms: 
 /**
  * Returns the invitation link behind a code. The same node may repeat this.
  * @param name a name for this computer. It is sent only to a node that has proven that it knows the code
- * @throws AskeeError `pairing/malformed`, `pairing/not-found`, `pairing/refused`
+ * @throws AskeeError `pairing/malformed`, `pairing/several`, `pairing/not-found`, `pairing/refused`
  */
 export async function redeemPairingCode(
   components: PairingComponents,
@@ -106,7 +106,9 @@ export async function redeemPairingCode(
   signal: AbortSignal,
 ): Promise<string> {
   const { mesh } = components
-  const code = parsePairingCode(text)
+  const [code, other] = listPairingCodes(text)
+  if (other !== undefined)
+    throw new AskeeError('pairing/several', 'This text has more than one code. Enter only the newest one.')
   if (code === undefined)
     throw new AskeeError(
       'pairing/malformed',
@@ -129,7 +131,7 @@ export async function redeemPairingCode(
     ({ errors }: AggregateError) => {
       const isSilent = (error: unknown) =>
         ['mesh/unreachable', 'mesh/timeout'].includes(errorCode(error) ?? '')
-      throw errors.every(isSilent) ? notFoundError() : refusedError()
+      throw errors.every(isSilent) ? notFoundError(code.warning?.text) : refusedError()
     },
   )
   if (name !== undefined) await exchange(host, { name })
@@ -172,8 +174,8 @@ function refusedError(): AskeeError {
   return new AskeeError('pairing/refused', text)
 }
 
-function notFoundError(): AskeeError {
+function notFoundError(warning: string | undefined): AskeeError {
   const text =
     'No computer with this code answers. Check the code, that both computers are in the same network, and that the firewall of the other one allows Askee. Then try its long code.'
-  return new AskeeError('pairing/not-found', text)
+  return new AskeeError('pairing/not-found', warning === undefined ? text : `${warning} ${text}`)
 }

@@ -13,8 +13,7 @@ it('PER-8 reads a code in lower case, wrapped and surrounded by prose', () => {
   expect(parseRecoveryCode(text)).toEqual({ seed, addresses: [address] })
 })
 
-it('PER-8 names the part with a typo, and refuses other text', () => {
-  expect(() => parseRecoveryCode(`${code.slice(0, -4)}.`)).toThrow(/^part 2 /)
+it('PER-8 reports a typo in the seed, and refuses other text', () => {
   expect(() => parseRecoveryCode(code.replace('1:0', '1:2'))).toThrow(/^part 1 /)
   expect(() => parseRecoveryCode('hello')).toThrow(/not a recovery code/)
 })

@@ -1,5 +1,6 @@
 /** The messages between a fleet's server and its machines. */
 import { AskeeError, decode, encode, type NodeId } from '@askee/core'
+import { distinctBy, findPrefixed, parseLongestRun, searchCopiedText } from '@askee/core/copied-text'
 import { exactBytes, hexId } from '@askee/core/schemas'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
@@ -44,19 +45,31 @@ export function encodeJoinCode(code: JoinCode): string {
 }
 
 /**
- * Parses a join code, which may be wrapped across lines, quoted in a reply or enclosed in brackets.
+ * Finds the join code in a pasted or saved text.
  * @throws AskeeError `fleet/code`
  */
 export function parseJoinCode(text: string): JoinCode {
-  const [, body = ''] = /^askee-fleet-([\w-]+)$/.exec(text.replace(/[\s<>()[\]`'"]/g, '')) ?? []
-  try {
-    const { v: _, ...code } = decode(Buffer.from(body, 'base64url'), codeSchema, MAX_CODE_BYTES)
-    return code
-  } catch (cause) {
-    const message =
-      'This is not a fleet code, or part of it is missing. Copy the whole code again: it begins with askee-fleet-.'
-    throw new AskeeError('fleet/code', message, {}, { cause })
-  }
+  const codes = searchCopiedText(text, (reading) =>
+    findPrefixed(reading, CODE_PREFIX, 2 * MAX_CODE_BYTES).flatMap(
+      ({ pieces }) => parseLongestRun(pieces, 2 * MAX_CODE_BYTES, decodeJoinCode) ?? [],
+    ),
+  )
+  const [code, other] = distinctBy(codes, encodeJoinCode)
+  if (code !== undefined && other === undefined) return code
+  throw new AskeeError(
+    'fleet/code',
+    code === undefined
+      ? 'This is not a fleet code, or part of it is missing. Copy the whole code again: it begins with askee-fleet-.'
+      : 'This text has several different fleet codes. Give only the one that you mean.',
+  )
+}
+
+/** Decodes the characters after the prefix, unless any are left over. */
+function decodeJoinCode(text: string): JoinCode | undefined {
+  const body = /^[\w-]*/.exec(text)?.[0] ?? ''
+  const bytes = Buffer.from(body, 'base64url')
+  const { v: _, ...code } = decode(bytes, codeSchema, MAX_CODE_BYTES)
+  return bytes.toString('base64url') === body ? code : undefined
 }
 
 const policySchema = z.strictObject({

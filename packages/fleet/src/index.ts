@@ -1,5 +1,5 @@
 /** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
-export { type FleetPolicy, parseJoinCode } from './documents.ts'
+export { encodeJoinCode, type FleetPolicy, parseJoinCode } from './documents.ts'
 export { fetchInvitation } from './fetch-invitation.ts'
 export {
   changeFleetAddress,

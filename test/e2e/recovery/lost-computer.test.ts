@@ -116,6 +116,7 @@ it('PER-8 the commands save, check and restore a code, and leave --erase withdra
     stdout: expect.stringContaining('project: A survey'),
   })
   const restored = await on('new', 'personality', 'restore', '--code', file)
+  expect(restored.stdout).toMatch(/^Restored\./)
   expect(restored.stdout + restored.stderr).toMatch(/askee join .* [0-9a-f]{8}$/m)
   expect((await on('old', 'leave', '--erase', '--no-mdns')).code).toBe(0)
   expect((await project.client.lastingFragment()).others.count).toBe(0)

@@ -14,6 +14,7 @@ import { TermDifferencesTable } from '../components/differences.tsx'
 import { StayAwakeRow } from '../components/stay-awake.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
+import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from '../prompt/login.tsx'
 import { reviewAgain } from '../prompt/review-again.ts'
@@ -70,6 +71,7 @@ export function InvitationConsentForm(props: {
   return (
     <>
       <Introduction id={id} manifest={manifest} />
+      <CopyWarnings warnings={invitationWarnings.get(id)} />
       <Origin manifest={manifest} isConfirmed={review?.domainConfirmed === true} onAsked={() => choose({})} />
       {review?.differences != null && <p class="quiet">{text.replaces}</p>}
       {review?.differences != null && review.differences.length > 0 && (

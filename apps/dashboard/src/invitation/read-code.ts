@@ -1,5 +1,7 @@
 import { AskeeError } from '@askee/core'
-import { decodeText } from '@askee/core/text'
+import { decodeCopiedFile, nameUnreadableFormat } from '@askee/core/copied-file'
+import { findPrefixed, searchCopiedText } from '@askee/core/copied-text'
+import { listPairingCodes } from '@askee/core/text'
 
 /** Maximum size of an image file, the same as in `askee join`. */
 const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -10,18 +12,27 @@ const MAX_SIDES = [1600, 800, 2800]
 /** How hard the QR decoder tries, and its time limit in milliseconds. */
 const EFFORT = { effort: 8, timeLimit: 1500 }
 
-/** The size limit for SVG and text files, which are searched for an invitation link instead of being scanned for a QR code. */
+/** How much of an SVG or text file is searched. */
 const MAX_TEXT_BYTES = 1024 * 1024
 
+function hasInvitation(text: string): boolean {
+  const links = searchCopiedText(text, (reading) => findPrefixed(reading, 'askee:', 0))
+  return links.length > 0 || listPairingCodes(text).length > 0
+}
+
 /**
- * Returns the text of the QR code in an image, or the content of a text file that contains a link.
- * @throws AskeeError `picture/too-large`, `picture/not-a-picture`, `picture/no-code`
+ * Returns the text of the QR code in an image, or the content of a text file.
+ * @param isWanted whether a text file has what the caller reads. Default: a link or a pairing code
+ * @throws AskeeError `picture/too-large`, `picture/format`, `picture/not-a-picture`, `picture/no-code`
  */
-export async function readInvitationFile(file: Blob): Promise<string> {
+export async function readCodeFile(file: Blob, isWanted = hasInvitation): Promise<string> {
   await assertPictureSize(file)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
-    const text = file.size > MAX_TEXT_BYTES ? '' : decodeText(new Uint8Array(await file.arrayBuffer()))
-    if (/askee:/i.test(text)) return text
+    const bytes = new Uint8Array(await file.slice(0, MAX_TEXT_BYTES).arrayBuffer())
+    const format = nameUnreadableFormat(bytes)
+    if (format !== undefined) throw new AskeeError('picture/format', format, {}, { cause })
+    const text = decodeCopiedFile(bytes)
+    if (isWanted(text)) return text
     throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
   })
   if (typeof picture === 'string') return picture

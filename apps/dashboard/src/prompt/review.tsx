@@ -7,6 +7,7 @@ import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
 import { practiceMessages } from '../i18n/practice.ts'
+import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from './login.tsx'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
@@ -68,6 +69,7 @@ export function PromptReview(props: {
         face={face}
         say={messages.tray.asks(name === undefined ? text.unnamed : messages.quoted(name))}
       />
+      <CopyWarnings warnings={invitationWarnings.get(id)} />
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
       <section class="about" aria-label={text.about} tabIndex={0}>
         <p>{purpose.map(messages.quoted).join(' ')}</p>

@@ -6,6 +6,7 @@ import { ErrorAlert, Headline } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { messages } from '../i18n/index.ts'
+import { invitationWarnings } from '../invitation/copy-warnings.tsx'
 import { truncateAroundLink } from '../invitation/pasted-text.ts'
 import { desktop } from './desktop.ts'
 import { leavePrompt, WindowLink } from './window-link.tsx'
@@ -19,7 +20,10 @@ export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?:
     actions.run(async (agent) => {
       setFilming(false)
       await agent.join(truncateAroundLink(scanned)).then(
-        ({ id }) => location.replace(`#prompt/${id}`),
+        ({ id, warnings }) => {
+          invitationWarnings.set(id, warnings)
+          location.replace(`#prompt/${id}`)
+        },
         (error: unknown) =>
           errorCode(error) === 'invitation/own' ? leavePrompt('practice/own') : Promise.reject(error),
       )

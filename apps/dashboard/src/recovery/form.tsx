@@ -11,7 +11,8 @@ import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert } from '../components/basics.tsx'
 import { FileButton, LinkButton, TextField } from '../components/controls.tsx'
 import { messages, moment, requesterName } from '../i18n/index.ts'
-import { readInvitationFile } from '../invitation/read-code.ts'
+import { CopyWarnings } from '../invitation/copy-warnings.tsx'
+import { readCodeFile } from '../invitation/read-code.ts'
 
 /** The first screen's offer to restore a lost computer. */
 export function RestoreOffer({ onRestored }: { onRestored: () => void }): JSX.Element {
@@ -27,16 +28,26 @@ export function RestoreOffer({ onRestored }: { onRestored: () => void }): JSX.El
 export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): JSX.Element {
   const [code, setCode] = useState('')
   const [found, setFound] = useState<RestoredView>()
+  const [checked, setChecked] = useState<RecoverableView>()
   const [isRestored, setRestored] = useState(false)
   const actions = useActionRunner()
   const text = messages.recoveryCode
   const edit = (next: string): void => {
     setCode(next.slice(0, MAX_RECOVERY_TEXT_LENGTH))
     setFound(undefined)
+    setChecked(undefined)
   }
   const restore = (withoutFragment: boolean) => async (agent: ControlClient) => {
     setFound(undefined)
-    setFound(await agent.restoreComputer({ code, withoutFragment, widenRules: false }))
+    const restored = agent
+      .restoreComputer({ code, withoutFragment, widenRules: false })
+      .catch((error: unknown) => {
+        // A damaged address may be why nothing was found, and an error carries no warnings.
+        if (errorCode(error) === 'personality/no-fragment')
+          agent.checkRecovery({ code }).then(setChecked, () => {})
+        throw error
+      })
+    setFound(await restored)
     setRestored(true)
     onRestored?.()
   }
@@ -47,6 +58,7 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
         <p>
           <b>{found?.fragment ? text.restored : text.restoredStanding}</b>
         </p>
+        <CopyWarnings warnings={found?.warnings} />
         {found?.fragment && <Findings fragment={found.fragment} />}
         {wider && (
           <>
@@ -92,6 +104,7 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
             <b>{found.own || onRestored ? text.valid : text.foreign}</b>
           </p>
         )}
+        <CopyWarnings warnings={(found ?? checked)?.warnings} />
         {found && <Findings fragment={found.fragment} />}
       </div>
       <div class="acts">
@@ -105,7 +118,9 @@ export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): J
         />
         <FileButton
           text={text.choose}
-          onFile={(file) => void actions.run(() => readInvitationFile(file).then(edit))}
+          onFile={(file) =>
+            void actions.run(() => readCodeFile(file, (text) => !text.includes('\0')).then(edit))
+          }
         />
         {errorCode(actions.error) === 'personality/no-fragment' && (
           <ActionButton text={text.restoreStanding} {...button} act={restore(true)} />

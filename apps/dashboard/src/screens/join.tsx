@@ -1,5 +1,5 @@
 import { AskeeError, errorCode } from '@askee/core'
-import { parsePairingCode } from '@askee/core/text'
+import { listPairingCodes } from '@askee/core/text'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
@@ -9,6 +9,7 @@ import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
+import { invitationWarnings } from '../invitation/copy-warnings.tsx'
 import { InboxSwitch } from '../invitation/inbox.tsx'
 import { verifyAndParseManifest } from '../invitation/manifest.ts'
 import {
@@ -16,7 +17,7 @@ import {
   extractDomainIfUrl,
   truncateAroundLink,
 } from '../invitation/pasted-text.ts'
-import { readInvitationFile } from '../invitation/read-code.ts'
+import { readCodeFile } from '../invitation/read-code.ts'
 import { desktop } from '../prompt/desktop.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -32,19 +33,20 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
     setDoing('reading')
     setFault(undefined)
     text()
-      .then(open)
-      .then(
-        (consent) => navigateTo('consent', consent),
-        (error: unknown) => {
-          if (errorCode(error) === 'invitation/own') return location.replace('#practice/own')
-          setFault(explainError(error) ?? [messages.failed, messageOf(error)])
-          setDoing('nothing')
-        },
+      .then(async (given) =>
+        listPairingCodes(given).length > 0
+          ? navigateTo('pair', truncateAroundLink(given))
+          : navigateTo('consent', await open(given)),
       )
+      .catch((error: unknown) => {
+        if (errorCode(error) === 'invitation/own') return location.replace('#practice/own')
+        setFault(explainError(error) ?? [messages.failed, messageOf(error)])
+        setDoing('nothing')
+      })
   }
   const readFiles = (files: FileList | undefined): void => {
     const file = files?.[0]
-    if (file !== undefined) read(() => readInvitationFile(file))
+    if (file !== undefined) read(() => readCodeFile(file))
   }
   useEffect(() => {
     if (id !== '') read(async () => id)
@@ -93,18 +95,14 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
           {desktop !== undefined && (
             <Button text={messages.tray.scanScreen} onClick={() => read(scanScreen)} />
           )}
-          <PictureButton
-            text={messages.join.choose}
-            onFile={(file) => read(() => readInvitationFile(file))}
-          />
+          <PictureButton text={messages.join.choose} onFile={(file) => read(() => readCodeFile(file))} />
         </div>
       </section>
       <form
         class="part"
         onSubmit={(event) => {
           event.preventDefault()
-          if (parsePairingCode(link) !== undefined) navigateTo('pair', link.trim())
-          else if (link.trim() !== '') read(async () => link, openTyped)
+          if (link.trim() !== '') read(async () => link, openTyped)
         }}
       >
         <label for="link">
@@ -141,8 +139,9 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
 
 /** Opens an invitation, which grants no consent, and verifies its signature. Returns the ID of the consent. */
 async function openInvitation(text: string): Promise<string> {
-  const { id, manifest } = await getControlClient().join(truncateAroundLink(text))
+  const { id, manifest, warnings } = await getControlClient().join(truncateAroundLink(text))
   verifyAndParseManifest(manifest)
+  invitationWarnings.set(id, warnings)
   return id
 }
 

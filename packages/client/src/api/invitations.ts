@@ -8,6 +8,7 @@ import { HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { type ConsentView, consentSchema, manifestRequestSchema } from './consents.ts'
+import { copyWarningsSchema } from './copy-warnings.ts'
 
 /** The maximum length of an invitation link. A link with a whole manifest and bootstrap peers is far shorter. */
 export const MAX_LINK_LENGTH = 16_384
@@ -77,6 +78,7 @@ export const joinRequestSchema = z.strictObject({ link: z.string().min(1).max(MA
 export const openedInvitationSchema = consentSchema.extend({
   /** The manifest as a compact JWS signed by `author`, so that a client can verify the signature itself. */
   manifest: z.string(),
+  warnings: copyWarningsSchema,
 })
 export type OpenedInvitationView = z.output<typeof openedInvitationSchema>
 

@@ -2,6 +2,7 @@ import { purposeSchema } from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { MAX_MACHINE_NAME_LENGTH } from './admission.ts'
+import { copyWarningsSchema } from './copy-warnings.ts'
 import { MAX_CAMPAIGN_NAME_LENGTH } from './queue.ts'
 
 const name = z.string().trim().min(1).max(MAX_MACHINE_NAME_LENGTH)
@@ -36,11 +37,11 @@ export const pairingRoutes = {
   cancelPairing: post('/v1/pairing/cancel', {
     summary: 'Ends the pairing code; a computer that has joined stays',
   }),
-  /** @throws AskeeError `pairing/malformed`, `pairing/own`, `pairing/not-found`, `pairing/refused` */
+  /** @throws AskeeError `pairing/malformed`, `pairing/several`, `pairing/own`, `pairing/not-found`, `pairing/refused` */
   redeemPairingCode: post('/v1/pairing/redeem', {
     summary: 'Exchanges another computer’s code for its invitation link, and sends only it a name',
-    body: z.strictObject({ code: z.string().max(256), name: name.optional() }),
-    response: z.object({ link: z.string() }),
+    body: z.strictObject({ code: z.string().max(16_384), name: name.optional() }),
+    response: z.object({ link: z.string(), warnings: copyWarningsSchema }),
   }),
   /** @throws AskeeError `job/no-invitation` */
   startExampleJob: post('/v1/pairing/example', {

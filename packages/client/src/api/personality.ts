@@ -155,7 +155,7 @@ export type ContinentSettingRequest = z.input<typeof continentSettingSchema>
 export const personalitySplitRequestSchema = z.strictObject({ total: shareCount, threshold: shareCount })
 export type PersonalitySplitRequest = z.input<typeof personalitySplitRequestSchema>
 export const personalitySharesSchema = z.strictObject({
-  shares: z.array(z.string().max(1024)).min(1).max(64),
+  shares: z.array(z.string().max(16_384)).min(1).max(64),
 })
 
 /** The personality that another node announced. */

@@ -1,10 +1,11 @@
 import { rulesSchema } from '@askee/governor/rules'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { copyWarningsSchema } from './copy-warnings.ts'
 import { lastingFragmentSchema, personalitySharesSchema } from './personality.ts'
 
 /** The maximum length of a text that contains a recovery code. */
-export const MAX_RECOVERY_TEXT_LENGTH = 16_384
+export const MAX_RECOVERY_TEXT_LENGTH = 65_536
 
 const codeSchema = z.strictObject({
   code: z.string().max(MAX_RECOVERY_TEXT_LENGTH),
@@ -45,6 +46,7 @@ const recoverableSchema = z.object({
     .nullable(),
   /** Why there is no fragment, if that is known. Replacing a code also withdraws its fragment. */
   missing: z.enum(['withdrawn', 'unreachable']).optional(),
+  warnings: copyWarningsSchema,
 })
 export type RecoverableView = z.output<typeof recoverableSchema>
 
@@ -75,7 +77,7 @@ export const recoveryCodeRoutes = {
       'Returns a new code, and voids earlier codes and shares, except where `oldCode` lists them as working',
     response: lastingFragmentSchema.extend({ code: z.string() }),
   }),
-  /** @throws AskeeError `personality/code`, `keys/share*` */
+  /** @throws AskeeError `personality/code`, `personality/several-codes`, `keys/share*` */
   checkRecovery: post('/v1/recovery-code/check', {
     summary: 'What a recovery code or shares would restore; changes nothing',
     body: recoverySecretSchema,

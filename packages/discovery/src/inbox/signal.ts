@@ -1,4 +1,5 @@
 import type { NodeId, Timestamp } from '@askee/core'
+import { distinctBy, findPrefixed, parseLongestRun, searchCopiedText } from '@askee/core/copied-text'
 import { hexId } from '@askee/core/schemas'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { base32upper } from 'multiformats/bases/base32'
@@ -7,9 +8,11 @@ import { sortForCode } from '../addresses.ts'
 import type { DomainDiscoveryResult } from '../domains/findings.ts'
 import { MAX_AHEAD_MS, MAX_SIGNAL_AGE_MS } from '../domains/participation.ts'
 import { invitationError } from '../errors.ts'
+import { foldLinkCode } from '../find-link.ts'
 import { isPeerAddress } from '../link.ts'
 
 const PREFIX = 'ASKEE://READY/1/'
+const MAX_CODE_LENGTH = 4096
 const DOMAIN = 'askee/readiness/1'
 export const MAX_READINESS_BYTES = 2048
 /** More addresses would make the QR code hard to scan. */
@@ -44,16 +47,30 @@ export function signReadinessCode(
 }
 
 /**
- * Verifies a readiness code, which may be wrapped across lines, quoted or in lower case.
- * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/expired`
+ * Finds and verifies the readiness code in a typed, pasted or saved text.
+ * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/several`, `invitation/expired`
  */
 export function verifyReadinessCode(text: string, now: Timestamp): ReadinessSignal {
-  const code = text.replace(/[\s<>"']/g, '').toUpperCase()
-  if (!code.startsWith(PREFIX)) {
+  if (!hasReadinessCode(text)) {
     const problem = `This is neither a domain nor a volunteer's code, which begins with ${PREFIX}.`
     throw invitationError('invitation/not-askee', problem)
   }
-  const { signer, value } = verifyBody(code.slice(PREFIX.length))
+  const codes = searchCopiedText(text, (reading) =>
+    findCandidates(reading).flatMap(
+      ({ pieces }) => parseLongestRun(pieces, MAX_CODE_LENGTH, verifyBody) ?? [],
+    ),
+  )
+  const [code, other] = distinctBy(codes, ({ signer }) => signer)
+  if (code === undefined) {
+    const problem = 'A part of this code is missing or was changed. Copy or scan all of it again.'
+    throw invitationError('invitation/damaged', problem)
+  }
+  if (other !== undefined)
+    throw invitationError(
+      'invitation/several',
+      'This text has the codes of several volunteers. Give one at a time.',
+    )
+  const { signer, value } = code
   if (now - value.at > MAX_SIGNAL_AGE_MS || value.at - now > MAX_AHEAD_MS) {
     const problem =
       'This code is more than a year old, or one of the two clocks is wrong. Ask the volunteer for a new one.'
@@ -63,15 +80,20 @@ export function verifyReadinessCode(text: string, now: Timestamp): ReadinessSign
   return { node: signer, ticket: value.ticket, peers }
 }
 
+/** Whether the text has a readiness code, intact or not. */
+export function hasReadinessCode(text: string): boolean {
+  return searchCopiedText(text, findCandidates).length > 0
+}
+
+function findCandidates(reading: string): ReturnType<typeof findPrefixed> {
+  return findPrefixed(reading, PREFIX.toLowerCase(), MAX_CODE_LENGTH)
+}
+
 function verifyBody(body: string) {
-  try {
-    return verifyDocument(base32upper.baseDecode(body), DOMAIN, readinessSchema, {
-      maxBytes: MAX_READINESS_BYTES,
-    })
-  } catch (cause) {
-    const problem = 'A part of this code is missing or was changed. Copy or scan all of it again.'
-    throw invitationError('invitation/damaged', problem, cause)
-  }
+  const letters = /^[a-z2-7]*/i.exec(foldLinkCode(body))?.[0] ?? ''
+  return verifyDocument(base32upper.baseDecode(letters.toUpperCase()), DOMAIN, readinessSchema, {
+    maxBytes: MAX_READINESS_BYTES,
+  })
 }
 
 /**

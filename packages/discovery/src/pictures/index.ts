@@ -2,4 +2,4 @@
 
 export * from './deprecated.ts'
 export { renderQrPng, renderQrSvg, renderQrText } from './draw.ts'
-export { decodePicture, MAX_PICTURE_BYTES, type Pixels, readLinkFromFile } from './read.ts'
+export { decodePicture, MAX_PICTURE_BYTES, type Pixels, readCopiedFile, readLinkFromFile } from './read.ts'

@@ -1,12 +1,15 @@
 import { isUtf8 } from 'node:buffer'
 import { inflateSync } from 'node:zlib'
+import { decodeCopiedFile, nameUnreadableFormat } from '@askee/core/copied-file'
 import { findAskeeCode, flattenPixels } from '@askee/core/pixels'
-import { decodeText, detectEncoding } from '@askee/core/text'
+import { detectEncoding } from '@askee/core/text'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
 import { invitationError } from '../errors.ts'
 import { findInvitationLink } from '../find-link.ts'
+import { hasReadinessCode } from '../inbox/signal.ts'
+import { MAX_LINK_LENGTH } from '../link.ts'
 
 /** Maximum file size. Phone photographs reach about 20 MB. */
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
@@ -18,8 +21,7 @@ const MAX_PROFILE_BYTES = 4 * 1024 * 1024
 const PNG_END = Buffer.from('0000000049454e44ae426082', 'hex')
 const JPEG_END = Buffer.of(0xff, 0xd9)
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
-/** Matches a volunteer's readiness code, which may be wrapped and quoted, up to the end of its paragraph. */
-const READINESS_CODE = /askee:\/\/ready\/[\w/]+(?:\r?\n[> ]*\w+){0,100}/i
+const JPEG_SIGNATURE = '\u00ff\u00d8\u00ff'
 
 /** An opaque image in RGBA. */
 export interface Pixels {
@@ -34,32 +36,29 @@ export interface Pixels {
   readonly gamma?: number
 }
 
-/** Common unsupported formats, by their magic bytes. */
-const UNSUPPORTED_FORMATS: readonly [beginning: RegExp, name: string][] = [
-  [/^GIF8/, 'a GIF'],
-  [/^RIFF.{4}WEBP/s, 'a WebP picture'],
-  [/^.{4}ftyp(heic|heix|mif1|msf1|hevc)/s, 'an HEIC photograph'],
-  [/^.{4}ftypavif/s, 'an AVIF picture'],
-  [/^BM/, 'a BMP picture'],
-  [/^(II\*\0|MM\0\*)/, 'a TIFF picture'],
-  [/^%PDF/, 'a PDF document'],
-]
+/**
+ * Returns the text of the QR code in a PNG or JPEG image, or the content of a text file.
+ * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`, `invitation/no-code`
+ */
+export function readCopiedFile(bytes: Uint8Array): string {
+  const pixels = decodePicture(bytes)
+  if (pixels !== undefined) return codeIn(pixels)
+  const format = nameUnreadableFormat(bytes)
+  if (format === undefined) return decodeCopiedFile(bytes)
+  throw invitationError(
+    'invitation/not-a-picture',
+    `Askee cannot read ${format} files. Copy the code or link into a text file, or take a screenshot of its QR code (PNG or JPEG).`,
+  )
+}
 
 /**
  * Returns the text of the QR code in a PNG or JPEG image, or the link in a text or SVG file.
- * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`, `invitation/no-code`
+ * @param text the result of `readCopiedFile`, if the caller has it
+ * @throws AskeeError as `readCopiedFile`
  */
-export function readLinkFromFile(bytes: Uint8Array): string {
-  const pixels = decodePicture(bytes)
-  if (pixels !== undefined) return codeIn(pixels)
-  const other = UNSUPPORTED_FORMATS.find(([beginning]) => beginning.test(magicOf(bytes)))
-  if (other !== undefined) {
-    throw invitationError(
-      'invitation/not-a-picture',
-      `This file is ${other[1]}, which Askee cannot read. Save it as PNG or JPEG, or take a screenshot of the code.`,
-    )
-  }
-  return linkIn(bytes)
+export function readLinkFromFile(bytes: Uint8Array, text = readCopiedFile(bytes)): string {
+  const isPicture = [PNG_SIGNATURE, JPEG_SIGNATURE].some((signature) => magicOf(bytes).startsWith(signature))
+  return isPicture ? text : linkIn(bytes, text)
 }
 
 /**
@@ -67,9 +66,9 @@ export function readLinkFromFile(bytes: Uint8Array): string {
  * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`
  */
 export function decodePicture(bytes: Uint8Array, maxPixels = MAX_PIXELS): Pixels | undefined {
-  if (bytes.byteLength > MAX_PICTURE_BYTES) throw tooLarge(`${Math.ceil(bytes.byteLength / 1e6)} MB`)
+  if (bytes.byteLength > MAX_PICTURE_BYTES) throw tooLarge('too many bytes')
   if (magicOf(bytes).startsWith(PNG_SIGNATURE)) return pngPixels(bytes, maxPixels)
-  return magicOf(bytes).startsWith('\u00ff\u00d8\u00ff') ? jpegPixels(bytes, maxPixels) : undefined
+  return magicOf(bytes).startsWith(JPEG_SIGNATURE) ? jpegPixels(bytes, maxPixels) : undefined
 }
 
 function magicOf(bytes: Uint8Array): string {
@@ -83,7 +82,7 @@ function codeIn(pixels: Pixels): string {
   if (text !== undefined) return text
   throw invitationError(
     'invitation/no-code',
-    'This picture has no readable code. Take it again, closer and straight, or ask for the invitation as a link.',
+    'This picture has no readable code. Take it again, closer and straight, or give the code or link as text.',
   )
 }
 
@@ -173,10 +172,11 @@ function scanJpeg(jpeg: Buffer): { scans: number; profile: Buffer | undefined; i
 }
 
 /** Extracts the link from a text file. */
-function linkIn(bytes: Uint8Array): string {
-  const text = decodeText(bytes)
-  const link = findInvitationLink(text) ?? READINESS_CODE.exec(text)?.[0]
+function linkIn(bytes: Uint8Array, text: string): string {
+  const link = findInvitationLink(text)
   if (link !== undefined) return link
+  if (hasReadinessCode(text))
+    return text.slice(Math.max(0, text.search(/askee:\/\/ready/i))).slice(0, MAX_LINK_LENGTH)
   const isBinary = detectEncoding(bytes) === 'utf-8' ? !isUtf8(bytes) : text.includes('\ufffd')
   const problem = isBinary
     ? 'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.'

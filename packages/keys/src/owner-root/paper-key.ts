@@ -1,6 +1,7 @@
 import { AskeeError, bytesEqual, concat, sha256 } from '@askee/core'
 import { type Identity, identityFromSeed } from '../identity.ts'
-import { fromBase32, toBase32 } from './base32.ts'
+import { toBase32 } from './base32.ts'
+import { findBase32 } from './find-base32.ts'
 
 const VERSION = 1
 const SEED_BYTES = 32
@@ -18,18 +19,21 @@ export function encodePaperKey(key: Identity): string {
 }
 
 /**
- * Decodes a private key that was copied from paper, in upper or lower case and with or without hyphens.
- * @throws AskeeError `keys/paper-key` if the text is mistyped or is not a key
+ * Finds a private key in a text that was typed, pasted or saved.
+ * @throws AskeeError `keys/paper-key` if the text has no intact key, or several
  */
 export function decodePaperKey(text: string): Identity {
-  const bytes = text.length <= 4 * SEED_BYTES ? fromBase32(text) : undefined
-  const body = bytes?.subarray(0, 1 + SEED_BYTES) ?? new Uint8Array(0)
-  const isWhole = bytes?.byteLength === 1 + SEED_BYTES + CHECK_BYTES && body[0] === VERSION
-  if (!isWhole || !bytesEqual(bytes.subarray(body.byteLength), checkOf(body))) {
-    throw new AskeeError(
-      'keys/paper-key',
-      'this is not a recovery key, or it has a typo: check it letter by letter',
-    )
-  }
-  return identityFromSeed(body.subarray(1))
+  const length = 1 + SEED_BYTES
+  const [key, other] = findBase32(
+    text,
+    length + CHECK_BYTES,
+    (bytes) => bytes[0] === VERSION && bytesEqual(bytes.subarray(length), checkOf(bytes.subarray(0, length))),
+  )
+  if (key !== undefined && other === undefined) return identityFromSeed(key.subarray(1, length))
+  throw new AskeeError(
+    'keys/paper-key',
+    key === undefined
+      ? 'this is not a recovery key, or it has a typo: check it letter by letter'
+      : 'this text has several different recovery keys: give only the one that you mean',
+  )
 }

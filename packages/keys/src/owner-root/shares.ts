@@ -2,7 +2,8 @@ import { AskeeError, bytesEqual, concat, type NodeId, type Random, sha256 } from
 import { combine, split } from 'shamir-secret-sharing'
 import { createIdentity, type Identity, identityFromSeed } from '../identity.ts'
 import { publicKeyFromNodeId } from '../node-id.ts'
-import { fromBase32, toBase32 } from './base32.ts'
+import { toBase32 } from './base32.ts'
+import { findBase32 } from './find-base32.ts'
 
 export type ShareErrorCode =
   | 'keys/share-count'
@@ -28,6 +29,8 @@ const MAX_SHARES = 16
 
 interface Share {
   readonly kind: ShareKind
+  /** The 1-based position of the text that contains it. */
+  readonly position: number
   readonly number: number
   readonly total: number
   readonly threshold: number
@@ -106,42 +109,54 @@ export async function splitSeedIntoShares(
   })
 }
 
-function parseShare(kind: ShareKind, text: string, position: number): Share {
-  const bytes = text.length <= 4 * SHARE_BYTES ? fromBase32(text) : undefined
-  const body = bytes?.subarray(0, SHARE_BYTES - SHARE_CHECK_BYTES) ?? new Uint8Array(0)
-  const isOf = (one: ShareKind): boolean =>
-    bytes?.byteLength === SHARE_BYTES &&
-    body[0] === VERSION &&
-    bytesEqual(bytes.subarray(body.byteLength), digest(one, 'share', body).subarray(0, SHARE_CHECK_BYTES))
-  if (!isOf(kind)) {
-    const other = (Object.keys(KINDS) as ShareKind[]).find(isOf)
-    if (other !== undefined) {
-      throw badShare('keys/share-kind', position, `belongs to a ${KINDS[other]}, not to a ${KINDS[kind]}`)
-    }
-    throw badShare(
-      'keys/share-damaged',
-      position,
-      'is mistyped, cut off or damaged: check it, or use another one',
-    )
-  }
+function kindOf(bytes: Uint8Array): ShareKind | undefined {
+  const [body, check] = [bytes.subarray(0, -SHARE_CHECK_BYTES), bytes.subarray(-SHARE_CHECK_BYTES)]
+  return (Object.keys(KINDS) as ShareKind[]).find(
+    (kind) =>
+      body[0] === VERSION && bytesEqual(check, digest(kind, 'share', body).subarray(0, SHARE_CHECK_BYTES)),
+  )
+}
+
+function findShares(text: string): Uint8Array[] {
+  return findBase32(text, SHARE_BYTES, (bytes) => kindOf(bytes) !== undefined).slice(0, MAX_SHARES)
+}
+
+/** Returns the intact shares of any kind in a text that was typed, pasted or saved, as they were first written. */
+export function extractShares(text: string): string[] {
+  return findShares(text).map(toBase32)
+}
+
+/** Returns the shares of one kind in a text, or none if they are damaged. */
+function parseShares(kind: ShareKind, text: string, position: number): Share[] {
+  const found = findShares(text)
+  const wanted = found.filter((bytes) => kindOf(bytes) === kind)
+  const other = wanted.length === 0 ? found.map(kindOf)[0] : undefined
+  if (other !== undefined)
+    throw badShare('keys/share-kind', position, `belongs to a ${KINDS[other]}, not to a ${KINDS[kind]}`)
+  return wanted.map((bytes) => toShare(kind, bytes.subarray(0, -SHARE_CHECK_BYTES), position))
+}
+
+function toShare(kind: ShareKind, body: Uint8Array, position: number): Share {
   const [, number = 0, total = 0, threshold = 0] = body
   const dataAt = HEAD_BYTES + SET_BYTES + TAG_BYTES
   const set = body.subarray(HEAD_BYTES, HEAD_BYTES + SET_BYTES)
   const tag = body.subarray(HEAD_BYTES + SET_BYTES, dataAt)
-  return { kind, number, total, threshold, set, tag, data: body.subarray(dataAt) }
+  return { kind, position, number, total, threshold, set, tag, data: body.subarray(dataAt) }
 }
 
 /** A key recovered from its shares, with the positions of any forged shares among them. */
 export interface RecoveredKey {
   readonly root: Identity
-  /** The 1-based positions of forged shares. Mistyped shares are rejected earlier. */
+  /** The 1-based positions of the texts with a forged share. */
   readonly wrong: readonly number[]
+  /** The 1-based positions of the texts without an intact share, which were not needed. */
+  readonly damaged: readonly number[]
 }
 
 /**
  * Recovers an identity from its Shamir shares, ignoring duplicates. Given more shares than the threshold, this function also
  * finds forged shares. It tries every subset of `threshold` shares: 10 subsets for 3 of 5 shares, and at most 12,870.
- * @param texts the shares, in upper or lower case and with or without hyphens
+ * @param texts typed, pasted or saved texts, each with one share or more
  * @throws AskeeError `keys/share-damaged` or `keys/share-kind` with the share's position, `keys/shares-mixed` for shares of
  *   different roots or splits, `keys/shares-too-few`, `keys/shares-wrong` if no subset recovers the identity
  */
@@ -149,20 +164,22 @@ export async function recoverKeyFromShares(
   texts: readonly string[],
   kind: ShareKind = 'owner-root',
 ): Promise<RecoveredKey> {
-  const shares = texts.map((text, i) => parseShare(kind, text, i + 1))
+  const parsed = texts.map((text, i) => parseShares(kind, text, i + 1))
+  const damaged = parsed.flatMap((found, i) => (found.length === 0 ? i + 1 : []))
+  const shares = parsed.flat()
   const [first] = shares
-  if (first === undefined) throw tooFew(0, undefined)
-  const odd = shares.findIndex(
+  if (first === undefined) throw tooFew(0, undefined, damaged)
+  const odd = shares.find(
     ({ set, tag, threshold }) =>
       !bytesEqual(set, first.set) || !bytesEqual(tag, first.tag) || threshold !== first.threshold,
   )
-  if (odd >= 0) throw mixed(odd + 1, first, shares[odd] as Share)
+  if (odd !== undefined) throw mixed(odd.position, first, odd)
   const numbers = new Set(shares.map(({ number }) => number))
-  if (numbers.size < first.threshold) throw tooFew(numbers.size, first)
+  if (numbers.size < first.threshold) throw tooFew(numbers.size, first, damaged)
   const distinct = shares.filter((share, i) => shares.findIndex((one) => isSame(one, share)) === i)
   for (const chosen of choices(distinct, first.threshold)) {
     const root = await rootOf(chosen)
-    if (root !== undefined) return { root, wrong: await wrongOf(shares, chosen) }
+    if (root !== undefined) return { root, wrong: await wrongOf(shares, chosen), damaged }
   }
   const spare = distinct.length - first.threshold
   const why = spare === 0 ? 'one of them was made up' : `more than ${spare} of them were made up`
@@ -195,10 +212,10 @@ function* choices(shares: readonly Share[], size: number): Generator<readonly Sh
  */
 async function wrongOf(shares: readonly Share[], right: readonly Share[]): Promise<number[]> {
   const wrong: number[] = []
-  for (const [i, share] of shares.entries()) {
+  for (const share of shares) {
     if (right.some((one) => isSame(one, share))) continue
     const others = right.filter(({ number }) => number !== share.number).slice(0, right.length - 1)
-    if ((await rootOf([...others, share])) === undefined) wrong.push(i + 1)
+    if ((await rootOf([...others, share])) === undefined) wrong.push(share.position)
   }
   return wrong
 }
@@ -225,7 +242,13 @@ function badShare(code: ShareErrorCode, position: number, problem: string): Aske
   return new AskeeError(code, `the share given as number ${position} ${problem}`, { position })
 }
 
-function tooFew(received: number, share: Share | undefined): AskeeError {
+function tooFew(received: number, share: Share | undefined, [damaged]: readonly number[]): AskeeError {
+  if (damaged !== undefined)
+    return badShare(
+      'keys/share-damaged',
+      damaged,
+      'is mistyped, cut off or damaged: check it, or use another one',
+    )
   const need = share === undefined ? 'some' : `${share.threshold} of ${share.total}`
   return new AskeeError('keys/shares-too-few', `${need} different shares are needed, received ${received}`)
 }

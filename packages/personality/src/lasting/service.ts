@@ -88,8 +88,12 @@ const NO_FRAGMENT_ADVICE = {
 
 async function readSecret(secret: RecoverySecretRequest): Promise<RecoveryCode> {
   if ('code' in secret) return parseRecoveryCode(secret.code)
-  const { root } = await recoverKeyFromShares(secret.shares, 'personality')
-  return { seed: root.exportSeed(), addresses: [] }
+  const { root, damaged, wrong } = await recoverKeyFromShares(secret.shares, 'personality')
+  const warnings = [...damaged, ...wrong].map((position) => ({
+    code: 'damaged-share' as const,
+    text: `The share given as number ${position} is ${wrong.includes(position) ? 'forged' : 'mistyped, cut off or damaged'}. The others are enough.`,
+  }))
+  return { seed: root.exportSeed(), addresses: [], ...(warnings.length > 0 && { warnings }) }
 }
 
 export function openRecoveryCodeService(components: RecoveryCodeComponents): RecoveryCodeService {
@@ -237,7 +241,11 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     code: RecoveryCode,
     { versions, missing }: Awaited<ReturnType<typeof find>>,
   ): RecoverableView {
-    const identity = { personality: deriveSigningIdentity(code.seed).id, own: bytesEqual(code.seed, seed()) }
+    const identity = {
+      personality: deriveSigningIdentity(code.seed).id,
+      own: bytesEqual(code.seed, seed()),
+      ...(code.warnings && { warnings: code.warnings }),
+    }
     if (versions[0] === undefined) return { ...identity, fragment: null, ...(missing && { missing }) }
     const { at, holders } = versions[0]
     const saved = mergeVersions(EMPTY_BACKUP, versions)
@@ -292,7 +300,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
       if (newest === undefined && !isRemembered && 'code' in request && request.withoutFragment !== true)
         throw new AskeeError(
           'personality/no-fragment',
-          `the code is valid, but its projects and rules were not found, so nothing was changed. ${NO_FRAGMENT_ADVICE[found.missing ?? 'unknown']}. To restore only your standing, use --without-fragment`,
+          `the code is valid, but its projects and rules were not found, so nothing was changed. ${NO_FRAGMENT_ADVICE[found.missing ?? 'unknown']}. To restore only your standing, use --without-fragment${(code.warnings ?? []).map(({ text }) => `\n${text}`).join('')}`,
         )
       let widerRules: RestoredView['widerRules'] = null
       await publisher.exclusively(() =>

@@ -5,6 +5,7 @@ import {
   buildFullLink,
   type InvitationErrorCode,
   isDomainLike,
+  listLinkWarnings,
   ownInvitationError,
   refuseInvitation,
 } from '@askee/discovery'
@@ -49,7 +50,8 @@ export function createInvitationHandlers(
       invitations.remember(entry.id, peers, entry.manifest.until, secret)
       invitations.remember(entry.id, found.peers, entry.manifest.until)
       invitations.rememberStun(entry.id, stun)
-      return { ...toConsentView(entry), manifest }
+      const warnings = listLinkWarnings(link)
+      return { ...toConsentView(entry), manifest, ...(warnings.length > 0 && { warnings }) }
     },
   }
 }

@@ -1,5 +1,6 @@
 import type { pairingRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
+import { parsePairingCode } from '@askee/core/text'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { startExampleJob } from './example-job.ts'
@@ -12,9 +13,11 @@ export function createPairingHandlers({ pairing, jobs }: Components): RouteHandl
     pairing: () => ({ name: pairing.suggestName(), offer: pairing.view() }),
     startPairing: ({ body }) => pairing.open(body),
     cancelPairing: () => void pairing.cancel(),
-    redeemPairingCode: async ({ body }, reply) => ({
-      link: await pairing.redeem(body.code, body.name, createDisconnectSignal(reply)),
-    }),
+    redeemPairingCode: async ({ body }, reply) => {
+      const link = await pairing.redeem(body.code, body.name, createDisconnectSignal(reply))
+      const warning = parsePairingCode(body.code)?.warning
+      return { link, ...(warning && { warnings: [warning] }) }
+    },
     startExampleJob: async ({ body: { name } }) => {
       const { purpose, kinds: [kind] = [] } = pairing.terms() ?? {}
       if (purpose === undefined || kind === undefined)

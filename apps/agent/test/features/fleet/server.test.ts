@@ -181,10 +181,10 @@ describe('the fleet server', () => {
       /expected a document of/,
     )
     const code = createJoinCode(directory, 1, 24)
-    for (const text of ['', code.slice(0, -5), `${code}!`, 'askee-fleet-'])
+    for (const text of ['', code.slice(0, -5), `${code}A`, 'askee-fleet-'])
       expect(() => parseJoinCode(text)).toThrow(/begins with askee-fleet-/)
     const folded = `> ${code.slice(0, 60)}\r\n> ${code.slice(60)}`
-    for (const text of [` ${code}\n`, `<${code}>`, folded])
+    for (const text of [` ${code}\n`, `<${code}>`, `Hello,\n${folded}\nThanks!`])
       expect(parseJoinCode(text).at).toBe('fleet.example.org:7443')
   })
 })

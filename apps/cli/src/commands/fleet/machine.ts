@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import type { FleetView } from '@askee/client'
 import type { Command } from 'commander'
 import { consentRequiredError, EXIT_CODES } from '../../exit.ts'
@@ -7,20 +6,20 @@ import { escapeTerminalText, printJson, printNote, printToStdout } from '../../t
 import { askYes } from '../../terminal/prompt.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { readTextArgument } from '../files.ts'
+import { isFileArgument, readSecretFile } from '../copied.ts'
 
 export function createFleetJoinCommand(): Command {
   return createClientCommand('join')
     .description('join a fleet: its operator decides from then on when this machine works, and for whom')
-    .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
+    .argument('<code...>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
-    .action(async (given: string, options: ClientOptions & { yes?: boolean }) => {
-      const isCode = given.includes('askee-fleet-') && !existsSync(given)
-      const code = isCode ? given : await readTextArgument(given)
-      const { parseJoinCode } = await import('@askee/agent/fleet')
-      const { name, at } = parseJoinCode(code)
-      if (options.yes !== true) await confirmJoin(name, at)
-      show(await createClient(options).joinFleet(code.trim()), options)
+    .action(async (words: string[], options: ClientOptions & { yes?: boolean }) => {
+      const given = words.join(' ')
+      const isCode = /askee\W+fleet\W/i.test(given) && !isFileArgument(given)
+      const { encodeJoinCode, parseJoinCode } = await import('@askee/agent/fleet')
+      const code = parseJoinCode(isCode ? given : await readSecretFile(given))
+      if (options.yes !== true) await confirmJoin(code.name, code.at)
+      show(await createClient(options).joinFleet(encodeJoinCode(code)), options)
     })
 }
 

@@ -1,13 +1,11 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileErrorReason, toFileError } from '@askee/core'
-import { decodeText } from '@askee/core/text'
-import type { Identity, OwnerRootWithShares } from '@askee/keys'
+import type { Identity, OwnerRootWithShares, ShareKind } from '@askee/keys'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { printNote } from '../../terminal/output.ts'
 import type { ClientOptions } from '../client.ts'
-import { readFileArgument } from '../files.ts'
+import { hideExcessArguments, printCopyWarnings, readSecretFile } from '../copied.ts'
 import { collectOptionValues } from '../options.ts'
 
 export interface SharesOptions {
@@ -21,7 +19,7 @@ export interface SplitOptions extends ClientOptions {
 }
 
 export function addShareOption(command: Command): Command {
-  return command.requiredOption(
+  return hideExcessArguments(command).requiredOption(
     '--share <file>',
     'a share, as written by create or typed from paper; repeat for each share needed',
     collectOptionValues,
@@ -29,31 +27,41 @@ export function addShareOption(command: Command): Command {
 }
 
 /**
- * Reconstructs the owner root from share files, and returns the nodes' signed adoptions in those files too.
+ * Reconstructs the owner root or another key from share files, and returns the nodes' signed adoptions in those files too.
  * @throws AskeeError with a ShareErrorCode
  */
 export async function recoverRootFromShares(
   options: SharesOptions,
+  kind: ShareKind = 'owner-root',
 ): Promise<{ readonly root: Identity; readonly adoptions: readonly Uint8Array[] }> {
   const { recoverKeyFromShares } = await import('@askee/keys')
   const files = await Promise.all(options.share.map(readShareFile))
-  const { root, wrong } = await recoverKeyFromShares(files.map(({ share }) => share))
-  for (const place of wrong) {
-    printNote(`${options.share[place - 1]} is forged: it is not a share of this root. The others are enough.`)
-  }
+  const { root, wrong, damaged } = await recoverKeyFromShares(
+    files.map(({ share }) => share),
+    kind,
+  )
+  const warn = (problem: string) => (place: number) => ({
+    text: `${options.share[place - 1]} ${problem}. The others are enough.`,
+  })
+  printCopyWarnings([
+    ...damaged.map(warn('is mistyped, cut off or damaged')),
+    ...wrong.map(warn(`is forged: it is not a share of this ${kind === 'owner-root' ? 'root' : 'key'}`)),
+  ])
   return { root, adoptions: files.flatMap(({ adoptions }) => adoptions) }
 }
 
 /** The contents of a file that holds one secret share of an owner root. */
 export interface ShareFile {
-  /** The secret share as text, either generated or typed in from a paper copy. */
+  /** The file's intact shares, one on each line. Empty if it has none. */
   readonly share: string
   /** The signed statements by which nodes adopted the owner root. They are not secret. */
   readonly adoptions: readonly Uint8Array[]
 }
 
-/** The size limit of a share file, far above any valid one. */
-const MAX_BYTES = 65_536
+/** Matches an adoption, and the lines that may continue it. */
+const ADOPTION = /(?<=^|\n) ?adoption\s([A-Za-z0-9+/=]+)((?:\n[A-Za-z0-9+/=]+(?=\n|$)){0,16})/gi
+/** An adoption is longer than this, unless it was wrapped. */
+const MAX_WRAPPED_LINE = 120
 
 /** The text of each share file, with instructions for its holder. */
 export function formatShareFiles(
@@ -103,27 +111,25 @@ export function formatAdoptionLine(adoption: Uint8Array): string {
   return `adoption ${Buffer.from(adoption).toString('base64')}`
 }
 
-/** Reads a share file. Accepts both the format that `writeShareFiles` writes and a file that contains nothing but the share. */
+/** Reads a file or picture with a share, as `writeShareFiles` wrote it or as somebody copied it. */
 export async function readShareFile(path: string): Promise<ShareFile> {
-  const text = await readShortText(path, 'is not a share')
-  const share = /^share[ \t]+(.+)$/im.exec(text)?.[1]
-  return { share: share ?? text, adoptions: adoptionsIn(text) }
+  const { extractShares } = await import('@askee/keys')
+  const text = await readSecretFile(path)
+  return { share: extractShares(text).join('\n'), adoptions: await adoptionsIn(text) }
 }
 
 /** Reads the nodes' signed adoptions of the owner root from a file, one on each line. */
 export async function readRootAdoptions(path: string): Promise<Uint8Array[]> {
-  return adoptionsIn(await readShortText(path, 'holds no adoption'))
+  return adoptionsIn(await readSecretFile(path))
 }
 
-export async function readShortText(path: string, refusal: string): Promise<string> {
-  const bytes = await readFileArgument(path)
-  if (bytes.byteLength > MAX_BYTES) throw usageError(`${path} ${refusal}: it has ${bytes.byteLength} bytes`)
-  return decodeText(bytes)
-}
-
-function adoptionsIn(text: string): Uint8Array[] {
-  return [...text.matchAll(/^adoption[ \t]+([A-Za-z0-9+/=]+)[ \t]*\r?$/gim)].map(
-    ([, base64]) => new Uint8Array(Buffer.from(base64 as string, 'base64')),
+async function adoptionsIn(text: string): Promise<Uint8Array[]> {
+  const { searchCopiedText } = await import('@askee/core/copied-text')
+  return searchCopiedText(text, (reading) =>
+    [...reading.matchAll(ADOPTION)].map(([, line = '', rest = '']) => {
+      const base64 = line.length > MAX_WRAPPED_LINE ? line : line + rest
+      return new Uint8Array(Buffer.from(base64, 'base64'))
+    }),
   )
 }
 

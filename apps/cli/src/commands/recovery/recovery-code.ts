@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { RecoverableView, RecoverySecretRequest } from '@askee/client'
+import { MAX_RECOVERY_TEXT_LENGTH, type RecoverableView, type RecoverySecretRequest } from '@askee/client'
 import { type Command, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -8,7 +8,8 @@ import { escapeTerminalText, printResult } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { readShareFile, readShortText, writeNewPrivateFile } from '../keys/shares.ts'
+import { hideExcessArguments, printCopyWarnings, readSecretFile } from '../copied.ts'
+import { readShareFile, writeNewPrivateFile } from '../keys/shares.ts'
 import { collectOptionValues } from '../options.ts'
 import { describeStorage, listCodeWarnings } from './holders.ts'
 
@@ -19,8 +20,13 @@ export interface RecoverySecretOptions extends ClientOptions {
 }
 
 export function addRecoverySecretOptions(command: Command): Command {
-  return command
-    .addOption(new Option('--code <file>', 'a text file with the recovery code').conflicts('share'))
+  return hideExcessArguments(command)
+    .addOption(
+      new Option(
+        '--code <file>',
+        'a text file or a picture with the recovery code; - reads standard input',
+      ).conflicts('share'),
+    )
     .option(
       '--share <file>',
       'a share, as saved or typed from paper; repeat for each share needed',
@@ -37,9 +43,12 @@ export async function readRecoverySecret({
     return { shares: (await Promise.all(share.map(readShareFile))).map((file) => file.share) }
   if (code === undefined)
     throw usageError('give the recovery code with --code FILE, or each share with --share FILE')
-  if (/^\s*askee:/i.test(code))
-    throw usageError('--code takes a file, because other users can see arguments. Save the code in one.')
-  return { code: await readShortText(code, 'is not a recovery code'), withoutFragment }
+  const text = await readSecretFile(code)
+  if (text.length > MAX_RECOVERY_TEXT_LENGTH)
+    throw usageError(
+      `${code} is too long (${text.length} characters). Copy the recovery code into a file of its own.`,
+    )
+  return { code: text, withoutFragment }
 }
 
 export function createRecoveryCodeCommand(): Command {
@@ -73,6 +82,7 @@ export function createRecoveryCheckCommand(): Command {
     .description('show what a recovery code or shares would restore, and change nothing')
     .action(async (options: RecoverySecretOptions) => {
       const found = await createClient(options).checkRecovery(await readRecoverySecret(options))
+      printCopyWarnings(found.warnings)
       const identity = `personality  ${escapeTerminalText(found.personality)} (${found.own ? '' : 'not '}this computer's)`
       printResult(options, found, [identity, ...formatLastingFragment(found)].join('\n'))
       if (found.fragment === null && options.code !== undefined) process.exitCode = EXIT_CODES.failure

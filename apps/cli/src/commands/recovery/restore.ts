@@ -15,7 +15,6 @@ import {
   printNote,
   printToStdout,
 } from '../../terminal/output.ts'
-import { ask } from '../../terminal/prompt.ts'
 import { execAskeeCommand } from '../../update/restart.ts'
 import { type AgentCommandOptions, createAgentCommand, createStopSignal } from '../agent/agent.ts'
 import {
@@ -24,12 +23,14 @@ import {
   type DeviceKeyOptions,
   toDeviceKeyChoice,
 } from '../agent/device-key.ts'
-import { readTextArgument } from '../files.ts'
-import { readShareFile } from '../keys/shares.ts'
+import { askForSecret, readSecretFile } from '../copied.ts'
+import { recoverRootFromShares } from '../keys/shares.ts'
 import { collectOptionValues, defaultDataDirectory, JSON_OPTION } from '../options.ts'
 
 /** Maximum number of suspended consents that are listed individually. */
 const MAX_LISTED = 8
+/** The number of letters and digits in a recovery key. */
+const KEY_LENGTH = 60
 
 interface RestoreOptions extends DeviceKeyOptions, JsonOption {
   data: string
@@ -91,17 +92,14 @@ async function resolveRestoreTarget(name: string, key: Identity): Promise<string
   return getTargetNodeId(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
 }
 
-async function readRecoveryKey(keyFile?: string, share: readonly string[] = []): Promise<Identity> {
-  const { recoverKeyFromShares, decodePaperKey } = await import('@askee/keys')
-  if (share.length > 0) {
-    const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
-    return (await recoverKeyFromShares(texts, 'recovery')).root
-  }
-  if (keyFile !== undefined) return decodePaperKey((await readTextArgument(keyFile)).trim())
+async function readRecoveryKey(keyFile?: string, share: string[] = []): Promise<Identity> {
+  if (share.length > 0) return (await recoverRootFromShares({ share }, 'recovery')).root
+  const { decodePaperKey } = await import('@askee/keys')
+  if (keyFile !== undefined) return decodePaperKey(await readSecretFile(keyFile))
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
-  const key = await ask('Recovery key: ')
-  if (key === undefined) throw usageError('no recovery key was entered; nothing was restored')
+  const key = await askForSecret('Recovery key: ', KEY_LENGTH)
+  if (key === '') throw usageError('no recovery key was entered; nothing was restored')
   return decodePaperKey(key)
 }
 

@@ -25,6 +25,7 @@ import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { printCopyWarnings } from '../copied.ts'
 import { assertEmptyFolder, type SplitOptions, writeShareFiles } from '../keys/shares.ts'
 import { createIntegerParser } from '../options.ts'
 import { formatFragments, listCodeWarnings } from '../recovery/holders.ts'
@@ -166,14 +167,18 @@ function createPersonalityRestoreCommand(): Command {
         // Agents up to 0.4.0 take only shares.
         if (errorCode(error) !== 'control/not-found' || !('shares' in secret)) throw error
         await client.restorePersonality(secret.shares)
-        return { fragment: null, widerRules: null }
+        return { fragment: null, widerRules: null, warnings: undefined }
       })
       const view = await client.personality()
+      const outcome = found.fragment
+        ? 'Restored. This computer now has your personality, and what was saved with it.'
+        : 'Restored. This computer now has your personality, but no projects or rules.'
       printResult(
         options,
-        { ...view, restored: found.fragment, widerRules: found.widerRules },
-        [...personalityLines(view), ...formatLastingFragment(found)].join('\n'),
+        { ...view, restored: found.fragment, widerRules: found.widerRules, warnings: found.warnings },
+        [outcome, '', ...personalityLines(view), ...formatLastingFragment(found)].join('\n'),
       )
+      printCopyWarnings(found.warnings)
       if (found.widerRules) await offerWiderRules(client, found.widerRules, mayAsk)
       if (view.recovery !== null)
         printHint(

@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs'
-import { stat } from 'node:fs/promises'
 import type { ControlClient } from '@askee/client'
-import { AskeeError } from '@askee/core'
-import { completeWebAddress, parsePairingCode } from '@askee/core/text'
+import { completeWebAddress, formatPairingCode, listPairingCodes } from '@askee/core/text'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
@@ -18,7 +16,7 @@ import {
   consentChoicesFromOptions,
 } from '../consent/limits.ts'
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from '../consent/stay-awake.ts'
-import { readFileArgument } from '../files.ts'
+import { isFileArgument, printCopyWarnings, readCopiedBytes } from '../copied.ts'
 import { ADMISSION_REASONS, waitForAdmission } from './join-admission.ts'
 import { explainOldAgent } from './pair.ts'
 
@@ -37,8 +35,8 @@ export function createJoinCommand(): Command {
       'open an invitation: read who asks for what, then agree or decline; options lower its limits',
     )
     .argument(
-      '<invitation>',
-      'a code from askee pair, a link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
+      '<invitation...>',
+      'a code from askee pair, a link (askee://join/… or https://…), a file or picture (PNG or JPEG) with either, - for standard input, a domain that publishes it, or the id of an open one',
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
     .option(
@@ -49,15 +47,19 @@ export function createJoinCommand(): Command {
     .action(join)
 }
 
-async function join(invitation: string, options: JoinOptions): Promise<void> {
+async function join(words: string[], options: JoinOptions): Promise<void> {
   const client = createClient(options)
-  const pairing = await openPairingCode(client, invitation, options.name)
-  const link = pairing?.link ?? (isConsentId(invitation) ? undefined : await resolveInvitation(invitation))
-  const { id, requester } = await (link === undefined ? client.consent(invitation) : client.join(link))
+  const given = await readInvitationArgument(words.join(' '))
+  const isId = isConsentId(given.argument)
+  const pairing = isId ? undefined : await openPairingCode(client, given.text, options.name)
+  const link = pairing?.link ?? (isId ? undefined : await toLink(given))
+  const opened = link === undefined ? undefined : await client.join(link)
+  printCopyWarnings(opened?.warnings)
+  const { id, requester } = opened ?? (await client.consent(given.argument))
   const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
   const notes = [...prompt.notes, ...(pairing ? [pairing.note] : [])]
   const textDigest = await askForAgreement({ ...prompt, notes }, options.acceptTerms)
-  if (pairing) await client.redeemPairingCode({ code: invitation, name: pairing.name })
+  if (pairing) await client.redeemPairingCode({ code: pairing.code, name: pairing.name })
   else if (options.name !== undefined) await client.setMachineName({ name: options.name || null })
   const { expires } = await client.agree(id, textDigest)
   await offerToStayAwake(client, options)
@@ -77,12 +79,17 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
 }
 
-/** Fetches the invitation if the argument is a pairing code. The name is not sent before the user has seen it and agreed. */
-async function openPairingCode(client: ControlClient, code: string, chosenName: string | undefined) {
-  if (parsePairingCode(code) === undefined || isConsentId(code) || existsSync(code)) return undefined
+/** Fetches the invitation if the text has a pairing code. The name is not sent before the user has seen it and agreed. */
+async function openPairingCode(client: ControlClient, text: string, chosenName: string | undefined) {
+  const codes = listPairingCodes(text)
+  if (codes.length === 0) return undefined
+  printCopyWarnings(codes.flatMap(({ warning }) => warning ?? []))
+  // The agent refuses more than one.
+  const code = codes.slice(0, 2).map(formatPairingCode).join(', ')
   const { link } = await client.redeemPairingCode({ code }).catch(explainOldAgent)
   const name = chosenName || (await client.pairing()).name
   return {
+    code,
     link,
     name,
     note: `This computer will appear there as "${escapeTerminalText(name)}" (--name changes that).`,
@@ -97,29 +104,47 @@ export function isConsentId(invitation: string): boolean {
 /** File extensions of saved invitations. An argument with one of them is never treated as a domain. */
 const INVITATION_FILE = /\.(png|jpe?g|svg|txt)$/i
 
+/** Matches a file's name. Any other argument may be a mistyped secret, which no message repeats. */
+const FILE_NAME = /^[^:@]{1,200}\.[a-z]{3,4}$/i
+
+interface InvitationArgument {
+  readonly argument: string
+  /** The argument, or the text of the file or picture that it names. */
+  readonly text: string
+  readonly file?: Uint8Array
+}
+
+async function readInvitationArgument(argument: string): Promise<InvitationArgument> {
+  if (!isFileArgument(argument)) return { argument, text: argument }
+  const { readCopiedFile } = await import('@askee/discovery/pictures')
+  const file = await readCopiedBytes(argument)
+  return { argument, text: readCopiedFile(file), file }
+}
+
 /** Resolves the argument of `askee join` to a link or domain, decoding the QR code if it names an image file. */
 export async function resolveInvitation(invitation: string): Promise<string> {
-  // The fragment asks the agent to read the page, whose bare address is printed on its poster.
-  if (/^https:\/\/[^\s?#]+$/i.test(invitation)) return `${invitation}#askee`
-  if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation
-  const file = await stat(invitation).catch(() => undefined)
+  return toLink(await readInvitationArgument(invitation))
+}
+
+async function toLink({ text, file }: InvitationArgument): Promise<string> {
   if (file === undefined) {
-    const { findInvitationLink, isDomainLike } = await import('@askee/discovery')
-    const link = findInvitationLink(invitation)
-    if (link !== undefined) return link
-    if (isDomainLike(invitation) && !INVITATION_FILE.test(invitation)) return invitation
-    const address = completeWebAddress(invitation)
-    if (address.startsWith('https://') && !INVITATION_FILE.test(invitation)) return resolveInvitation(address)
-    throw usageError(
-      `"${invitation}" is not a file, a domain or an invitation. A pairing code has twelve characters. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
-    )
+    // The fragment asks the agent to read the page, whose bare address is printed on its poster.
+    if (/^https:\/\/[^\s?#]+$/i.test(text)) return `${text}#askee`
+    if (/^askee:\/\/[!-~]*$|^\s*(?!askee:)[a-z][a-z0-9+.-]+:\/\//i.test(text)) return text
   }
-  const { MAX_PICTURE_BYTES, readLinkFromFile } = await import('@askee/discovery/pictures')
-  if (file.size > MAX_PICTURE_BYTES) {
-    throw new AskeeError(
-      'invitation/too-large',
-      `${invitation} is larger than the ${MAX_PICTURE_BYTES / 1024 / 1024} MB allowed for a picture of a code. Crop it to the code.`,
-    )
+  const { findInvitationLink, isDomainLike, listLinkWarnings } = await import('@askee/discovery')
+  const link = file
+    ? (await import('@askee/discovery/pictures')).readLinkFromFile(file, text)
+    : findInvitationLink(text)
+  // A picture's text is passed on whole, and the agent warns about it.
+  if (link !== text) printCopyWarnings(listLinkWarnings(text))
+  if (link !== undefined) return link
+  if (!INVITATION_FILE.test(text)) {
+    if (isDomainLike(text)) return text
+    const address = completeWebAddress(text)
+    if (address !== text && address.startsWith('https://')) return resolveInvitation(address)
   }
-  return readLinkFromFile(await readFileArgument(invitation))
+  throw usageError(
+    `${FILE_NAME.test(text) ? `"${text}"` : 'this'} is not a file, a domain or an invitation. A pairing code has twelve characters. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
+  )
 }

@@ -1,0 +1,57 @@
+/** Finds checksummed base32 among the words of a copied text. */
+import { distinctBy, foldBase32, searchCopiedText } from '@askee/core/copied-text'
+import { fromBase32 } from './base32.ts'
+
+/** Characters beyond this position are not searched, because each word may cost a hash. */
+const MAX_SEARCHED_LENGTH = 262_144
+
+/** A run of letters and digits. */
+export interface Base32Word {
+  readonly text: string
+  /** The characters between the previous word and this one. */
+  readonly gap: string
+}
+
+/** Bytes that a run of words encodes. */
+interface Base32Run {
+  readonly bytes: Uint8Array
+  /** The index of the word after the run. */
+  readonly end: number
+}
+
+/** Splits a reading of `searchCopiedText`. */
+export function splitBase32Words(reading: string): Base32Word[] {
+  const folded = foldBase32(reading.slice(0, MAX_SEARCHED_LENGTH).replace(/[^\n -~]/g, '?'))
+  const parts = folded.split(/([\dA-Z]+)/)
+  return parts.flatMap((text, i) => (i % 2 === 0 ? [] : { text, gap: parts[i - 1] ?? '' }))
+}
+
+/** Decodes the shortest valid run of whole words that begins at `start`, and has from `min` to `max` bytes. */
+export function readBase32Run(
+  words: readonly Base32Word[],
+  start: number,
+  [min, max]: readonly [number, number],
+  isValid: (bytes: Uint8Array) => boolean,
+): Base32Run | undefined {
+  let run = ''
+  for (let end = start + 1; end <= words.length; end++) {
+    run += words[end - 1]?.text
+    if (run.length > Math.ceil((8 * max) / 5)) break
+    const bytes = run.length >= (8 * min) / 5 ? fromBase32(run) : undefined
+    if (bytes !== undefined && isValid(bytes)) return { bytes, end }
+  }
+  return undefined
+}
+
+/** Returns the different valid values of a fixed size in a copied text. Nothing is corrected. */
+export function findBase32(
+  text: string,
+  size: number,
+  isValid: (bytes: Uint8Array) => boolean,
+): Uint8Array[] {
+  const values = searchCopiedText(text, (reading) => {
+    const words = splitBase32Words(reading)
+    return words.flatMap((_, start) => readBase32Run(words, start, [size, size], isValid)?.bytes ?? [])
+  })
+  return distinctBy(values, String)
+}
