@@ -56,8 +56,11 @@ export async function readBesideReference(
 export function compareSensors(
   own: Readings,
   reference: Readings,
+  platform: NodeJS.Platform = process.platform,
 ): { text: string; agrees: boolean | null }[] {
-  return (Object.keys(TOLERANCES) as (keyof Readings)[]).map((name) => {
+  // On macOS, Askee counts only wired and compressed memory, and the library adds that of programs.
+  const isComparable = (name: keyof Readings): boolean => name !== 'memory' || platform !== 'darwin'
+  return (Object.keys(TOLERANCES) as (keyof Readings)[]).filter(isComparable).map((name) => {
     const { unit, absolute, relative } = TOLERANCES[name]
     const [a, b] = [own[name], reference[name]]
     const format = (value: typeof a): string =>

@@ -11,5 +11,12 @@ it.each([
   [{ battery: 100 }, [{ text: 'battery mains and 100 %', agrees: false }]],
   [{ temperature: null }, [{ text: 'temperature 50 °C and unknown', agrees: null }]],
 ])('PRO-1 compares the sensors with a reference that differs by %o', (change, expected) => {
-  expect(compareSensors(OWN, { ...OWN, ...change }).filter(({ agrees }) => !agrees)).toEqual(expected)
+  expect(compareSensors(OWN, { ...OWN, ...change }, 'linux').filter(({ agrees }) => !agrees)).toEqual(
+    expected,
+  )
+})
+
+it('DSK-6 does not compare memory on macOS, where the two count different things', () => {
+  const compared = compareSensors({ ...OWN, memory: 22 }, { ...OWN, memory: 60 }, 'darwin')
+  expect(compared.map(({ agrees }) => agrees)).toEqual([true, true, true, true])
 })
