@@ -2,6 +2,8 @@ import { AskeeError, errorText, fromHex, type Random, toHex } from '@askee/core'
 import type { DeviceKey } from './device-key.ts'
 import { DEVICE_KEY_BYTES, inMemoryDeviceKey } from './in-memory.ts'
 
+const OTHER_PROVIDERS = 'choose the passphrase, pkcs11 or software provider'
+
 export interface KeychainInit {
   /** The service name of the keychain entry. Each installation has its own. */
   readonly service: string
@@ -18,7 +20,7 @@ export interface KeychainInit {
 /**
  * Opens or creates a device key in the system keychain: macOS Keychain, Windows Credential Manager or the Linux
  * Secret Service. The Linux kernel keyring is never used, because it is lost at reboot.
- * @throws AskeeError `keys/no-keychain` if there is none or it is locked
+ * @throws AskeeError `keys/no-keychain` if there is none, it is locked, or its library does not load
  */
 export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceKey> {
   const text = await loadOrCreate(init)
@@ -32,8 +34,8 @@ export async function openKeychainDeviceKey(init: KeychainInit): Promise<DeviceK
 }
 
 async function loadOrCreate(init: KeychainInit): Promise<string> {
+  const { AsyncEntry } = await loadLibrary()
   try {
-    const { AsyncEntry } = await import('@napi-rs/keyring')
     const entryOf = (account: string) =>
       new AsyncEntry(init.service, account, { linux: { store: 'secret-service' } })
     const entry = entryOf(init.account)
@@ -49,9 +51,22 @@ async function loadOrCreate(init: KeychainInit): Promise<string> {
   } catch (cause) {
     throw new AskeeError(
       'keys/no-keychain',
-      `no keychain can be used here (${errorText(cause)}). Unlock it and try again, or choose the passphrase, pkcs11 or software provider.`,
+      `no keychain can be used here (${errorText(cause)}). Unlock it and try again, or ${OTHER_PROVIDERS}.`,
       {},
       { cause },
     )
+  }
+}
+
+async function loadLibrary(): Promise<typeof import('@napi-rs/keyring')> {
+  try {
+    return await import('@napi-rs/keyring')
+  } catch (cause) {
+    const remedy =
+      process.platform === 'win32'
+        ? 'It needs VCRUNTIME140.dll, which Windows does not include. Install the Microsoft Visual C++ Redistributable'
+        : 'Install Askee again with its optional packages'
+    const text = `the keychain's library does not load. ${remedy}, or ${OTHER_PROVIDERS}.`
+    throw new AskeeError('keys/no-keychain', text, {}, { cause })
   }
 }
