@@ -5,13 +5,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { type OutputAsset, type OutputChunk, type Plugin, rolldown } from 'rolldown'
 
 export const ROOT = fileURLToPath(new URL('../', import.meta.url))
+export const SQLITE_PACKAGE = 'better-sqlite3-multiple-ciphers'
 /** Packages that cannot be bundled, because they load files, such as native addons, relative to their own location. */
-export const UNBUNDLED_PACKAGES: readonly string[] = [
-  'better-sqlite3-multiple-ciphers',
-  '@napi-rs/keyring',
-  'pino',
-  'pkcs11js',
-]
+export const UNBUNDLED_PACKAGES: readonly string[] = [SQLITE_PACKAGE, '@napi-rs/keyring', 'pino', 'pkcs11js']
 
 /**
  * Bundles programs with their imports. The bundles work only on this machine, because they load their assets from the checkout.

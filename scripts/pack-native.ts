@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { writeSandboxNotices } from './notices.ts'
 import { runNpm } from './npm.ts'
 import { findPlatformMismatch } from './program-format.ts'
 
@@ -50,6 +51,7 @@ function pack(): string {
   const digests = { version: manifest.version, sha256 }
   writeFileSync(join(stage, 'askee-native.json'), `${JSON.stringify(digests, null, 2)}\n`)
   for (const licence of ['LICENSE-APACHE', 'LICENSE-MIT']) cpSync(join(ROOT, licence), join(stage, licence))
+  writeSandboxNotices(stage, values.platform.replace(/-.*/, ''))
   const out = resolve(values.out)
   mkdirSync(out, { recursive: true })
   return join(out, npmPack(out))

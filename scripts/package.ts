@@ -10,7 +10,14 @@ import { pathOf } from '@askee/manual'
 import { readSources } from '@askee/manual/files'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
-import { bundleWithPlugins, listProgramEntryFiles, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
+import {
+  bundleWithPlugins,
+  listProgramEntryFiles,
+  ROOT,
+  SQLITE_PACKAGE,
+  UNBUNDLED_PACKAGES,
+} from './bundling.ts'
+import { readAddonNotices, writeSandboxNotices } from './notices.ts'
 import { addTransitiveDependencies, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
@@ -34,7 +41,8 @@ const dependencies = addTransitiveDependencies(
 )
 for (const path of dependencies) copyDependency(path)
 const bundledPackages = findOwningPackages(chunks.flatMap(({ moduleIds }) => moduleIds))
-write('THIRD-PARTY-LICENSES', collectLicenseNotices([...bundledPackages, ...dependencies]))
+const notices = [collectLicenseNotices([...bundledPackages, ...dependencies]), readAddonNotices()]
+write('THIRD-PARTY-LICENSES', notices.join('\n'))
 copyNative()
 
 function externalizeUnbundled(): Plugin {
@@ -87,19 +95,22 @@ function inCheckout(path: string): string {
 }
 
 function copyDependency(folder: string): void {
-  const isNative = existsSync(join(folder, 'binding.gyp'))
+  // `askee doctor --build-sqlite` needs SQLite's sources.
+  const omitsSources = existsSync(join(folder, 'binding.gyp')) && !folder.endsWith(SQLITE_PACKAGE)
   cpSync(folder, join(OUT, relative(ROOT, folder)), {
     recursive: true,
-    filter: (path) => !(isNative && NATIVE_SOURCES.test(path)),
+    filter: (path) => !(omitsSources && NATIVE_SOURCES.test(path)),
   })
 }
 
 function copyNative(): void {
   const suffix = process.platform === 'win32' ? '.exe' : ''
+  const folder = join(OUT, 'native', `${process.platform}-${process.arch}`)
   for (const name of [`askee-warden${suffix}`, `askee-runner${suffix}`, 'libaskee_seal.so']) {
     const from = join(ROOT, 'native-sandbox/target/release', name)
-    if (existsSync(from)) cpSync(from, join(OUT, 'native', `${process.platform}-${process.arch}`, name))
+    if (existsSync(from)) cpSync(from, join(folder, name))
   }
+  if (existsSync(folder)) writeSandboxNotices(folder, process.platform)
 }
 
 function copy(path: string): void {

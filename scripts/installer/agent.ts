@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import { extractSync } from 'tar'
 import { nodePackage } from '../../apps/cli/bin/node-package.js'
 import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
+import { SQLITE_PACKAGE } from '../bundling.ts'
+import { NOTICES_FOLDER, writeSandboxNotices } from '../notices.ts'
 import { runNpm } from '../npm.ts'
 import { findPlatformMismatch } from '../program-format.ts'
 import { ROOT } from './build.ts'
@@ -40,16 +42,21 @@ export function stageAgent(folder: string, target: BuildTarget): void {
   // The tarball has the native code of the packing machine.
   remove(askee, 'lib/native')
   if (system !== `${process.platform}-${process.arch}`) remove(askee, 'lib/node_modules/pkcs11js')
-  const sqlite = join(askee, 'lib/node_modules/better-sqlite3-multiple-ciphers/prebuilds')
-  for (const name of readdirSync(sqlite)) if (name !== `${system}.node`) remove(sqlite, name)
-  // Node's headers and manuals.
-  for (const name of ['include', 'share'])
-    remove(askee, 'node_modules', nodePackage(platform, arch).name, name)
+  const sqlite = join(askee, 'lib/node_modules', SQLITE_PACKAGE)
+  for (const name of readdirSync(join(sqlite, 'prebuilds')))
+    if (name !== `${system}.node`) remove(sqlite, 'prebuilds', name)
+  // Sources, headers and manuals. An installer accepts only systems on which SQLite's prebuilt library loads.
+  const node = join(askee, 'node_modules', nodePackage(platform, arch).name)
+  for (const name of ['deps', 'src']) remove(sqlite, name)
+  for (const name of ['include', 'share']) remove(node, name)
+  // Node's package for Windows has no license file.
+  if (!existsSync(join(node, 'LICENSE'))) cpSync(join(NOTICES_FOLDER, 'node.txt'), join(node, 'LICENSE'))
   for (const [name, path] of programs) {
     const problem = findPlatformMismatch(readFileSync(path), system)
     if (problem !== null) throw new Error(`${path} is not for ${system}: ${problem}`)
     cpSync(path, join(askee, 'lib/native', system, name))
   }
+  if (programs.size > 0) writeSandboxNotices(join(askee, 'lib/native', system), platform)
 }
 
 /** Throws if a platform-specific package is missing. npm silently skips optional packages that it cannot download. */

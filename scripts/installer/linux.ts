@@ -1,6 +1,15 @@
 /** The Debian packages: `askee`, the command with its systemd user service, and `askee-desktop`, the app. */
 import { spawnSync } from 'node:child_process'
-import { chmodSync, cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 import {
@@ -15,6 +24,12 @@ import {
 } from './build.ts'
 
 const DEB = join(ROOT, 'installers/linux/deb')
+/** SQLite's prebuilt library needs these versions. */
+const LIBRARIES = 'libc6 (>= 2.34), libstdc++6 (>= 11)'
+const OTHER_NOTICES = `Askee may be used under either license below. The notices of the code that it
+contains are the files with LICENSE in their names in /usr/lib/askee and
+/usr/lib/askee-desktop.
+`
 
 export const linuxBuilder: InstallerBuilder = {
   platform: 'linux',
@@ -36,6 +51,7 @@ export const linuxBuilder: InstallerBuilder = {
 function packCommand(build: InstallerBuildContext): string {
   const root = join(build.stage, 'askee')
   for (const folder of ['usr/bin', 'usr/lib']) mkdirSync(join(root, folder), { recursive: true })
+  warnAboutNewerGlibc(build.agent)
   renameSync(build.agent, join(root, 'usr/lib/askee'))
   symlinkSync('../lib/askee/node_modules/askee/lib/apps/cli/bin/askee.js', join(root, 'usr/bin/askee'))
   install('askee.service', join(root, 'usr/lib/systemd/user/askee.service'))
@@ -43,10 +59,21 @@ function packCommand(build: InstallerBuildContext): string {
   install('askee.prerm', join(root, 'DEBIAN/prerm'), 0o755)
   addProfile(root, 'askee-userns', readFileSync(join(DEB, 'askee.postinst'), 'utf8'))
   return packFolder(build, 'askee', {
-    Depends: 'libc6 (>= 2.28), libstdc++6, debconf (>= 0.5) | debconf-2.0',
+    Depends: `${LIBRARIES}, debconf (>= 0.5) | debconf-2.0`,
     Description:
       'Volunteer computing that asks first\n Runs sandboxed tasks for those whom you agreed to help, and nothing for anybody else.',
   })
+}
+
+/** Warns about each library that needs a newer glibc than the package declares, as one compiled on a newer system may. */
+function warnAboutNewerGlibc(folder: string): void {
+  const declared = Number(/>= 2\.(\d+)/.exec(LIBRARIES)?.[1])
+  for (const path of globSync('**/*.{node,so}', { cwd: folder })) {
+    const versions = readFileSync(join(folder, path), 'latin1').matchAll(/\0GLIBC_2\.(\d+)/g)
+    const needed = Math.max(...[...versions].map(([, minor]) => Number(minor)))
+    if (needed > declared)
+      process.stderr.write(`${path} needs glibc 2.${needed}, but the package accepts 2.${declared}.\n`)
+  }
 }
 
 async function packDesktop(build: InstallerBuildContext, electron: ElectronBuild): Promise<string> {
@@ -112,7 +139,7 @@ function packFolder(
   const documents = join(root, 'usr/share/doc', name)
   mkdirSync(documents, { recursive: true })
   const licences = ['LICENSE-APACHE', 'LICENSE-MIT'].map((file) => readFileSync(join(ROOT, file), 'utf8'))
-  writeFileSync(join(documents, 'copyright'), licences.join('\n'))
+  writeFileSync(join(documents, 'copyright'), [OTHER_NOTICES, ...licences].join('\n'))
   // Set permissions regardless of the umask: root runs these files, so only root may change them.
   runTool('chmod', '-R', 'u+rwX,go+rX,go-w', root)
   const file = join(DIST_DIRECTORY, `${name}_${ASKEE_PACKAGE_VERSION}_${architecture}.deb`)

@@ -21,6 +21,11 @@ import { notarizeDiskImage, signMacosApp } from './signing.ts'
 type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
 
 const DISK_IMAGE_ATTEMPTS = 10
+/**
+ * Node 24 needs macOS 13.5. The WebRTC library for Apple silicon is built for 14, which all those Macs can run. That for Intel
+ * is built for 26, which most cannot, so they may have to use relays.
+ */
+const MINIMUM_VERSIONS = { arm64: '14.0', x64: '13.5' }
 const INFO = {
   CFBundleIdentifier: APP_ID,
   CFBundleName: 'Askee',
@@ -32,8 +37,6 @@ const INFO = {
   CFBundleShortVersionString: ASKEE_PACKAGE_VERSION,
   CFBundleVersion: ASKEE_PACKAGE_VERSION,
   LSApplicationCategoryType: 'public.app-category.education',
-  // The oldest system that Node 24 supports.
-  LSMinimumSystemVersion: '13.5',
   NSLocalNetworkUsageDescription: 'Askee finds other computers with Askee on your network.',
 }
 const ELECTRON_INFO = {
@@ -117,7 +120,11 @@ export async function assembleMacosAppBundle({
   mkdirSync(join(resources, 'bin'))
   symlinkSync(join('..', locateBundledCommand('', target)[1]), join(resources, 'bin/askee'))
   writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON_PATH)))
-  const info = plist({ ...INFO, ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO) })
+  const info = plist({
+    ...INFO,
+    LSMinimumSystemVersion: MINIMUM_VERSIONS[target.arch === 'arm64' ? 'arm64' : 'x64'],
+    ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO),
+  })
   writeFileSync(
     join(app, 'Contents/Info.plist'),
     `<?xml version="1.0" encoding="UTF-8"?>\n<plist version="1.0">\n${info}\n</plist>\n`,

@@ -82,6 +82,7 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     const info = readFileSync(join(app, 'Contents/Info.plist'), 'utf8')
     expect(info).toContain('<key>CFBundleExecutable</key><string>Askee</string>')
     expect(info).toContain('<key>CFBundleURLSchemes</key><array><string>askee</string></array>')
+    expect(info).toContain('<key>LSMinimumSystemVersion</key><string>14.0</string>')
     expect(info).toContain('<key>NSCameraUsageDescription</key>')
     const executable = readFileSync(join(app, 'Contents/MacOS/Askee'))
     expect(executable.subarray(0, -16)).toEqual(EXECUTABLE.subarray(0, -16))

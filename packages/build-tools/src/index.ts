@@ -1,3 +1,3 @@
 /** What the build scripts of packages and apps share. */
-export { collectLicenseNotices, findOwningPackages } from './licenses.ts'
+export { collectLicenseNotices, findOwningPackages, formatNotice, readLicenseTexts } from './licenses.ts'
 export { buildIfChanged, listRecursively } from './when-changed.ts'

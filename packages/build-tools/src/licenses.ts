@@ -15,8 +15,22 @@ export function collectLicenseNotices(folders: readonly string[]): string {
 }
 
 function noticeOf(folder: string): string {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file))
-  const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim())
-  return [`${'─'.repeat(80)}\n${name} ${version}, ${license}`, ...texts, ''].join('\n\n')
+  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  return formatNotice([manifest], readLicenseTexts(folder))
+}
+
+/** Reads the license files of an npm package or a crate. */
+export function readLicenseTexts(folder: string): string[] {
+  return readdirSync(folder)
+    .filter((file) => /^(?:licen[cs]e|notice|copying|copyright)/i.test(file))
+    .map((file) => readFileSync(join(folder, file), 'utf8').trim())
+}
+
+/** Formats license texts under a heading that lists the packages which they cover. */
+export function formatNotice(
+  packages: readonly { readonly name: string; readonly version: string; readonly license: string | null }[],
+  texts: readonly string[],
+): string {
+  const names = packages.map(({ name, version, license }) => `${name} ${version}, ${license}`)
+  return [['─'.repeat(80), ...names].join('\n'), ...texts, ''].join('\n\n')
 }

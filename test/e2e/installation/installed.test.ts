@@ -1,5 +1,5 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, readlink, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -68,6 +68,13 @@ describe.skipIf(process.platform === 'win32').each(SOURCES.slice(0, chooseCaseCo
       },
       TIMEOUT_MS,
     )
+
+    it('DSK-2 the installed package has the notices of its native libraries, and the sources of SQLite', async () => {
+      const lib = join(folder, 'lib/node_modules/askee/lib')
+      expect(await readFile(join(lib, 'THIRD-PARTY-LICENSES'), 'utf8')).toContain('usrsctp')
+      const sources = await readdir(join(lib, 'node_modules/better-sqlite3-multiple-ciphers/deps/sqlite3'))
+      expect(sources).toContain('sqlite3.c')
+    })
 
     it('DSK-3 the installed package has the files of the browser tab', async () => {
       const installed = await readdir(join(folder, 'lib/node_modules/askee/lib/apps/tab/build'))

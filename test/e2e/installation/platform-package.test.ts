@@ -62,6 +62,7 @@ describe.skipIf('missing' in built)('the optional platform package', () => {
       const binaries = locateNativeBinaries({}, places)
       if ('missing' in binaries) throw new Error(binaries.missing)
       expect(dirname(binaries.warden)).toBe(join(installed, 'bin'))
+      expect(readFileSync(join(installed, 'LICENSE-THIRD-PARTY'), 'utf8')).toMatch(/^regalloc2 \d/m)
       const executor = createNativeExecutor(testComponents, { binaries, spares: 0, startTimeout: TIMEOUT })
       await executor.start()
       try {
