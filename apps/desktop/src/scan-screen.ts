@@ -10,13 +10,18 @@ const EFFORT = { effort: 8, timeLimit: 3000 }
 /** How long a menu or window takes to fade out. Until then it may cover the code. */
 const FADE_MS = 300
 
+/** How long the app's windows stay hidden for a dialog that nobody answers. */
+const DIALOG_TIMEOUT_MS = 60_000
+
 /**
- * Returns the first invitation in a QR code on any screen; null if there is none, and false if macOS forbids screenshots.
+ * Returns the first invitation in a QR code on any screen; null if there is none, and false if the system forbids screenshots.
  * @param windows the app's own windows, which are hidden meanwhile
+ * @param announceDialog called if the desktop is about to ask which screen to share, as it does for each scan under Wayland
  */
 export async function scanScreens(
   electron: Pick<ElectronApi, 'desktopCapturer' | 'screen' | 'systemPreferences'>,
   windows: readonly (BrowserWindow | undefined)[],
+  announceDialog: () => void,
 ): Promise<string | null | false> {
   if (
     process.platform === 'darwin' &&
@@ -30,10 +35,19 @@ export async function scanScreens(
   for (const window of covering) window?.hide()
   try {
     await systemTimers.sleep(FADE_MS)
-    return await findInvitation(electron)
+    if (!isWayland()) return await findInvitation(electron)
+    announceDialog()
+    // Electron reports a cancelled dialog like any other failure.
+    const answered = findInvitation(electron).catch(() => false as const)
+    return await Promise.race([answered, systemTimers.sleep(DIALOG_TIMEOUT_MS).then(() => false as const)])
   } finally {
     for (const window of covering) if (!window?.isDestroyed()) window?.show()
   }
+}
+
+function isWayland(): boolean {
+  const { XDG_SESSION_TYPE, WAYLAND_DISPLAY } = process.env
+  return process.platform === 'linux' && XDG_SESSION_TYPE === 'wayland' && WAYLAND_DISPLAY !== undefined
 }
 
 /**

@@ -207,7 +207,9 @@ export async function runDesktopApp(
     scanScreen() {
       // The practice project's code is in the app's own window, which must then stay in view.
       const showsCode = window.current()?.webContents.getURL().includes('#practice')
-      return scanScreens(electron, [showsCode ? undefined : window.current(), prompt.current()])
+      const announce = (): void =>
+        void notifications.send({ title: messages.tray.scanScreen, body: messages.prompt.shareScreen })
+      return scanScreens(electron, [showsCode ? undefined : window.current(), prompt.current()], announce)
     },
     selfTest() {
       // Chromium's switches, such as those for a machine without a GPU, must reach the tested app too.

@@ -20,6 +20,8 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     hasAskedToNotify: false,
     mayRecordScreen: true,
     hasAskedToRecord: false,
+    /** Resolves when the user has answered Wayland's dialog for screen sharing. */
+    screenDialog: Promise.resolve(),
     codeOnScreen: 'askee://join/abc',
     language: undefined as string | undefined,
     cookieReads: 0,
@@ -29,6 +31,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     runKey: { isSet: false, isDisabled: false },
     notices: [] as string[],
     windows: [] as BrowserWindow[],
+    icons: [] as EventEmitter[],
     trayMenu: [] as MenuItemConstructorOptions[],
     applicationMenu: [] as MenuItemConstructorOptions[],
     /** tray_icon_cocoa.mm emits `click` also when the click opens the menu. Elsewhere the menu has a button of its own. */
@@ -143,6 +146,11 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     constructor() {
       super()
       tray = this
+      system.icons.push(this)
+    }
+    destroy() {
+      system.icons = system.icons.filter((one) => one !== this)
+      system.trayMenu = []
     }
     readonly setImage = vi.fn()
     readonly setToolTip = vi.fn()
@@ -155,6 +163,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
   /** A screenshot that shows the code unless a window covers it. electron_api_desktop_capturer.cc fails without permission. */
   const getSources = async () => {
     system.hasAskedToRecord = true
+    await system.screenDialog
     if (!system.mayRecordScreen) throw new Error('Failed to get sources.')
     const rows = encodeQR(system.codeOnScreen, 'raw', { border: 4 })
     const size = rows.length * SCALE

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import type { DesktopApp } from '../src/shell.ts'
 import { startDesktopApp } from '../src/start.ts'
+import { isIconRegistered } from '../src/tray/panel.ts'
 import { createElectronStandIn } from './electron-stand-in.ts'
 
 const { tray } = getMessages('en')
@@ -37,6 +38,15 @@ const agent = vi.hoisted(() => ({
   stop: vi.fn(async () => agent.set({ agent: 'stopped' })),
 }))
 vi.mock('../src/agent/monitor.ts', () => ({ monitorAgent: () => agent }))
+/** The output of `dbus-send` for a last argument. It fails for any other, as do all other programs. */
+const bus = vi.hoisted(() => new Map<string, string>())
+vi.mock('node:child_process', async (original) => ({
+  ...(await original<object>()),
+  spawnSync(_program: string, args: readonly string[]) {
+    const stdout = bus.get(args.at(-1)?.replace('string:', '') ?? '')
+    return { status: stdout === undefined ? 1 : 0, stdout }
+  },
+}))
 vi.mock('../src/spawn-detached.ts', () => ({ spawnDetached: () => ({ on() {} }) }))
 vi.mock('@askee/client', async (original) => ({
   ...(await original<object>()),
@@ -55,6 +65,8 @@ beforeEach(() => {
   vi.spyOn(systemTimers, 'sleep').mockImplementation((ms) => new Promise((done) => setTimeout(done, ms)))
   vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   vi.clearAllMocks()
+  vi.stubEnv('XDG_SESSION_TYPE', 'x11')
+  bus.clear()
   agent.current = running()
 })
 afterEach(() => {
@@ -179,6 +191,58 @@ describe.each(['darwin', 'win32', 'linux'] as const)('the app on a stand-in for 
     const { system } = await start(platform)
     expect(JSON.stringify(system.trayMenu)).toContain(getMessages('de').tray.open)
     expect(system.cookieReads).toBe(0)
+  })
+})
+
+describe('the app on a stand-in for Linux', () => {
+  const setPanel = (isRunning: boolean) =>
+    bus.set('org.kde.StatusNotifierWatcher', `   boolean ${isRunning}\n`)
+  const startOnWayland = () => {
+    vi.stubEnv('XDG_SESSION_TYPE', 'wayland').stubEnv('WAYLAND_DISPLAY', 'wayland-0')
+    return start('linux')
+  }
+
+  it.each([
+    ['creates its icon again when the panel starts later', false],
+    ['keeps its icon if the panel was there first', true],
+  ])('DSK-7 %s', async (_, wasRunning) => {
+    setPanel(wasRunning)
+    const { system } = await start('linux')
+    const [first] = system.icons
+    await settle(5 * MINUTE)
+    expect(system.icons[0]).toBe(first)
+    setPanel(true)
+    await settle(2 * MINUTE)
+    expect(system.icons.map((icon) => icon === first)).toEqual([wasRunning])
+    expect(JSON.stringify(system.trayMenu)).toContain(tray.open)
+  })
+
+  it.each([':1.7', ':1.7/org/chromium/Item', ':1.7@/StatusNotifierItem'])(
+    'DSK-6 tells its own icon %s from those of other programs',
+    (item) => {
+      bus.set('RegisteredStatusNotifierItems', `   variant array [\n string ":1.2"\n string "${item}"\n ]\n`)
+      bus.set(':1.2', `   uint32 ${process.pid}0\n`)
+      expect(isIconRegistered()).toBe(false)
+      bus.set(':1.7', `   uint32 ${process.pid}\n`)
+      expect(isIconRegistered()).toBe(true)
+    },
+  )
+
+  it('DSK-4 announces Wayland’s dialog, and offers other ways if the user cancels it', async () => {
+    const { system, desktop } = await startOnWayland()
+    system.mayRecordScreen = false
+    desktop.perform({ type: 'scan' })
+    await settle()
+    expect(system.notices).toEqual([tray.scanScreen])
+    expect(system.windows.map(({ url }) => url)).toEqual([expect.stringMatching(/to=prompt\/no-screen$/)])
+  })
+
+  it('DSK-4 shows its window again if nobody answers Wayland’s dialog', async () => {
+    const { system, desktop } = await startOnWayland()
+    system.screenDialog = new Promise(() => undefined)
+    await desktop.window.open('join')
+    const [link] = await Promise.all([desktop.bridge.scanScreen(), settle(2 * MINUTE)])
+    expect([link, ...system.windows.map((window) => window.isVisible())]).toEqual([false, true])
   })
 })
 

@@ -11,6 +11,11 @@ import { truncateAroundLink } from '../invitation/pasted-text.ts'
 import { desktop } from './desktop.ts'
 import { leavePrompt, WindowLink } from './window-link.tsx'
 
+/** How to allow a scan of the screen. macOS has a setting, and a Wayland desktop asks each time. */
+export function explainForbiddenScreen(): string {
+  return navigator.userAgent.includes('Linux') ? messages.prompt.notSharedWhy : messages.prompt.noScreenWhy
+}
+
 /** Gets an invitation from a link, the camera or the screen, and then shows its terms. Opening it grants nothing. */
 export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?: boolean }): JSX.Element {
   const text = messages.prompt
@@ -56,7 +61,7 @@ export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?:
       {hasFailed ? (
         <Headline say={text.notOpened} />
       ) : isForbidden ? (
-        <Headline say={text.noScreen} because={text.noScreenWhy} />
+        <Headline say={text.noScreen} because={explainForbiddenScreen()} />
       ) : (
         <Headline say={text.noCode} because={text.noCodeWhy} />
       )}

@@ -19,6 +19,7 @@ import {
 } from '../invitation/pasted-text.ts'
 import { readCodeFile } from '../invitation/read-code.ts'
 import { desktop } from '../prompt/desktop.ts'
+import { explainForbiddenScreen } from '../prompt/scan.tsx'
 import { navigateTo } from '../routes.ts'
 
 type ScanState = 'nothing' | 'over' | 'camera' | 'reading'
@@ -159,7 +160,7 @@ async function openTyped(text: string): Promise<string> {
 
 async function scanScreen(): Promise<string> {
   const link = await desktop?.scanScreen()
-  if (link === false) throw new Error(messages.prompt.noScreenWhy)
+  if (link === false) throw new Error(explainForbiddenScreen())
   if (!link) throw new AskeeError('picture/no-code-on-screen', 'no code was found')
   return link
 }

@@ -13,6 +13,7 @@ import type { ElectronApi } from '../electron.ts'
 import { APP_ID } from '../identity.ts'
 import { createLoginItem, locateLoginFile } from '../login-item.ts'
 import type { DesktopApp } from '../shell.ts'
+import { hasPanel, isIconRegistered } from '../tray/panel.ts'
 
 export const SELF_TEST_OPTION = '--self-test='
 const CHECK_TIMEOUT_MS = 25_000
@@ -125,6 +126,7 @@ async function checkTray({ desktop, plan, waitFor }: CheckContext): ReturnType<C
   if (plan.hasTray === false)
     throw new Error('this desktop has no tray. On GNOME, install the extension AppIndicator')
   if (process.platform !== 'linux') await waitFor('the icon to appear', tray.position)
+  if (hasPanel()) await waitFor('the panel to list the icon', isIconRegistered)
   if (!tray.hasImage()) throw new Error("the icon's image is missing. Install Askee again")
   window.current()?.destroy()
   const { open } = desktop.messages().tray
@@ -152,7 +154,7 @@ async function checkScan({ electron, desktop, plan, waitFor }: CheckContext): Re
       const text = await desktop.bridge.scanScreen()
       return text === null ? undefined : { text }
     })
-    if (found.text === false) return { unchecked: 'macOS has not allowed Askee to record the screen' }
+    if (found.text === false) return { unchecked: 'the system has not allowed Askee to record the screen' }
     // Another invitation is never opened, because that would contact its project.
     if (found.text !== plan.link) return { unchecked: 'another invitation is on the screen' }
     return 'read an invitation from a screenshot of the screen'

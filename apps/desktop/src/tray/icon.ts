@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { Menu, MenuItemConstructorOptions, Point } from 'electron'
 import type { ElectronApi } from '../electron.ts'
 import type { TrayAction, TrayItem, TrayModel } from './model.ts'
+import { hasPanel, waitForPanel } from './panel.ts'
 
 /** The icon in the system's tray. */
 export interface TrayView {
@@ -24,9 +25,21 @@ export function createTrayView(
     image.setTemplateImage(true)
     return image
   }
-  const tray = new Tray(picture('stopped'))
-  // On macOS, the click that opens the menu emits this event too.
-  if (process.platform !== 'darwin') tray.on('click', handlers.onClick)
+  const createTray = (icon: string) => {
+    const created = new Tray(picture(icon))
+    // On macOS, the click that opens the menu emits this event too.
+    if (process.platform !== 'darwin') created.on('click', handlers.onClick)
+    return created
+  }
+  // Electron registers an icon only once, so one that was created before the panel would never appear.
+  if (hasPanel() === false)
+    void waitForPanel().then(() => {
+      tray.destroy()
+      tray = createTray(shownIcon || 'stopped')
+      tray.setToolTip(shownTip)
+      tray.setContextMenu(menu ?? null)
+    })
+  let tray = createTray('stopped')
   let menu: Menu | undefined
   let shownIcon = ''
   let hasImage = false
