@@ -29,12 +29,29 @@ export function isCorruption(error: unknown): boolean {
 /** Maps driver errors for corruption and file system failures to Askee's codes, and returns other errors unchanged. */
 export function asStoreError(path: string, error: unknown): unknown {
   if (error instanceof AskeeError) return error
+  if ((error as { code?: string } | null)?.code === 'ERR_DLOPEN_FAILED') return driverError(error as Error)
   if (isCorruption(error)) {
     return damagedFileError(path, 'it is not a database, or its pages do not authenticate', error)
   }
   const known = toFileError(error, path)
   if (known === undefined || known.code === 'file/disk-full') return known ?? error
   return toFileError(accessErrorAt(path), path) ?? known
+}
+
+/** Explains why the driver's native library does not load. */
+function driverError(cause: Error): AskeeError {
+  const [, missing] = /version `((?:GLIBC|GLIBCXX|CXXABI)_[\d.]+)' not found/.exec(cause.message) ?? []
+  if (missing === undefined) {
+    const text = `SQLite's library does not load (${cause.message}). Install Askee again, on a disk from which programs may run.`
+    return new AskeeError('store/no-driver', text, {}, { cause })
+  }
+  const lines = [
+    `this system lacks ${missing}.`,
+    "SQLite's prebuilt library needs glibc 2.34 and the C++ library of GCC 11.",
+    'Compile it once for this system: askee doctor --build-sqlite',
+    'More: askee help install#older-linux-systems',
+  ]
+  return new AskeeError('store/system-too-old', lines.join('\n'), {}, { cause })
 }
 
 /**

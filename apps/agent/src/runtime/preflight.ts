@@ -2,6 +2,7 @@ import { accessSync, constants, existsSync, lstatSync, statfsSync, statSync } fr
 import { dirname, join, resolve } from 'node:path'
 import { AskeeError, errorCode, toFileError } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
+import { loadSqliteDriver } from '@askee/store'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'
 
 /** The minimum free disk space. With less, the databases and task modules would soon fill the disk. */
@@ -25,6 +26,7 @@ export function runPreflightChecks(
   const { dataDirectory, controlSocket } = init
   const existing = nearestExisting(resolve(dataDirectory))
   const checks = [
+    loadSqliteDriver,
     () => void agentPaths(dataDirectory, controlSocket),
     () => {
       if (!statSync(existing).isDirectory()) throw toFileError({ code: 'ENOTDIR' }, existing)

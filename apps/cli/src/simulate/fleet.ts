@@ -175,7 +175,11 @@ async function firstLine(child: ChildProcess, name: string): Promise<z.output<ty
   if (stdout === null) throw new AskeeError('simulate/start', `${name} has no standard output`)
   const timer = setTimeout(() => child.kill('SIGKILL'), START_TIMEOUT_MS)
   try {
-    for await (const line of createInterface({ input: stdout })) return readySchema.parse(JSON.parse(line))
+    for await (const line of createInterface({ input: stdout })) {
+      // An agent that cannot start prints its error here too.
+      const { data } = readySchema.safeParse(JSON.parse(line))
+      if (data !== undefined) return data
+    }
   } finally {
     clearTimeout(timer)
   }

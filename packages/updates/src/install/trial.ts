@@ -14,13 +14,21 @@ const TRIAL_MS = 300_000
 const SURVIVAL_MS = 2000
 const POLL_INTERVAL_MS = 100
 const MAX_LOG_LENGTH = 65_536
+const SYSTEM_TOO_OLD = 'store/system-too-old'
 const ISOLATED = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0', '--unattended']
 
 /** Checks the version number, and runs an agent that has empty data and no peers. */
 export async function tryWithoutData(folder: string, version: string): Promise<void> {
   const reported = (await runCommand(folder, ['--version'])).trim()
   if (reported !== version) throw doesNotRun(`it reports version ${reported}`)
-  await withTemporaryFolder((data) => tryAgent(folder, ['agent', '--data', data, ...ISOLATED], SURVIVAL_MS))
+  const run = (): Promise<void> =>
+    withTemporaryFolder((data) => tryAgent(folder, ['agent', '--data', data, ...ISOLATED], SURVIVAL_MS))
+  await run().catch(async (error: Error) => {
+    // On an old Linux, each new version needs the library that its owner had compiled for the present one.
+    if (!error.message.includes(SYSTEM_TOO_OLD)) throw error
+    await runCommand(folder, ['doctor', '--build-sqlite'])
+    await run()
+  })
 }
 
 /** Opens a copy of the data. @param args the agent's command line */

@@ -22,6 +22,7 @@ interface DoctorOptions extends ClientOptions {
   data: string
   executor: ExecutorPolicy
   layers?: boolean
+  buildSqlite?: boolean
 }
 
 interface Diagnosis {
@@ -69,9 +70,11 @@ export function createDoctorCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createExecutorOption())
     .option('--layers', 'also list each layer of the sandbox')
+    .option('--build-sqlite', 'instead, compile SQLite if this Linux is too old for its prebuilt library')
     .addOption(createDetailsOption())
     .option('--json', 'print one object')
     .action(async (options: DoctorOptions) => {
+      if (options.buildSqlite === true) return (await import('./build-sqlite.ts')).buildSqlite(options)
       const diagnosis = await diagnose(options)
       if (options.json === true) printJson(diagnosis)
       else printDiagnosis(diagnosis, options.layers === true)
