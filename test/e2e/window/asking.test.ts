@@ -195,6 +195,19 @@ describe.skipIf(!isChromiumInstalled)(
       await page.waitForSelector('text=Nothing runs unless you agree.')
       expect(await page.locator('.limits select').count()).toBe(7)
       expect(await page.textContent('main')).not.toContain('Reputation')
+
+      await page.evaluate("location.hash = 'join'")
+      const choose = (content: string) =>
+        page.setInputFiles('input[type=file]', {
+          name: 'mail',
+          mimeType: 'text/plain',
+          buffer: Buffer.from(content),
+        })
+      await choose('%PDF-1.7')
+      await page.waitForSelector('text=format: PDF')
+      await choose(link.slice(0, -9))
+      await page.waitForSelector('text=An address is mistyped or cut off')
+      await saveScreenshot(page, 'join-cut-off')
     })
 
     it('SIM-1 starts a simulation with the number of faulty nodes that it shows', async () => {
