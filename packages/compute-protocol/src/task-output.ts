@@ -19,7 +19,8 @@ export async function storeAndPinOutput(
   digest: Digest,
 ): Promise<() => void> {
   if (!('digest' in output)) return storeAndPinBlock(blocks, output, (block) => blocks.put(block, digest))
-  await blocks.receive(digest, output.byteLength, output.read())
+  // The spool frees its files while it is read.
+  await blocks.receive(digest, output.byteLength, output.read(), output.byteLength)
   const unpin = blocks.pin(digest)
   if (await blocks.has(digest)) return unpin
   unpin()

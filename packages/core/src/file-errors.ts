@@ -3,6 +3,7 @@ import { AskeeError } from './errors.ts'
 /** Maps Node and SQLite error codes to the suffix of a `file/*` code and a message for the user. */
 const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
   [/^(ENOSPC|SQLITE_FULL)$/, 'disk-full', 'the disk is full. Free some space and try again'],
+  [/^file\/disk-full$/, 'disk-full', 'the disk is full or nearly full. Free some space and try again'],
   [/^EDQUOT$/, 'disk-full', 'your disk quota is used up. Free some space and try again'],
   [/^(EACCES|EPERM|SQLITE_PERM)$/, 'no-permission', 'this user has no permission for it'],
   [/^EBUSY$/, 'in-use', 'another program has it open. Close it there and try again'],

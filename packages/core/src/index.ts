@@ -3,6 +3,7 @@
  * ports for time, randomness, logging, the mesh and block storage, with their Node adapters. Browser bundles resolve to
  * `browser.ts` instead.
  */
+export * from './adapters/disk-space.ts'
 export * from './adapters/hash.ts'
 export * from './adapters/lock-host.ts'
 export * from './adapters/pino-logger.ts'

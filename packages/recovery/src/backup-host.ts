@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
+import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId, isDiskFull } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { type FolderTarget, keyIdFromFolderName, openFolderTarget } from './folder-target.ts'
@@ -142,7 +142,7 @@ async function execute(
       for (const directory of directories) quota.directories.add(directory)
       await target.put(act.name, act.bytes).catch((error: unknown) => {
         quota.bytes -= more
-        throw error
+        throw isDiskFull(error) ? new AskeeError('recovery/full', 'the disk is too full') : error
       })
       return nothing
     }

@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { fileErrorReason, type NodeId, renameWithRetry } from '@askee/core'
+import { fileErrorReason, type NodeId, renameWithRetry, claimDiskSpace } from '@askee/core'
 import {
   type BackupTarget,
   backupTargetError,
@@ -66,9 +66,11 @@ export function openFolderTarget(folder: string, owner: string): FolderTarget {
       within(async () => {
         const path = pathOf(name)
         // Control records go only beside existing backups. Otherwise the disk is not mounted, and no other machine
-        // would see them.
-        if (!isFailoverRecordName(name)) await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-        await write(path, bytes)
+        // would see them. They are also small, and may use the disk's reserve.
+        if (isFailoverRecordName(name)) return write(path, bytes)
+        await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+        const claim = claimDiskSpace(own, bytes.byteLength)
+        await write(path, bytes).finally(claim.release)
       }),
     sizeOf: async (name) => (await stat(pathOf(name)).catch(ignoreMissing))?.size ?? 0,
     seesOwner: async () => false,

@@ -113,7 +113,7 @@ function refusalText(error: unknown, self: NodeId): string {
     return `keeps nothing for this node. Its owner has to agree on that computer: askee recovery keep-for ${self}`
   }
   if (code === 'recovery/full') {
-    return `has no more room for this node. Its owner can allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
+    return `has no more room for this node. Its owner can free space on its disk, or allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
   }
   if (errorCode(error) === 'mesh/unsupported-protocol') return 'runs an older version, which keeps no backups'
   return `cannot be reached: ${errorText(error)}`

@@ -1,4 +1,4 @@
-import { AskeeError, encode, errorCode, type NodeId, type Timestamp } from '@askee/core'
+import { AskeeError, encode, errorCode, type NodeId, type Timestamp, isDiskFull } from '@askee/core'
 import { splitStream } from '@askee/store'
 import {
   type BackupEntry,
@@ -63,7 +63,7 @@ export async function writeGeneration(init: WriteGenerationInit): Promise<Backup
     signal?.throwIfAborted()
     const object = await sealing.seal(name, plain)
     await place.put(name, object).catch(async (error: unknown) => {
-      if (hasPruned || !isOverQuota(error)) throw error
+      if (hasPruned || !(isOverQuota(error) || isDiskFull(error))) throw error
       hasPruned = true
       await assertNotSuperseded(init)
       const times = parseGenerationTimes(existing)

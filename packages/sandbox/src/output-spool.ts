@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { type FileHandle, open, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concat, type Digest, type Random, toHex } from '@askee/core'
+import { concat, type Digest, type Random, toHex, claimingDiskSpace } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { OutputSpool } from './executor.ts'
 
@@ -31,7 +31,7 @@ export function createOutputSpool(directory: string, random: Random): OutputSpoo
     let byteLength = 0
     let tail: Uint8Array = new Uint8Array()
     try {
-      for await (const batch of inBatches(parts)) {
+      for await (const batch of claimingDiskSpace(directory, inBatches(parts))) {
         if (byteLength % FILE_BYTES === 0) {
           const path = join(directory, `output-${toHex(random.bytes(8))}.tmp`)
           files.push(await open(path, 'wx+', 0o600))

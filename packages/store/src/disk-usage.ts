@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 const DEFAULT_ALLOCATION_UNIT = 4096
 /** `stat` reports allocated space in units of this size on every platform. */
-const STAT_BLOCK_BYTES = 512
+export const STAT_BLOCK_BYTES = 512
 /** The estimated disk space of one directory entry, assuming a 70-character name and directory blocks that are a third full. */
 const DIRECTORY_ENTRY_BYTES = 256
 

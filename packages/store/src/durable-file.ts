@@ -1,6 +1,6 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync, truncateSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { renameWithRetrySync, retryWhileLocked, toFileError } from '@askee/core'
+import { renameWithRetrySync, retryWhileLocked, toFileError, orUndefined, isDiskFull } from '@askee/core'
 
 /**
  * Replaces a file atomically and durably: a crash leaves either the old or the new contents. Unlike `replaceFile` of
@@ -8,9 +8,9 @@ import { renameWithRetrySync, retryWhileLocked, toFileError } from '@askee/core'
  * @throws AskeeError `file/*` with the path and the cause
  */
 export function writeDurably(path: string, bytes: Uint8Array): void {
+  const temporary = `${path}.tmp`
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-    const temporary = `${path}.tmp`
     retryWhileLocked(temporary, () => {
       rmSync(temporary, { force: true })
       withDescriptor(openSync(temporary, 'wx', 0o600), (file) => {
@@ -21,6 +21,8 @@ export function writeDurably(path: string, bytes: Uint8Array): void {
     renameWithRetrySync(temporary, path)
     syncDirectory(dirname(path))
   } catch (error) {
+    // Emptied rather than deleted, because it marks the write as unfinished.
+    if (isDiskFull(error)) orUndefined(() => truncateSync(temporary))
     throw toFileError(error, path) ?? error
   }
 }

@@ -40,6 +40,8 @@ function takeFileLock(directory: string): SQLite {
   try {
     lock = new SQLite(path, { timeout: 0 })
     lock.pragma('locking_mode = EXCLUSIVE')
+    // Without a journal file, the lock needs no space on a full disk.
+    lock.pragma('journal_mode = MEMORY')
     lock.exec('BEGIN EXCLUSIVE')
   } catch (cause) {
     lock?.close()

@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises'
 import { homedir, hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { renameWithRetry, syncFiles, systemTimers } from '@askee/core'
+import { renameWithRetry, syncFiles, systemTimers, assertDiskSpace } from '@askee/core'
 
 const LOCK_POLL_MS = 200
 /** A caller that waits for a lock reports that after two seconds, and then each minute. */
@@ -53,7 +53,10 @@ export async function ensureCachedFolder(
       if (lock.isHeld)
         await removeScratchFolders((other) => other.startsWith(`${name}.partial-${hostname()}-`))
       await mkdir(scratch, { recursive: true })
+      // The content's size is unknown, so it is removed again if it has taken the disk's reserve.
+      assertDiskSpace(toolchainCachePath(), 0)
       await fill(scratch)
+      assertDiskSpace(toolchainCachePath(), 0)
       await syncFiles([scratch])
       await renameWithRetry(scratch, folder)
     } catch (error) {

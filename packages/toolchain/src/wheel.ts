@@ -2,8 +2,8 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError } from '@askee/core'
-import { ensureCachedFolder } from './cache.ts'
+import { AskeeError, assertDiskSpace } from '@askee/core'
+import { ensureCachedFolder, toolchainCachePath } from './cache.ts'
 
 /** A release of a Python package, pinned by the hashes of its wheels. */
 export interface PinnedWheel {
@@ -13,6 +13,8 @@ export interface PinnedWheel {
   readonly sha256: readonly string[]
   /** The download's name in progress messages, such as `the C compiler (90 MB)`. */
   readonly description: string
+  /** The approximate disk space of the unpacked files. */
+  readonly diskBytes?: number
 }
 
 export interface DownloadListener {
@@ -38,10 +40,11 @@ const PIP_COMMANDS = [
  * @throws AskeeError `cli/download` if pip is missing, the download fails or the hash differs
  */
 export function fetchWheel(
-  { name, version, sha256, description }: PinnedWheel,
+  { name, version, sha256, description, diskBytes = 0 }: PinnedWheel,
   { note, output, signal }: DownloadListener,
 ): Promise<string> {
   const download = async (folder: string): Promise<void> => {
+    assertDiskSpace(toolchainCachePath(), diskBytes)
     // pip starts in the empty folder: Python would run a `pip.py` of the current one, which may hold uploaded files.
     const [command, ...pip] = PIP_COMMANDS.find((one) => isInstalled(one, folder)) ?? []
     if (command === undefined) {

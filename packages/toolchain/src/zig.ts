@@ -14,6 +14,7 @@ export const ZIG_WHEEL: PinnedWheel = {
   name: 'ziglang',
   version: '0.15.2',
   description: 'the C and C++ compiler (90 MB)',
+  diskBytes: 400e6,
   // Linux, macOS and Windows, each for x64 and arm64.
   sha256: [
     '806316453d1ede7174ed3fefb8e5348154629089c3bb5fe812dfd0e172fac130',

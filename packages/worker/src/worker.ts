@@ -1,3 +1,4 @@
+import { PartialFileSweeper } from './data/partial-files.ts'
 import type { AdmissionStatus, Standing } from '@askee/compute-protocol/admission'
 import type { Settlement } from '@askee/compute-protocol/documents'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
@@ -68,6 +69,7 @@ class VolunteerWorker implements Worker {
   readonly #maintenance: Maintenance
   readonly #offers: OfferService
   readonly #finder: CampaignFinder
+  readonly #partialFiles: PartialFileSweeper
   readonly #cleanup: (() => void)[] = []
   #allowedWork: AllowedWorkLevel = 'all'
   /** The number of slots that requesters were last offered. */
@@ -86,7 +88,8 @@ class VolunteerWorker implements Worker {
       transfers: new TransferTracker(components.clock),
       isPaused: () => leases.state.allowedWork !== 'all',
     }
-    const options = { slots, processors, memoryBytes, requesterReputation }
+    this.#partialFiles = new PartialFileSweeper({ ...components, ...limiters })
+    const options = { slots, processors, memoryBytes, requesterReputation, partialFiles: this.#partialFiles }
     const leases = new LeaseManager(components, init, (effect) => this.#runEffect(effect))
     const context: WorkerContext = {
       ...components,
@@ -140,6 +143,7 @@ class VolunteerWorker implements Worker {
     const context = this.#context
     const { mesh, clock, timers, endings, init, leases, endedLeases, bandwidth } = context
     await context.storage.start()
+    this.#partialFiles.start()
     signal?.throwIfAborted()
     this.#abort = new AbortController()
     this.#ledger = openLedger(init.journal, context.sealing, context.openDatabase)
@@ -151,10 +155,12 @@ class VolunteerWorker implements Worker {
     this.#stopBeating = timers.every(init.heartbeatPeriod, () => {
       this.#maintenance.run()
       this.#offerNewSlotCount()
+      for (const requester of this.#partialFiles.sweep(() => leases.all())) this.#finder.relist(requester)
       this.#finder.poll()
     })
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
+      this.#finder.listings.add((requester, manifests) => this.#partialFiles.onListing(requester, manifests)),
       ...this.#swarms.map((swarm) => swarm.open()),
       registerWorkerHandlers(mesh, {
         holdsLeaseOf: (requester) => leases.state.usage.has(requester) || endedLeases.has(requester),

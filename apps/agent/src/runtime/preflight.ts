@@ -1,6 +1,6 @@
-import { accessSync, constants, existsSync, lstatSync, statfsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, lstatSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, errorCode, toFileError } from '@askee/core'
+import { AskeeError, errorCode, toFileError, measureDisk } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
 import { loadSqliteDriver } from '@askee/store'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'
@@ -56,12 +56,12 @@ function runCheck(check: () => void): PreflightProblem[] {
 }
 
 function assertFreeSpace(existing: string): void {
-  const { bavail, bsize } = statfsSync(existing)
-  const free = bavail * bsize
-  if (free >= MIN_FREE_BYTES) return
+  const { freeBytes: free = Number.POSITIVE_INFINITY, reserveBytes = 0 } = measureDisk(existing) ?? {}
+  const needed = Math.max(MIN_FREE_BYTES, reserveBytes)
+  if (free >= needed) return
   throw new AskeeError(
     'file/disk-full',
-    `${existing}: ${(free / 1e6).toFixed(0)} MB are free on this disk. Free some space: an agent needs ${MIN_FREE_BYTES / 1e6} MB, and room for the data of tasks.`,
+    `${existing}: ${(free / 1e6).toFixed(0)} MB are free on this disk. Free some space: an agent needs ${Math.ceil(needed / 1e6)} MB, and room for the data of tasks.`,
   )
 }
 

@@ -10,7 +10,10 @@ export interface IncomingBlock {
   read(offset: number): AsyncIterable<Uint8Array>
 }
 
-/** Local content-addressed storage with a size limit. */
+/**
+ * Local content-addressed storage with a size limit. A write that would fit that limit but not the disk throws `blocks/full`
+ * with `{ disk: true }` in its details, and leaves nothing behind.
+ */
 export interface BlockStore {
   has(digest: Digest): Promise<boolean>
   /** Returns the block, verified against `digest`, or undefined if it is not stored. A corrupt block is deleted, not returned. */
@@ -31,12 +34,14 @@ export interface BlockStore {
   put(bytes: Uint8Array, digest?: Digest): Promise<Digest>
   /**
    * Like `put`, but streams the block, holding only one piece in memory at a time.
+   * @param freedBytes the disk space that reading the pieces frees
    * @throws AskeeError `blocks/full`, or `blocks/other-bytes` if the data does not match the digest and length
    */
   receive(
     digest: Digest,
     length: number,
     pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    freedBytes?: number,
   ): Promise<void>
   /**
    * Like `receive`, but if reading fails, the received part is stored, and a later call continues from there, also after a
@@ -45,6 +50,11 @@ export interface BlockStore {
    * @throws AskeeError `blocks/full`, `blocks/other-bytes`, or the error of `read`
    */
   resume?(block: IncomingBlock): Promise<void>
+  /**
+   * Evicts blocks until the disk has space for `bytes` more, before a series of writes or a write beside the store.
+   * @throws AskeeError `blocks/full` if that is impossible
+   */
+  makeDiskSpace?(bytes: number): Promise<void>
   /** Returns the full size of the block in a partial file, or undefined if there is no such file. */
   partialSizeOf?(partial: Digest): number | undefined
   /**

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, constants, mkdtempSync, openSync, realpathSync, rmSync } from 'node:fs'
+import { closeSync, constants, mkdtempSync, openSync, realpathSync, rmSync, statSync } from 'node:fs'
 import { copyFile, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
-import { systemTimers } from '@askee/core'
+import { systemTimers, assertDiskSpace } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ProgramFile, ProgramOutput } from '@askee/wasi'
 import { tryStat } from '../inputs/files.ts'
@@ -121,7 +121,10 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
     await mkdir(dirname(target), { recursive: true })
     if ('bytes' in file) await writeFile(target, file.bytes, { flag: 'wx' })
     else if (command.linksShared) await symlink(file.source, target)
-    else await copyFile(file.source, target, constants.COPYFILE_FICLONE)
+    else {
+      assertDiskSpace(folder, statSync(file.source).size)
+      await copyFile(file.source, target, constants.COPYFILE_FICLONE)
+    }
   }
   for (const path of command.folders ?? []) await mkdir(join(folder, path), { recursive: true })
   return new Set(files.keys())

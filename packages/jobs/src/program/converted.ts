@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { type Digest, digestOf, systemClock } from '@askee/core'
+import { type Digest, digestOf, systemClock, assertDiskSpace, isDiskFull } from '@askee/core'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 import { type Emit, note } from '../events.ts'
 
@@ -57,6 +57,7 @@ export async function convertModuleWithCache<T>(
         )
         fresh = await convert()
         const bytes = serialize(fresh)
+        assertDiskSpace(scratch, bytes.byteLength)
         await writeFile(join(scratch, 'result'), [bytes, checksumOf(bytes)])
       },
       (text) => emit(note('preparing', text)),
@@ -70,7 +71,7 @@ export async function convertModuleWithCache<T>(
     return (await load()) ?? (await load()) ?? (await convert())
   } catch (error) {
     // A full or read-only cache costs only time.
-    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    if ((error as NodeJS.ErrnoException).syscall === undefined && !isDiskFull(error)) throw error
     return fresh ?? convert()
   }
 }

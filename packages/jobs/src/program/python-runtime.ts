@@ -16,6 +16,7 @@ const DEFAULT_RUNTIME: PinnedWheel = {
   version: '0.1.0',
   sha256: ['3bfb0dcc48ce1ce9f4741e142a3a73e865b2028b7468179588d52f418dabfafc'],
   description: 'the Python runtime (98 MB)',
+  diskBytes: 260e6,
 }
 const LIBRARY = '/usr/local/lib'
 /** The file name of the default runtime's standard library archive. */

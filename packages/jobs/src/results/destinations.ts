@@ -1,5 +1,5 @@
 /** Copies results to the paths that `--results` and `--return` name. The output folder remains the record of the job. */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, resolve, sep } from 'node:path'
 import { orUndefined, renameWithRetrySync, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
@@ -10,7 +10,7 @@ import { tryRealPath } from '../inputs/links.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
 import type { CopyRecord } from './copy-record.ts'
-import { PART_FILE } from './outputs.ts'
+import { PART_FILE, writeResultFile } from './outputs.ts'
 import { OutsideFiles } from './outside-files.ts'
 
 export class ResultDestinations {
@@ -91,7 +91,7 @@ export class ResultDestinations {
         if (hasContent(target, bytes)) continue
         const part = join(dirname(target), PART_FILE)
         mkdirSync(dirname(target), { recursive: true })
-        writeFileSync(part, bytes)
+        writeResultFile(part, bytes)
         this.#outside.backUp(target, emit)
         renameWithRetrySync(part, target)
         continue

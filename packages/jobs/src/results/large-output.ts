@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Digest, systemRandom, toHex } from '@askee/core'
+import { type Digest, systemRandom, toHex, assertDiskSpace } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { OutputPart, PreparedTask } from '@askee/wasi'
 import type { OutputChunks } from '../campaign/collect.ts'
@@ -31,7 +31,7 @@ export async function receiveOutcome(
       size += piece.byteLength
       if (size <= MAX_BUFFERED_BYTES || directory === undefined) continue
       file ??= openUnnamedFile(directory)
-      for (const part of buffered.splice(0)) writeFileSync(file, part)
+      for (const part of buffered.splice(0)) append(file, part, directory)
     }
     if (file === undefined || directory === undefined)
       return await decodeOutcome(kind, { output: Buffer.concat(buffered), trap })
@@ -66,7 +66,7 @@ async function stageOutcome(
   const stage = async (part: OutputPart, tailBytes: number): Promise<Uint8Array> => {
     const [start, end] = [used, used + part.size]
     for await (const piece of part.read()) {
-      writeFileSync(file, piece)
+      append(file, piece, directory)
       if (part === index.stdout) hash.update(piece)
     }
     used = end
@@ -86,6 +86,11 @@ async function stageOutcome(
     closeSync(file)
     throw error
   }
+}
+
+function append(file: number, bytes: Uint8Array, directory: string): void {
+  assertDiskSpace(directory, bytes.byteLength)
+  writeFileSync(file, bytes)
 }
 
 function readRange(file: number, offset: number, length: number): Uint8Array {

@@ -1,19 +1,10 @@
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readSync, rmSync, writeFileSync, type WriteFileOptions } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { type Digest, fileErrorReason, renameWithRetrySync } from '@askee/core'
+import { type Digest, fileErrorReason, renameWithRetrySync, assertDiskSpace, isDiskFull } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { MIB } from '@askee/core/units'
+import { MIB, KIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
@@ -23,6 +14,9 @@ export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
 
 /** The name of a file until it is complete. Several threads may write to one folder. */
 export const PART_FILE = `.askee-${process.pid}-${threadId}.part`
+
+/** A smaller file of the user's may use the disk's reserve. */
+const MIN_CHECKED_BYTES = 64 * KIB
 
 /** How a task ended, and what its program wrote. */
 export interface TaskOutcome {
@@ -118,20 +112,21 @@ export function writeOutcome(
   const path = join(directory, name)
   removeOutput(directory, name)
   mkdirSync(dirname(path), { recursive: true })
-  const problem = writeFiles(`${path}.files`, files, ending.staged)
-  // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
-  const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
-  if (stderr.byteLength > 0) writeContent(`${path}.err`, stderr, ending.staged)
   const part = join(dirname(path), PART_FILE)
   try {
+    const problem = writeFiles(`${path}.files`, files, ending.staged)
+    // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
+    const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
+    if (stderr.byteLength > 0) writeContent(`${path}.err`, stderr, ending.staged)
     writeContent(part, stdout, ending.staged)
     if (ignoreAcceptedExitCode(failure, okExit) === null) renameWithRetrySync(part, `${path}.out`)
     else moveOutputToFailed(directory, name, part)
+    return failure
   } catch (error) {
     rmSync(part, { force: true })
+    if (isDiskFull(error)) removeOutput(directory, name)
     throw error
   }
-  return failure
 }
 
 /** Reads a result that {@link writeOutcome} wrote. The parts that are missing are empty. */
@@ -196,8 +191,19 @@ function writeFiles(
 }
 
 function writeContent(path: string, bytes: Uint8Array, staged: TaskOutcome['staged'], flag = 'w'): void {
-  writeFileSync(path, staged === undefined ? bytes : '', { flag })
-  for (const piece of staged?.contents.get(bytes)?.() ?? []) writeFileSync(path, piece, { flag: 'a' })
+  writeResultFile(path, staged === undefined ? bytes : new Uint8Array(), { flag })
+  for (const piece of staged?.contents.get(bytes)?.() ?? []) writeResultFile(path, piece, { flag: 'a' })
+}
+
+/** Like `writeFileSync`, but leaves the disk's reserve. A file that does not fit is deleted. */
+export function writeResultFile(path: string, bytes: Uint8Array, options?: WriteFileOptions): void {
+  try {
+    if (bytes.byteLength >= MIN_CHECKED_BYTES) assertDiskSpace(dirname(path), bytes.byteLength)
+    writeFileSync(path, bytes, options)
+  } catch (error) {
+    if (isDiskFull(error)) rmSync(path, { force: true })
+    throw error
+  }
 }
 
 /** Yields a range of an open file. Each piece overwrites the previous one. */

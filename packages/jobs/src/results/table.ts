@@ -1,10 +1,10 @@
-import { appendFileSync, closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
-import { ignoreAcceptedExitCode, PART_FILE } from './outputs.ts'
+import { ignoreAcceptedExitCode, PART_FILE, writeResultFile } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
@@ -82,7 +82,7 @@ export function writeResultsTable(
     )
   const part = join(directory, PART_FILE)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`, { flush: true })
-  writeFileSync(part, bytes, { flush: true })
+  writeResultFile(part, bytes, { flush: true })
   renameWithRetrySync(part, path)
 }
 

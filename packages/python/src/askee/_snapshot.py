@@ -7,6 +7,7 @@ import hashlib
 import logging
 import os
 import re
+import shutil
 import struct
 import sys
 import tempfile
@@ -157,6 +158,10 @@ def _make(runtime: Runtime, source: bytes) -> bytes:
 
 def _store(path: Path, snapshot: bytes) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
+    disk = shutil.disk_usage(path.parent)
+    # The same reserve as the agent's (DISK_RESERVE).
+    if disk.total > 0 and disk.free - len(snapshot) < min(0.05 * disk.total, 500e6):
+        raise OSError(f"the disk of {path.parent} is too full")
     with tempfile.TemporaryDirectory(dir=path.parent) as scratch:
         Path(scratch, path.name).write_bytes(snapshot)
         os.replace(Path(scratch, path.name), path)

@@ -1,15 +1,7 @@
-import { existsSync, statfsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdir, open, readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import {
-  AskeeError,
-  isDigest,
-  type NodeId,
-  silentLogger,
-  systemClock,
-  systemRandom,
-  type Timestamp,
-} from '@askee/core'
+import { AskeeError, isDigest, type NodeId, silentLogger, systemClock, systemRandom, type Timestamp, assertDiskSpace } from '@askee/core'
 import {
   type AgentPaths,
   agentPaths,
@@ -113,7 +105,9 @@ export async function restoreFromBackup(
   const release = lockDirectory(dataDirectory)
   try {
     try {
-      assertDiskSpace(paths.directory, found)
+      // Twice, because accepting the databases may rewrite them.
+      const databaseBytes = partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
+      assertDiskSpace(paths.directory, 2 * databaseBytes)
       await writeFiles(paths, found, read)
     } finally {
       release()
@@ -146,19 +140,6 @@ export async function assertEmptyFolder(folder: string): Promise<void> {
     'agent/restore-occupied',
     `${folder} is not empty, and nothing is overwritten. Restore into another folder, or move that one away first.`,
     { folder },
-  )
-}
-
-/** Throws unless the free disk space is at least twice the databases' size. A restore drill must not fill the agent's disk. */
-function assertDiskSpace(folder: string, found: FoundBackup): void {
-  const needed = 2 * partsOf(found, 'database').reduce((sum, [, { bytes }]) => sum + bytes, 0)
-  const { bavail, bsize } = statfsSync(folder)
-  const free = bavail * bsize
-  if (free >= needed) return
-  const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
-  throw new AskeeError(
-    'file/disk-full',
-    `${folder}: the databases of the backup need ${megabytes(needed)} on this disk, and ${megabytes(free)} are free. Free some space.`,
   )
 }
 

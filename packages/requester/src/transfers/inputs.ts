@@ -59,6 +59,7 @@ export async function storeInputs(
       digests.push(await take(input, index))
       await turn.pause()
     }
+    if (journaled > 0) await blocks.makeDiskSpace?.(journaled)
   } catch (error) {
     for (const release of unpin) release()
     throw error
@@ -69,6 +70,6 @@ export async function storeInputs(
 function missing(index: number, digest: Digest): AskeeError {
   return new AskeeError(
     'compute/unknown-input',
-    `input ${index} (block ${digest}) is not held here, or no longer: the agent's storage is too small for all inputs at once. Raise it with --storage-gb.`,
+    `input ${index} (block ${digest}) is not held here, or no longer: the agent's storage is too small for all inputs at once. Raise it with --storage-gb, or free some space if its disk is nearly full.`,
   )
 }

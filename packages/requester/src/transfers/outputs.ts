@@ -1,16 +1,6 @@
 import { partialNameOf } from '@askee/compute-protocol/partial-name'
 import { storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
-import {
-  AskeeError,
-  type BlockStore,
-  type CampaignId,
-  type Digest,
-  errorCode,
-  type GetBlockOptions,
-  type LeaseId,
-  type Mesh,
-  toFileError,
-} from '@askee/core'
+import { AskeeError, type BlockStore, type CampaignId, type Digest, errorCode, type GetBlockOptions, type LeaseId, type Mesh, isDiskFull } from '@askee/core'
 import type { StorageProblem } from '../api.ts'
 import type { JournalAttachments } from '../campaigns/campaign.ts'
 import type { CampaignRegistry } from '../campaigns/campaigns.ts'
@@ -19,7 +9,7 @@ import type { Journal } from '../journal/journal.ts'
 
 /** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
 const MAX_JOURNALED_OUTPUT_BYTES = 64 * 1024
-/** Concurrent downloads share the free space, so each checks it again after this many bytes. */
+/** Concurrent downloads share the storage limit, so each checks it again after this many bytes. */
 const SPACE_CHECK_BYTES = 4 * 1024 * 1024
 
 /** A stored output: either already in its own file, or to be written to the journal with its event. */
@@ -41,7 +31,7 @@ export interface ResultQuota {
 }
 
 export function toStorageProblem(error: unknown): StorageProblem {
-  return toFileError(error)?.code === 'file/disk-full' ? 'disk-full' : 'disk-error'
+  return isDiskFull(error) ? 'disk-full' : 'disk-error'
 }
 
 /** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */

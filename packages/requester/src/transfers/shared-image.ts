@@ -6,7 +6,7 @@ import {
   readChunkDigests,
   sizeOfChunk,
 } from '@askee/compute-protocol/shared-image'
-import { AskeeError, type BlockStore, type Digest } from '@askee/core'
+import { AskeeError, type BlockStore, type Digest, isDiskFull } from '@askee/core'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { splitStream } from '@askee/store'
 
@@ -30,6 +30,7 @@ export async function storeImage(
   const write = async (chunk: Uint8Array, index: number): Promise<void> => {
     unpin.push(await storeAndPinBlock(blocks, chunk, async () => (chunks[index] = await blocks.put(chunk))))
   }
+  let isOutOfSpace = false
   try {
     let received = 0
     for await (const chunk of splitStream(pieces, IMAGE_CHUNK_BYTES)) {
@@ -44,9 +45,14 @@ export async function storeImage(
       throw new AskeeError('compute/shared', `expected ${length} bytes of shared data, received ${received}`)
     }
     return { digest: await blocks.put(encodeChunkList(chunks)), bytes: length }
+  } catch (error) {
+    isOutOfSpace = isDiskFull(error)
+    throw error
   } finally {
     await Promise.allSettled(writes)
     for (const release of unpin) release()
+    // Chunks that a running campaign has pinned stay.
+    if (isOutOfSpace) await Promise.allSettled(Object.values(chunks).map((chunk) => blocks.remove(chunk)))
   }
 }
 

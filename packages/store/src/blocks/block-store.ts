@@ -1,22 +1,10 @@
+import { evictForDiskSpace, rethrowAsBlockError, reportingTo } from './disk-space.ts'
 import { createHash } from 'node:crypto'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, statSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, stat, unlink, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import {
-  AskeeError,
-  type BlockStore,
-  type Clock,
-  type Digest,
-  digestOf,
-  errorCode,
-  errorText,
-  type IncomingBlock,
-  isDigest,
-  type Random,
-  renameWithRetrySync,
-  SerialQueue,
-} from '@askee/core'
-import { measureAllocationUnit } from '../disk-usage.ts'
+import { AskeeError, type BlockStore, type Clock, type Digest, digestOf, errorCode, errorText, type IncomingBlock, isDigest, type Random, renameWithRetrySync, SerialQueue, claimDiskSpace, type DiskClaim, isDiskFull } from '@askee/core'
+import { measureAllocationUnit, STAT_BLOCK_BYTES } from '../disk-usage.ts'
 import { pathError } from '../errors.ts'
 import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
@@ -30,7 +18,10 @@ import { createEncryptedBlockFormat } from './sealed-format.ts'
 export interface BlockStoreInit {
   /** The store's directory, which is created if missing. Nothing else may write there. */
   readonly directory: string
-  /** Limit on the blocks' disk space. The least recently used blocks are evicted to stay within it. */
+  /**
+   * Limit on the blocks' disk space. The least recently used blocks are evicted to stay within it, and to leave the disk's
+   * reserve. Without a finite limit, nothing is ever evicted.
+   */
   readonly maxBytes: number
   /** The 32-byte store key and a source of salts. If set, all blocks are encrypted, including existing ones. */
   readonly sealing?: { readonly key: Uint8Array; readonly random: Random }
@@ -79,6 +70,7 @@ export async function createBlockStore(
   let reservedBytes = 0
   const blockOf = (digest: Digest): Block => ({ digest, name: format.nameOf(digest) })
   const partialNameOf = (partial: Digest): string => `${format.nameOf(partial)}${PARTIAL_FILE_SUFFIX}`
+  const rethrow = (error: unknown): never => rethrowAsBlockError(directory, error)
   const isOwnFile = (name: string): boolean => format.owns(name.replace(PARTIAL_FILE_SUFFIX, ''))
 
   /** Indexes the block files on disk, oldest first, and deletes temporary files. */
@@ -176,12 +168,24 @@ export async function createBlockStore(
     return entry.verified
   }
 
-  async function store(block: Block, length: number, pieces: ByteChunkStream): Promise<void> {
-    await exclusive.run(async () => {
+  async function store(block: Block, length: number, pieces: ByteChunkStream, freedBytes = 0): Promise<void> {
+    const claim = await exclusive.run(async () => {
       await evictFor(block.name, length)
+      const claimed = await claimDisk(files.neededBytes(block.name, length) - freedBytes)
       files.reserve(block.name, length)
+      return claimed
     })
-    await write(block, length, pieces)
+    await write(block, length, reportingTo(claim, pieces)).catch(rethrow).finally(claim.release)
+  }
+
+  /** Claims disk space, evicting blocks if necessary. Call it within `exclusive`. */
+  async function claimDisk(bytes: number): Promise<DiskClaim> {
+    if (Number.isFinite(maxBytes)) await evictForDiskSpace(directory, bytes, index, evict)
+    try {
+      return claimDiskSpace(directory, Math.max(0, bytes))
+    } catch (error) {
+      return rethrow(error)
+    }
   }
 
   /** Writes and indexes a block whose disk space is already reserved. A failure releases the reservation. */
@@ -213,15 +217,20 @@ export async function createBlockStore(
     if (unpin === undefined)
       return store(blockOf(digest), length, verifyStream(digest, length, incoming.read(0)))
     try {
-      await completePartialFile(files.path(partial), format, incoming)
+      // The file is sparse, so only its received part takes space.
+      const received = (statSync(files.path(partial), { throwIfNoEntry: false })?.blocks ?? 0) * STAT_BLOCK_BYTES
+      const claim = await exclusive.run(() => claimDisk(files.diskBytes(length) - received))
+      const read = (offset: number) => reportingTo(claim, incoming.read(offset))
+      await completePartialFile(files.path(partial), format, { ...incoming, read }).finally(claim.release)
       await whenRecorded?.()
       const { synced } = await exclusive.run(async () => ({
         synced: promote(partial, format.nameOf(digest), length),
       }))
       await synced
     } catch (error) {
-      if (errorCode(error) === 'blocks/other-bytes') await exclusive.run(() => deleteBlock(partial))
-      throw error
+      if (errorCode(error) === 'blocks/other-bytes' || isDiskFull(error))
+        await exclusive.run(() => deleteBlock(partial))
+      rethrow(error)
     } finally {
       unpin()
     }
@@ -266,15 +275,19 @@ export async function createBlockStore(
           `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.${reservedBytes > 0 ? ' Ended jobs count against --storage-gb too: askee jobs delete' : ''}`,
         )
       }
-      // A file that cannot be deleted must not block eviction for ever.
-      await deleteBlock(oldest).catch(() => index.delete(oldest))
+      await evict(oldest)
     }
+  }
+
+  /** A file that cannot be deleted must not block eviction for ever. */
+  function evict(name: string): Promise<void> {
+    return deleteBlock(name).catch(() => index.delete(name))
   }
 
   async function evictExcess(): Promise<void> {
     for (const name of index.unpinned()) {
       if (files.usedBytes + reservedBytes <= maxBytes) return
-      await deleteBlock(name).catch(() => index.delete(name))
+      await evict(name)
     }
   }
 
@@ -360,13 +373,14 @@ export async function createBlockStore(
     },
     put: async (bytes, digest = digestOf(bytes)) => putPieces([bytes], digest),
     putPieces,
-    async receive(digest, length, pieces) {
+    async receive(digest, length, pieces, freedBytes) {
       const block = blockOf(digest)
       // Not queued with the puts: a slow sender must not delay other writers.
       if (await isIntact(block)) for await (const _ of pieces);
-      else await store(block, length, verifyStream(digest, length, pieces))
+      else await store(block, length, verifyStream(digest, length, pieces), freedBytes)
     },
     resume,
+    makeDiskSpace: (bytes) => exclusive.run(async () => (await claimDisk(bytes)).release()),
     partialSizeOf: (partial) => index.get(partialNameOf(partial))?.length,
     remove: (digest) =>
       afterPuts(async () => {

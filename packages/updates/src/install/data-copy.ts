@@ -1,15 +1,6 @@
-import {
-  constants,
-  cpSync,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  realpathSync,
-  rmSync,
-} from 'node:fs'
+import { constants, cpSync, existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmSync, copyFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { renameWithRetrySync } from '@askee/core'
+import { renameWithRetrySync, assertDiskSpace } from '@askee/core'
 import { treatmentOf } from '@askee/data-directory/layout'
 
 /** Copies an agent's keys, databases and settings. No agent may use the directory meanwhile. */
@@ -54,16 +45,21 @@ function moveFile(from: string, to: string): void {
   } catch (error) {
     // A symbolic link may lead to another disk.
     if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
-    copyTree(from, `${to}.next`)
+    copyFileSync(from, `${to}.next`)
     renameWithRetrySync(`${to}.next`, to)
   }
 }
 
+/** @throws AskeeError `file/disk-full` before a file that does not fit. The caller deletes the partial copy */
 export function copyTree(from: string, to: string, isWanted: (path: string) => boolean = () => true): void {
   cpSync(from, to, {
     recursive: true,
     verbatimSymlinks: true,
     mode: constants.COPYFILE_FICLONE,
-    filter: (path) => isWanted(relative(from, path)),
+    filter(path) {
+      if (!isWanted(relative(from, path))) return false
+      assertDiskSpace(to, lstatSync(path).size)
+      return true
+    },
   })
 }

@@ -1,8 +1,8 @@
 import { exec } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync, lstatSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { AskeeError, parse, renameWithRetrySync, syncFiles } from '@askee/core'
+import { AskeeError, parse, renameWithRetrySync, syncFiles, assertDiskSpace } from '@askee/core'
 import { z } from 'zod'
 import { copyData, copyTree, restoreData } from './data-copy.ts'
 import { removeOldVersions, replaceFolder } from './replace-folder.ts'
@@ -43,6 +43,8 @@ export async function stageNextVersion(
   // Unpack under another name, so that an interrupted update never leaves a partial version at `next`.
   const draft = `${next}-draft`
   for (const old of [draft, next]) rmSync(old, { recursive: true, force: true })
+  // The next version is about as large as the installed one.
+  assertDiskSpace(dirname(draft), folderBytes(installed))
   mkdirSync(draft)
   try {
     const { extract } = await import('tar')
@@ -59,6 +61,12 @@ export async function stageNextVersion(
     rmSync(draft, { recursive: true, force: true })
     throw error
   }
+}
+
+function folderBytes(folder: string): number {
+  return (existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [])
+    .filter((entry) => entry.isFile())
+    .reduce((sum, { parentPath, name }) => sum + lstatSync(join(parentPath, name)).size, 0)
 }
 
 async function fetchDependencies(draft: string, version: string): Promise<void> {

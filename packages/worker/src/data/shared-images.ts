@@ -129,7 +129,7 @@ export class SharedImageCache {
   }
 
   async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<LoadedImage> {
-    const { gated, swarm } = this.#context
+    const { gated, swarm, blocks } = this.#context
     const releases: (() => void)[] = []
     const pinned = new Set<Digest>()
     const releaseAll = (): void => {
@@ -160,6 +160,7 @@ export class SharedImageCache {
     }
     swarm.seed(permit, chunks, pinned)
     const missingBytes = missing.reduce((sum, index) => sum + sizeOfChunk(ref, index), 0)
+    if (missingBytes > 0) await blocks.makeDiskSpace?.(missing.length * blocks.diskBytes(Math.ceil(missingBytes / missing.length)))
     const { onProgress, end } = trackDownload(this.#context, permit, 'shared-data', ref.digest, missingBytes)
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
       await pin(chunks[index] as Digest, sizeOfChunk(ref, index), { from, signal: until, onProgress })

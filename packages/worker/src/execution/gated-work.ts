@@ -29,6 +29,7 @@ import {
   type RunningTaskHandle,
 } from '@askee/sandbox'
 import type { WorkerComponents } from '../components.ts'
+import type { PartialFileSweeper } from '../data/partial-files.ts'
 import { trackDownload } from '../data/track-download.ts'
 import { unverifiedMarkOf } from '../data/unverified-blocks.ts'
 import type { ConsentBandwidthLimiter } from '../limits/consent-bandwidth.ts'
@@ -61,6 +62,7 @@ export interface ConsentCheckedOperationsComponents
   readonly storage: StorageQuotaManager
   readonly bandwidth: ConsentBandwidthLimiter
   readonly transfers?: TransferTracker
+  readonly partialFiles?: Pick<PartialFileSweeper, 'add'>
   readonly isPaused?: () => boolean
   readonly requesterReputation: (requester: NodeId) => number
   /** Number of concurrent tasks, and number of CPUs of this machine. */
@@ -177,7 +179,7 @@ export class ConsentCheckedOperations {
   ): Promise<Block> {
     this.check(permit)
     const { blocks, storage, holdings, consents } = this.#components
-    const { consent, manifest } = permit
+    const { consent, campaign, manifest } = permit
     const { maxBytes, signal, keep = true, from = manifest.requester } = options
     const key = `${manifest.requester}/${digest}`
     const skipLocal = !this.#owns(permit, digest)
@@ -248,6 +250,8 @@ export class ConsentCheckedOperations {
       }
       // An erasure skips a file that is being written.
       if (isPartial && consents.hasEnded(consent)) await blocks.remove(partial)
+      const { requester, deadline } = manifest
+      if (isPartial) this.#components.partialFiles?.add(partial, { consent, requester, campaign, deadline })
       await this.#eraseIfEnded(permit)
     }
   }
@@ -291,6 +295,8 @@ export class ConsentCheckedOperations {
       if (!consents.hasEnded(permit.consent)) unpin = blocks.pin(digest)
       await this.#eraseIfEnded(permit)
       if (await blocks.has(digest)) return release
+      // This throws if the disk is the cause.
+      await blocks.makeDiskSpace?.(blocks.diskBytes(bytes))
       throw new AskeeError('blocks/full', 'the shared data does not fit on the disk, or within --storage-gb')
     } catch (error) {
       release()

@@ -322,10 +322,10 @@ export class TaskRun {
 
   /**
    * Raises the lease's disk reservation to the size of its output. Storing the result takes the reservation over.
-   * @throws AskeeError `consent/*`
+   * @throws AskeeError `consent/*`, `blocks/full`
    */
   async #reserveOutput(bytes: number): Promise<void> {
-    const { gated, storage, saved } = this.#context
+    const { gated, storage, saved, blocks } = this.#context
     const { permit, run } = this.#task
     const needed = storage.resultBytes(bytes)
     if (storage.room(permit.consent) < needed) {
@@ -349,6 +349,7 @@ export class TaskRun {
     }
     storage.promise(run.lease.id, permit.consent, needed)
     await storage.trim()
+    await blocks.makeDiskSpace?.(needed)
   }
 
   #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {

@@ -119,17 +119,20 @@ export class StorageQuotaManager {
 
   /** Reserves space for an instrumented module's compiled code. Returns undefined if there is no space to cache it. */
   async compiled(token: string, module: Digest): Promise<DiskReservation | undefined> {
-    const { executor } = this.#components
+    const { executor, blocks } = this.#components
     const maxBytes = executor.mostKeptBytes?.() ?? 0
     if (maxBytes === 0) return undefined
     const limits = this.#limitsOf(token)
     const quota = this.#quotaOf(limits)
     // Cached code needs no more space, because compilation is deterministic.
     const bytes = quota.keeps('code', module) ? 0 : maxBytes
-    return quota
-      .reserve(limits, { kind: 'code', token, digest: module, bytes })
-      .then((reservation) => (bytes === 0 ? reservation : this.#recorded(reservation)))
-      .catch(() => undefined)
+    try {
+      if (bytes > 0) await blocks.makeDiskSpace?.(bytes)
+      const reservation = await quota.reserve(limits, { kind: 'code', token, digest: module, bytes })
+      return bytes === 0 ? reservation : await this.#recorded(reservation)
+    } catch {
+      return undefined
+    }
   }
 
   /** Deletes a block that is stored under the consent, unless the block is still reserved. */

@@ -70,6 +70,8 @@ const VERSIONS = [
  */
 export class CampaignFinder {
   readonly inherited = new ListenerSet<[requester: NodeId, totals: InheritedTotals]>()
+  /** Emits the manifests that a requester has listed for this node. */
+  readonly listings = new ListenerSet<[requester: NodeId, manifests: readonly Uint8Array[]]>()
   readonly #context: WorkerContext
   readonly #onManifest: (manifest: Uint8Array) => void
   /** Peers that are to be asked. Any connected peer may be granted a consent later. */
@@ -105,6 +107,11 @@ export class CampaignFinder {
   repeat(): void {
     for (const peer of [...this.#listed.keys(), ...this.#retries.keys()])
       if (this.#capable.has(peer)) this.#unasked.add(peer)
+  }
+
+  /** Makes the next `poll` ask one requester again, if it is connected and has responded before. */
+  relist(requester: NodeId): void {
+    if (this.#listed.has(requester)) this.#unasked.add(requester)
   }
 
   /** Asks a requester soon, because it has private work or has changed whom it admits. It is dialed if necessary. */
@@ -199,6 +206,7 @@ export class CampaignFinder {
         const application = this.#applicationTo(peer)
         const response = await adaptive.run((timeout) => this.#request(peer, application, timeout))
         this.#record(peer, application, response)
+        this.listings.emit(peer, response.manifests)
         for (const manifest of response.manifests) this.#onManifest(manifest)
       })
     } catch (error) {

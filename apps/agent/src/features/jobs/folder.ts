@@ -1,10 +1,10 @@
-import { createWriteStream, existsSync } from 'node:fs'
+import { createWriteStream, existsSync, lstatSync } from 'node:fs'
 import { cp, mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { JobFileRole } from '@askee/client'
-import { AskeeError, renameWithRetry, syncFiles } from '@askee/core'
+import { AskeeError, renameWithRetry, syncFiles, assertDiskSpace, claimingDiskSpace } from '@askee/core'
 import { ZipFile } from 'yazl'
 
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
@@ -44,7 +44,7 @@ export class JobFolder {
   async write(target: string, content: Readable): Promise<void> {
     const part = join(this.path, `upload-${this.#uploads++}.part`)
     try {
-      await pipeline(content, createWriteStream(part, { flush: true }))
+      await pipeline(content, (pieces) => claimingDiskSpace(this.path, pieces), createWriteStream(part, { flush: true }))
       await mkdir(dirname(target), { recursive: true })
       await renameWithRetry(part, target)
     } finally {
@@ -54,7 +54,12 @@ export class JobFolder {
 
   /** Copies the job's own files, but no results. */
   async copyTo(other: JobFolder): Promise<void> {
-    for (const role of ['program', 'inputs', 'shared'])
+    const roles = ['program', 'inputs', 'shared'] as const
+    let bytes = 0
+    for (const role of roles)
+      for (const path of await this.list(role)) bytes += lstatSync(join(this.path, role, path)).size
+    assertDiskSpace(other.path, bytes)
+    for (const role of roles)
       if (existsSync(join(this.path, role)))
         await cp(join(this.path, role), join(other.path, role), { recursive: true })
     await syncFiles([other.path])

@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path'
-import { AskeeError, systemClock, systemTimers } from '@askee/core'
+import { AskeeError, systemClock, systemTimers, assertDiskSpace } from '@askee/core'
 import {
   detectInstallation,
   findTufRoot,
@@ -78,7 +78,10 @@ async function update(options: UpdateOptions): Promise<void> {
   if (options.json !== true) printToStdout(newVersion(found))
   // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
-  if (file !== undefined) writeDurably(path, await releases.read(file))
+  if (file !== undefined) {
+    assertDiskSpace(updates, file.bytes)
+    writeDurably(path, await releases.read(file))
+  }
   if (canInstallUpdate(installation, options.data)) {
     await installVerifiedUpdate(installation, { file: path, version }, agent)
     return printResult(options, { ...found, installed: version }, `Askee ${version} is installed`)
