@@ -1,4 +1,5 @@
 /** Generates docs/reference/limits.md from the constants that the code enforces. Run it after you change one. */
+
 import { writeFileSync } from 'node:fs'
 import { DAY, GIB, HOUR, KIB, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { DEFAULT_AGENT_INIT } from '../apps/agent/src/runtime/init.ts'
@@ -7,6 +8,7 @@ import { DEFAULT_REFEREE_SHARE } from '../packages/compute/src/machines.ts'
 import { MAX_CAMPAIGN_DURATION, MAX_DURATION_BY_KIND } from '../packages/compute-protocol/src/manifest.ts'
 import { MAX_INPUT_BYTES } from '../packages/compute-protocol/src/names.ts'
 import * as consent from '../packages/consent/src/terms.ts'
+import { DISK_RESERVE } from '../packages/core/src/adapters/disk-space.ts'
 import * as task from '../packages/jobs/src/campaign/limits.ts'
 import { MAX_CAMPAIGN_TASKS } from '../packages/jobs/src/campaign/send.ts'
 import { MAX_JOBS } from '../packages/jobs/src/parameters/sweep.ts'
@@ -98,6 +100,7 @@ function renderAgent(): string {
 | what | limit |
 | --- | --- |
 | disk for programs, inputs and shared data | ${count(DEFAULT_AGENT_INIT.storageBytes / 1e9)} GB by default (\`--storage-gb\`) |
+| reserve that large writes leave free on a disk | ${DISK_RESERVE.share * 100} % of the disk, at most ${DISK_RESERVE.maxBytes / 1e6} MB |
 | connections | by default what memory and file descriptors allow, up to ${count(network.MAX_DEFAULT_CONNECTIONS)} (\`--max-connections\`) |
 | new connections from one address | ${count(burst)} at once, then ${count(perSecond)} a second |
 | direct connections through routers (WebRTC) | ${count(relay.MAX_WEBRTC_CONNECTIONS)} |

@@ -4,6 +4,7 @@ import { type AgentPaths, agentPaths, type Closable, setAsideClonedData } from '
 import { type LeaderLease, openLeaderLease, startWithRepair } from '@askee/recovery/node'
 import { FEATURES } from './features.ts'
 import { createControlServer } from './http/server.ts'
+import { createBallastService, refillBallast, releaseBallast } from './runtime/ballast.ts'
 import {
   closeAll,
   type FaultInjectionWrappers,
@@ -60,6 +61,7 @@ async function startOnce(
   const release = lockDataDirectory(init.dataDirectory)
   const opened: Closable[] = []
   try {
+    releaseBallast(paths.ballast, 'start-or-stop')
     setAsideClonedData(paths)
     const acquireLease = (leaderLease: LeaderLease) => leaderLease.begin(signal)
     const composed = await compose(environment, init, paths, decorators, opened, acquireLease, signal)
@@ -77,6 +79,7 @@ async function startOnce(
         // Without the lease the final checkpoint cannot be signed. It is signed once this machine is the primary again.
         if (errorCode(error) !== 'agent/not-the-node') throw error
       } finally {
+        refillBallast(paths.ballast)
         release()
       }
     }
@@ -145,6 +148,7 @@ async function compose(
     ...services,
     control,
     ...FEATURES.flatMap((feature) => feature.clients?.(all as never) ?? []),
+    createBallastService(paths.ballast, context.timers),
   ]
   const { mesh, requester, worker, executor, logger } = all
   return {

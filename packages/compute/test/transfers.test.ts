@@ -150,6 +150,26 @@ it('CON-2 CON-5 a partial file counts against its consent, and is erased with it
   expect(blocks.size()).toBe(0)
 })
 
+it('GOV-10 the partial file of a cancelled job is deleted, although another job runs', async () => {
+  const { requester, id, blocks } = await untilHalf('input')
+  const { resources, ...other } = createJob(1)
+  await requester.submit({ ...other, resources, f: 3 })
+  await requester.cancel(id, 'not needed')
+  await cluster.eventually(() => blocks.size() < SIZE / 2, MINUTE).toBe(true)
+})
+
+it('GOV-10 a partial file outlasts its lease while the job runs, and goes if the job ended during a restart', async () => {
+  const { requester, volunteer, id, blocks } = await untilHalf('input')
+  volunteer.worker.admit('nothing')
+  await cluster.time.sleep(20 * MINUTE)
+  expect(volunteer.worker.status().leases).toEqual([])
+  expect(blocks.size()).toBeGreaterThan(SIZE / 2)
+  await volunteer.worker.stop()
+  await requester.cancel(id, 'not needed')
+  await volunteer.worker.start()
+  await cluster.eventually(() => blocks.size() < SIZE / 2, MINUTE).toBe(true)
+})
+
 it('GOV-9 a small result passes a large one that waits', async () => {
   const requester = await startRequester()
   const { worker } = await cluster.volunteer(

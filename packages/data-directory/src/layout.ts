@@ -102,6 +102,7 @@ export const DATA_ENTRIES = {
     { ...MACHINE, update: 'trial' },
     replaceable('the state of the running agent'),
   ),
+  ballast: row('ballast', MACHINE, replaceable('spare space for saving a decision on a full disk')),
   socket: row('control.sock', LOCAL, replaceable('the socket of the control API')),
   alone: row('alone', MARKER, replaceable('your confirmation that no standby runs')),
   unsure: row(

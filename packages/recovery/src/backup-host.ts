@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { AskeeError, decode, encode, type Mesh, type MeshRequest, type NodeId, isDiskFull } from '@askee/core'
+import { AskeeError, decode, encode, isDiskFull, type Mesh, type MeshRequest, type NodeId } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { fileDiskBytes, measureAllocationUnit } from '@askee/store'
 import { type FolderTarget, keyIdFromFolderName, openFolderTarget } from './folder-target.ts'

@@ -1,6 +1,6 @@
 import { mkdir, open, readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { fileErrorReason, type NodeId, renameWithRetry, claimDiskSpace } from '@askee/core'
+import { claimDiskSpace, fileErrorReason, type NodeId, renameWithRetry } from '@askee/core'
 import {
   type BackupTarget,
   backupTargetError,

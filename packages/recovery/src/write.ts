@@ -1,4 +1,4 @@
-import { AskeeError, encode, errorCode, type NodeId, type Timestamp, isDiskFull } from '@askee/core'
+import { AskeeError, encode, errorCode, isDiskFull, type NodeId, type Timestamp } from '@askee/core'
 import { splitStream } from '@askee/store'
 import {
   type BackupEntry,

@@ -6,6 +6,7 @@ import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/co
 import { createIdentity } from '@askee/keys'
 import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
+import { canMountDisks, mountSmallDisk } from '../../../test/fixtures/small-disk.ts'
 import {
   type BackupTarget,
   createBackupCipher,
@@ -189,3 +190,18 @@ it('REC-1 prunes only expired generations to make space when the quota is used u
   const pieces = await Array.fromAsync(readBackupEntry(found, sealing, found.generation.entries[0]!))
   expect(Buffer.concat(pieces).equals(bytes)).toBe(true)
 })
+
+it.skipIf(!canMountDisks)(
+  'GOV-10 hosted backups leave the disk’s reserve (needs root on Linux)',
+  async () => {
+    const disk = mountSmallDisk(join(folder, 'small'), 4 * 1024 * 1024)
+    const [holder, owner] = [await newNode(), await newNode()]
+    await createBackupHost({ mesh: holder, folder: join(folder, 'small') }).start(
+      new Map([[owner.self, 1e9]]),
+    )
+    const target = openPeerTarget({ mesh: owner, clock, timers }, holder.self, key)
+    disk.fill(400 * 1024)
+    await expect(write(owner, target, systemRandom.bytes(300_000))).rejects.toThrow('free space on its disk')
+    expect(disk.freeBytes()).toBeGreaterThan(200 * 1024)
+  },
+)

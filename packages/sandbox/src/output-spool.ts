@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { type FileHandle, open, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concat, type Digest, type Random, toHex, claimingDiskSpace } from '@askee/core'
+import { claimingDiskSpace, concat, type Digest, type Random, toHex } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { OutputSpool } from './executor.ts'
 

@@ -1,6 +1,6 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync, truncateSync } from 'node:fs'
+import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, truncateSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { renameWithRetrySync, retryWhileLocked, toFileError, orUndefined, isDiskFull } from '@askee/core'
+import { isDiskFull, orUndefined, renameWithRetrySync, retryWhileLocked, toFileError } from '@askee/core'
 
 /**
  * Replaces a file atomically and durably: a crash leaves either the old or the new contents. Unlike `replaceFile` of

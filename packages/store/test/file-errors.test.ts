@@ -34,7 +34,7 @@ describe.skipIf(process.platform !== 'linux' || !isRoot)('a full disk (needs roo
     writeFileSync(join(disk, name), Buffer.alloc(bavail * bsize - left))
   }
 
-  it('STO-2 is reported with the affected path when locking, opening a database or writing a file', () => {
+  it('STO-2 is reported with the affected path when opening a database or writing a file, but a lock needs no space', () => {
     const release = lockDirectory(disk)
     expect(refusalOf(() => lockDirectory(disk))).toMatch(/^store\/in-use /)
     release()
@@ -46,7 +46,7 @@ describe.skipIf(process.platform !== 'linux' || !isRoot)('a full disk (needs roo
       /^file\/disk-full .*small\.db: the disk is full/,
     )
     fill('rest', 0)
-    expect(refusalOf(() => lockDirectory(disk))).toMatch(/^file\/disk-full .*lock: the disk is full/)
+    expect(refusalOf(() => lockDirectory(disk)())).toBe('none')
     expect(refusalOf(() => writeDurably(join(disk, 'key'), new Uint8Array(5000)))).toMatch(
       /^file\/disk-full .*key: the disk is full/,
     )

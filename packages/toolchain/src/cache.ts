@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises'
 import { homedir, hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { renameWithRetry, syncFiles, systemTimers, assertDiskSpace } from '@askee/core'
+import { assertDiskSpace, renameWithRetry, syncFiles, systemTimers } from '@askee/core'
 
 const LOCK_POLL_MS = 200
 /** A caller that waits for a lock reports that after two seconds, and then each minute. */

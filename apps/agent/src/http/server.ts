@@ -2,9 +2,10 @@ import { constants } from 'node:fs'
 import { access, chmod, lstat, rm, unlink, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { dirname, join } from 'node:path'
-import { AskeeError, errorText, type Startable } from '@askee/core'
+import { AskeeError, errorText, isDiskFull, type Startable } from '@askee/core'
 import fastify from 'fastify'
 import { KEY_USING_ROUTES } from '../features/keys/usage-monitor.ts'
+import { releaseBallast, shrinkBallast } from '../runtime/ballast.ts'
 import type { AgentFeature } from '../runtime/feature.ts'
 import { AGENT_VERSION } from '../version.ts'
 import { createBrowserServer } from './browser-server.ts'
@@ -37,7 +38,12 @@ export function createControlServer(
     // the client does not receive it.
     const unexpected = code === 'control/internal' ? { error: errorText(error) } : {}
     components.logger.warn({ path: request.routeOptions.url, code, ...unexpected }, 'control request failed')
+    // The next attempt then has space.
+    if (code.endsWith('/not-written') && isDiskFull(error)) shrinkBallast(components.paths.ballast)
     return sendProblemResponse(reply, error)
+  })
+  server.addHook('preHandler', async ({ method }) => {
+    if (method !== 'GET') releaseBallast(components.paths.ballast, 'request')
   })
   server.setNotFoundHandler(({ method, url }, reply) =>
     sendProblemResponse(reply, new AskeeError('control/not-found', `${method} ${url} does not exist`)),

@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync, lstatSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { AskeeError, errorCode, toFileError, measureDisk } from '@askee/core'
+import { AskeeError, errorCode, measureDisk, toFileError } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
 import { loadSqliteDriver } from '@askee/store'
 import { assertOwnedByUser, lockDataDirectory } from './data-directory.ts'

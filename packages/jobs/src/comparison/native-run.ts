@@ -4,7 +4,7 @@ import { closeSync, constants, mkdtempSync, openSync, realpathSync, rmSync, stat
 import { copyFile, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
-import { systemTimers, assertDiskSpace } from '@askee/core'
+import { assertDiskSpace, systemTimers } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ProgramFile, ProgramOutput } from '@askee/wasi'
 import { tryStat } from '../inputs/files.ts'

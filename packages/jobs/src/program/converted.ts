@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { type Digest, digestOf, systemClock, assertDiskSpace, isDiskFull } from '@askee/core'
+import { assertDiskSpace, type Digest, digestOf, isDiskFull, systemClock } from '@askee/core'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 import { type Emit, note } from '../events.ts'
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Digest, systemRandom, toHex, assertDiskSpace } from '@askee/core'
+import { assertDiskSpace, type Digest, systemRandom, toHex } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { OutputPart, PreparedTask } from '@askee/wasi'
 import type { OutputChunks } from '../campaign/collect.ts'

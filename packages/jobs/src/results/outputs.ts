@@ -1,10 +1,20 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readSync, rmSync, writeFileSync, type WriteFileOptions } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  type WriteFileOptions,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { type Digest, fileErrorReason, renameWithRetrySync, assertDiskSpace, isDiskFull } from '@askee/core'
+import { assertDiskSpace, type Digest, fileErrorReason, isDiskFull, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { MIB, KIB } from '@askee/core/units'
+import { KIB, MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'

@@ -1,7 +1,16 @@
 import { existsSync } from 'node:fs'
 import { mkdir, open, readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import { AskeeError, isDigest, type NodeId, silentLogger, systemClock, systemRandom, type Timestamp, assertDiskSpace } from '@askee/core'
+import {
+  AskeeError,
+  assertDiskSpace,
+  isDigest,
+  type NodeId,
+  silentLogger,
+  systemClock,
+  systemRandom,
+  type Timestamp,
+} from '@askee/core'
 import {
   type AgentPaths,
   agentPaths,

@@ -1,6 +1,16 @@
 import { partialNameOf } from '@askee/compute-protocol/partial-name'
 import { storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
-import { AskeeError, type BlockStore, type CampaignId, type Digest, errorCode, type GetBlockOptions, type LeaseId, type Mesh, isDiskFull } from '@askee/core'
+import {
+  AskeeError,
+  type BlockStore,
+  type CampaignId,
+  type Digest,
+  errorCode,
+  type GetBlockOptions,
+  isDiskFull,
+  type LeaseId,
+  type Mesh,
+} from '@askee/core'
 import type { StorageProblem } from '../api.ts'
 import type { JournalAttachments } from '../campaigns/campaign.ts'
 import type { CampaignRegistry } from '../campaigns/campaigns.ts'

@@ -1,14 +1,30 @@
-import { evictForDiskSpace, rethrowAsBlockError, reportingTo } from './disk-space.ts'
 import { createHash } from 'node:crypto'
 import { mkdirSync, statSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, stat, unlink, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { AskeeError, type BlockStore, type Clock, type Digest, digestOf, errorCode, errorText, type IncomingBlock, isDigest, type Random, renameWithRetrySync, SerialQueue, claimDiskSpace, type DiskClaim, isDiskFull } from '@askee/core'
+import {
+  AskeeError,
+  type BlockStore,
+  type Clock,
+  claimDiskSpace,
+  type Digest,
+  type DiskClaim,
+  digestOf,
+  errorCode,
+  errorText,
+  type IncomingBlock,
+  isDigest,
+  isDiskFull,
+  type Random,
+  renameWithRetrySync,
+  SerialQueue,
+} from '@askee/core'
 import { measureAllocationUnit, STAT_BLOCK_BYTES } from '../disk-usage.ts'
 import { pathError } from '../errors.ts'
 import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
 import { BlockPins } from './block-pins.ts'
+import { evictForDiskSpace, reportingTo, rethrowAsBlockError } from './disk-space.ts'
 import { plaintextBlockFormat } from './format.ts'
 import { checkBlockStoreKey } from './key-check.ts'
 import { completePartialFile, PARTIAL_FILE_SUFFIX } from './partial-file.ts'
@@ -218,7 +234,8 @@ export async function createBlockStore(
       return store(blockOf(digest), length, verifyStream(digest, length, incoming.read(0)))
     try {
       // The file is sparse, so only its received part takes space.
-      const received = (statSync(files.path(partial), { throwIfNoEntry: false })?.blocks ?? 0) * STAT_BLOCK_BYTES
+      const received =
+        (statSync(files.path(partial), { throwIfNoEntry: false })?.blocks ?? 0) * STAT_BLOCK_BYTES
       const claim = await exclusive.run(() => claimDisk(files.diskBytes(length) - received))
       const read = (offset: number) => reportingTo(claim, incoming.read(offset))
       await completePartialFile(files.path(partial), format, { ...incoming, read }).finally(claim.release)

@@ -1,6 +1,16 @@
-import { constants, cpSync, existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmSync, copyFileSync } from 'node:fs'
+import {
+  constants,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs'
 import { join, relative } from 'node:path'
-import { renameWithRetrySync, assertDiskSpace } from '@askee/core'
+import { assertDiskSpace, renameWithRetrySync } from '@askee/core'
 import { treatmentOf } from '@askee/data-directory/layout'
 
 /** Copies an agent's keys, databases and settings. No agent may use the directory meanwhile. */

@@ -43,6 +43,7 @@ export class PartialFileSweeper {
   /** Finds the partial files from before a restart. */
   start(): void {
     const { holdings, consents } = this.#components
+    this.#files.clear()
     for (const consent of holdings.tokens()) {
       const requester = consents.limitsOf(consent)?.requester
       if (requester !== undefined)

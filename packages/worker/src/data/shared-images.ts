@@ -160,7 +160,10 @@ export class SharedImageCache {
     }
     swarm.seed(permit, chunks, pinned)
     const missingBytes = missing.reduce((sum, index) => sum + sizeOfChunk(ref, index), 0)
-    if (missingBytes > 0) await blocks.makeDiskSpace?.(missing.length * blocks.diskBytes(Math.ceil(missingBytes / missing.length)))
+    if (missingBytes > 0)
+      await blocks.makeDiskSpace?.(
+        missing.length * blocks.diskBytes(Math.ceil(missingBytes / missing.length)),
+      )
     const { onProgress, end } = trackDownload(this.#context, permit, 'shared-data', ref.digest, missingBytes)
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
       await pin(chunks[index] as Digest, sizeOfChunk(ref, index), { from, signal: until, onProgress })

@@ -16,7 +16,7 @@ import {
   type RevocationExchange,
   type RevocationLookup,
 } from '@askee/consent'
-import { type NodeId, availableDiskBytes } from '@askee/core'
+import { availableDiskBytes, type NodeId } from '@askee/core'
 import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'

@@ -4,7 +4,7 @@ import { dirname, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { JobFileRole } from '@askee/client'
-import { AskeeError, renameWithRetry, syncFiles, assertDiskSpace, claimingDiskSpace } from '@askee/core'
+import { AskeeError, assertDiskSpace, claimingDiskSpace, renameWithRetry, syncFiles } from '@askee/core'
 import { ZipFile } from 'yazl'
 
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
@@ -44,7 +44,11 @@ export class JobFolder {
   async write(target: string, content: Readable): Promise<void> {
     const part = join(this.path, `upload-${this.#uploads++}.part`)
     try {
-      await pipeline(content, (pieces) => claimingDiskSpace(this.path, pieces), createWriteStream(part, { flush: true }))
+      await pipeline(
+        content,
+        (pieces) => claimingDiskSpace(this.path, pieces),
+        createWriteStream(part, { flush: true }),
+      )
       await mkdir(dirname(target), { recursive: true })
       await renameWithRetry(part, target)
     } finally {

@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path'
-import { AskeeError, systemClock, systemTimers, assertDiskSpace } from '@askee/core'
+import { AskeeError, assertDiskSpace, systemClock, systemTimers } from '@askee/core'
 import {
   detectInstallation,
   findTufRoot,

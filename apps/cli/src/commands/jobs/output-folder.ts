@@ -2,7 +2,14 @@ import { createHash, randomUUID } from 'node:crypto'
 import { constants, createReadStream } from 'node:fs'
 import { access, mkdir, open, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, fileErrorReason, type Milliseconds, renameWithRetry, systemClock, claimingDiskSpace } from '@askee/core'
+import {
+  AskeeError,
+  claimingDiskSpace,
+  fileErrorReason,
+  type Milliseconds,
+  renameWithRetry,
+  systemClock,
+} from '@askee/core'
 import { usageError } from '../../exit.ts'
 
 /** The marker file that records which campaign an output folder belongs to. */
