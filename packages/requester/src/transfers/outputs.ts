@@ -36,8 +36,8 @@ export type ByteRange = { readonly offset: number; readonly length: number }
 export interface ResultQuota {
   /** Reports how much of the storage limit the results take, and returns how much more they may take. */
   reserve(bytes: number): number
-  /** How much more may be written to the disk. */
-  freeDiskBytes(): number
+  /** How much more may be written to the disk now. It may begin to free space for an output of `wanted` bytes. */
+  freeDiskBytes(wanted: number): number
 }
 
 export function toStorageProblem(error: unknown): StorageProblem {
@@ -84,7 +84,7 @@ export class OutputStore {
   ): StorageProblem | undefined {
     if (this.#quota === undefined) return undefined
     if (this.#quota.reserve(this.usedBytes()) < bytes) return 'storage-limit'
-    return this.#quota.freeDiskBytes() < bytes ? 'disk-full' : undefined
+    return this.#quota.freeDiskBytes(bytes) < bytes ? 'disk-full' : undefined
   }
 
   /** Like {@link shortage}, but also reports a failed write that has not been repeated yet. */

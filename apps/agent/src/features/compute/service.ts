@@ -16,7 +16,7 @@ import {
   type RevocationExchange,
   type RevocationLookup,
 } from '@askee/consent'
-import { availableDiskBytes, type NodeId } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
@@ -33,6 +33,7 @@ import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import { type CredentialSources, type MachineCredentials, openMachineCredentials } from './credentials.ts'
+import { createResultQuota } from './result-quota.ts'
 import { usableMemoryBytes } from './slots.ts'
 
 /** This node's requester and worker, and the services that revoke consents. */
@@ -106,7 +107,7 @@ export function createComputeService(
       revocations,
       blocks,
       results,
-      quota: { reserve: blocks.reserve, freeDiskBytes: () => availableDiskBytes(paths.results) },
+      quota: createResultQuota(blocks, paths.results),
       ...createTrustComponents(trust),
       routes,
       onConsent: (node, { consent, expires, conduct, allowsNotices }) => {
