@@ -35,3 +35,19 @@ it.skipIf(!canMountDisks)(
     )
   },
 )
+
+it.skipIf(!canMountDisks)(
+  'GOV-10 an upload that does not fit is refused, and leaves nothing (needs root on Linux)',
+  async () => {
+    const disk = mountSmallDisk(join(mesh.directory, 'uploads'), 16 * MIB)
+    const { client, stop } = await mesh.host('uploads')
+    onTestFinished(stop)
+    const { id } = await client.createJob()
+    const large = new Uint8Array(20 * MIB)
+    await expect(client.addJobFile(id, 'inputs', 'large', new Blob([large]))).rejects.toMatchObject({
+      code: 'file/disk-full',
+    })
+    await expect(client.putBlock(large)).rejects.toMatchObject({ code: 'blocks/full' })
+    expect(disk.freeBytes()).toBeGreaterThan(10 * MIB)
+  },
+)
