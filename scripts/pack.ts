@@ -38,13 +38,16 @@ for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
 const name = `askee-${version}.tgz`
+const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
+/** It is beside the tarball, which may be on another disk than the checkout. */
+const draft = `${path}.${process.pid}.tmp`
 const files = readdirSync(FOLDER, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile())
   .map((entry) => relative(STAGING_FOLDER, join(entry.parentPath, entry.name)))
 // `npm pack` would leave out the lock files.
 await create(
   {
-    file: join(STAGING_FOLDER, name),
+    file: draft,
     cwd: STAGING_FOLDER,
     gzip: true,
     portable: true,
@@ -58,8 +61,7 @@ await create(
   },
   files.sort(),
 )
-const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
-renameWithRetrySync(join(STAGING_FOLDER, name), path)
+renameWithRetrySync(draft, path)
 process.stdout.write(`${path}\n`)
 
 function manifestOf(folder: string): Record<string, unknown> {
