@@ -50,11 +50,13 @@ const unit = {
 const withoutVite = { experimental: { viteModuleRunner: false } } as const
 /** Loading the modules again for each file took 40 % of the time. */
 const shared = { ...unit, ...withoutVite, isolate: false } as const
-/** The options of the end-to-end and platform tests. They use the real disk. */
+/** The options of the end-to-end and platform tests. */
 export const endToEnd = {
   ...unit,
   ...withoutVite,
-  env: { ...env, TMPDIR: tmpdir() },
+  // At full size they use the real disk, which is larger, and slow as it is for users. Otherwise see memory-disk.ts.
+  env: process.env.ASKEE_CASES === 'thorough' ? { ...env, TMPDIR: tmpdir() } : env,
+  setupFiles: ['test/runner/resolver.ts', unit.setupFiles] as string[],
   testTimeout: 1_200_000,
   hookTimeout: 600_000,
 } as const

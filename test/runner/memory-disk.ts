@@ -1,6 +1,6 @@
 /**
- * On Linux, puts the tests' temporary folders on a RAM disk, because databases sync to disk at every commit. Does nothing if
- * TMPDIR is set.
+ * On Linux, puts the tests' temporary folders on a RAM disk, because databases sync to disk at every commit, and browsers
+ * write whole profiles. Does nothing if TMPDIR is set.
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs'
 
