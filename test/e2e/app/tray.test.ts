@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createControlClient, type InvitationRequest } from '@askee/client'
-import { renderQrPng } from '@askee/discovery/pictures'
+import { readLinkFromFile, renderQrPng } from '@askee/discovery/pictures'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { createPng } from '../../../packages/projects/test/pictures.ts'
 import { ROOT } from '../../../scripts/installer/build.ts'
@@ -17,6 +17,12 @@ import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../f
 
 const PORT = 20_000 + (process.pid % 10_000)
 const PURPOSE = 'Finding prime numbers for a school'
+/** Runs the app's periodic checks, which all count the ticks of one interval, six times as often. */
+const FAST_TIMERS = `{
+  const { setInterval } = global
+  global.setInterval = (callback, period) => setInterval(callback, period === 1000 ? period / 6 : period)
+}
+`
 const missing = desktopTestSkipReason()
 
 describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `: ${missing}`}`, () => {
@@ -107,6 +113,8 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   beforeAll(async () => {
     machine = new DesktopTestMachine()
     await copyBuiltApp(machine)
+    const main = path('app/resources/app/main.js')
+    writeFileSync(main, FAST_TIMERS + readFileSync(main, 'utf8'))
     requester = await mesh.host('requester')
     const picture = createPng(400, 300, (x, y) => [10, 70 + y / 3, 90 + x / 4, 255]).toString('base64')
     await requester.client.setProfile({
@@ -146,6 +154,9 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     writeFileSync(path('code.png'), renderQrPng(code))
     machine.start('display', '-geometry', '+700+200', path('code.png'))
     const viewer = await machine.waitForWindow('code.png')
+    // A window is visible before it has been painted, and the app takes only one screenshot.
+    await expect.poll(() => readLinkFromFile(machine.captureScreen()), { interval: 500 }).toMatch(/^askee:/i)
+    machine.screenshot('code')
     const scannedAt = performance.now()
     await menu.choose(['on the screen'], 'first-menu')
     await waitForCondition('Agree', async () => (await page.locate('Agree')) !== undefined)
@@ -162,7 +173,6 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     machine.run('xdotool', 'windowkill', viewer)
   })
 
-  // CI runs only the first step.
   describe('with a consent', () => {
     it('DSK-1 pauses, resumes and switches to Quiet', async () => {
       await menu.choose(['Pause', '15 minutes'], 'tray')
@@ -241,7 +251,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
 
     it('DSK-4 announces an expiry, and continues from the notification', async () => {
       machine.run('dunstctl', 'close-all')
-      const { link } = await invite('Star Count', { lifetimeMs: 60_000, maxRenewals: 0 })
+      const { link } = await invite('Star Count', { lifetimeMs: 30_000, maxRenewals: 0 })
       start(path('app/askee-desktop'), link)
       await shows('“Star Count” asks', 'review-link')
       await click('Agree')
@@ -256,6 +266,9 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       await click('Keep helping until')
       await waitForCondition('the new consent', async () => (await counting()).length === 1)
       await closePrompt()
+      // Its expiry would otherwise change the menu, or cover a button with a notification, during a later step.
+      for (const { id } of await counting()) await client().revoke(id, 'a test')
+      machine.run('dunstctl', 'close-all')
     })
 
     it('DSK-4 restarts itself after an upgrade, and quits with the agent', async () => {
