@@ -132,6 +132,9 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   ],
 }
 
+/** CI runs the seeds from 1 to this one. They draw every kind of scenario except `collusion`. */
+export const CI_SEEDS = 40
+
 /** Applies a known fault's edits to the modules that this process loads from now on. No file changes. */
 export function putBack(name: string): void {
   const edits = KNOWN_FAULTS[name]

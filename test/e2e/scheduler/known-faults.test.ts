@@ -3,7 +3,7 @@ import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { waitForCommandExit } from '../../fixtures/askee.ts'
 import { releasedVersionSkipReason } from '../../fixtures/released.ts'
-import { KNOWN_FAULTS } from '../../fuzz/known-faults.ts'
+import { CI_SEEDS, KNOWN_FAULTS } from '../../fuzz/known-faults.ts'
 
 /** The kind of scenario that finds each fault. Skipping the other seeds only saves time. */
 const FOUND_BY: Record<string, string> = {
@@ -18,7 +18,7 @@ const FOUND_BY: Record<string, string> = {
   'successor-is-not-accused': 'moves',
 }
 
-/** The faults that CI's 100 seeds must find. */
+/** The faults that CI's seeds must find. */
 const FOUND_IN_CI = ['one-vote-suffices', 'no-audits', 'one-lease-for-each-volunteer']
 
 /** The seed that last found each fault. It is tried first, which saves minutes until a change of the scheduler outdates it. */
@@ -55,7 +55,7 @@ describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
     'SIM-3 finds the fault %s when it is put back',
     async (fault) => {
       const limit = FOUND_IN_CI.includes(fault)
-        ? ['--seeds', '100']
+        ? ['--seeds', `${CI_SEEDS}`]
         : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
       const search = (...seeds: string[]) => fuzz('--put-back', fault, ...seeds, '--jobs', '1')
       const shortcut = await search('--from', `${LAST_FOUND_AT[fault] ?? 1}`, '--seeds', '1')
