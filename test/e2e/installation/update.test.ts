@@ -1,17 +1,13 @@
 import { execFile, spawn } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AGENT_VERSION } from '@askee/agent'
 import { systemClock, systemRandom } from '@askee/core'
-import {
-  generateReleaseKeyFiles,
-  proposeRelease,
-  proposeRoot,
-  signAndPublish,
-  unlockReleaseKeys,
-} from '@askee/updates/maintain'
+import { chooseCaseCount } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
+import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -26,13 +22,17 @@ import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const TIMEOUT_MS = 600_000
+const ROUNDS = chooseCaseCount(4, 20)
+/** Whether the campaign hands out no tasks during the updates. Otherwise a short one could end before them. */
+const IS_HELD = chooseCaseCount(true, false)
+const ROLES = ['root', 'root', 'root', 'targets', 'targets', 'targets', 'snapshot', 'timestamp'] as const
 const missing = releasedVersionSkipReason()
 const QUOTED_VERSION = new RegExp(`(["'\`])${AGENT_VERSION.replaceAll('.', '[.]')}\\1`, 'g')
 
 /** A version number above this checkout's. */
 const newer = (step: number): string => `${Number.parseInt(AGENT_VERSION, 10) + 1}.0.${step}`
 
-/** Submits about 30 seconds of tasks, each with a known answer. */
+/** Submits the same tasks several times. */
 async function submit(requester: RunningAgent, times: number): Promise<string> {
   const workload = WORKLOADS.get('primes')!
   const inputs = workload.plan('default').next().value as readonly Uint8Array[]
@@ -59,7 +59,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     const repository = join(home, 'repository')
     const modules = join(home, 'prefix/lib/node_modules')
     const program = join(modules, 'askee/lib/apps/cli/bin/askee.js')
-    let keys: Awaited<ReturnType<typeof unlockReleaseKeys>>['keys']
+    const keys = ROLES.map((role) => ({ role, identity: createIdentity(systemRandom) }))
     const askee = (...args: string[]) => run(program, args)
     const update = async (name: string) =>
       JSON.parse((await askee('update', '--json', '--data', join(home, name))).stdout)
@@ -85,16 +85,22 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     }
 
     beforeAll(async () => {
-      await generateReleaseKeyFiles(join(home, 'keys'), 'secret', systemRandom)
-      const unlocked = await unlockReleaseKeys(join(home, 'keys'), 'secret', systemRandom)
-      keys = unlocked.keys
+      const publicKeys = keys.map(({ role, identity }) => ({ role, publicKey: identity.publicKey }))
       const workshop = { folder: repository, keys, now: systemClock.now() }
-      proposeRoot(workshop, unlocked.publicKeys, repository)
+      proposeRoot(workshop, publicKeys, repository)
       expect(signAndPublish(workshop)).toEqual([])
       const file = join(home, 'askee.tgz')
       const env = { ...process.env, ASKEE_RELEASE_ROOT: join(repository, 'metadata/1.root.json') }
       await run(process.execPath, [join(ROOT, 'scripts/pack.ts'), file], { cwd: ROOT, env })
-      await run('tar', ['-xzf', file, '-C', home])
+      // Every update compresses, copies and syncs all files, so leave out those for other systems.
+      const foreign = ['darwin', 'linuxmusl', 'win32'].filter((system) => system !== process.platform)
+      await run('tar', [
+        ...foreign.map((system) => `--exclude=prebuilds/${system}-*`),
+        '-xzf',
+        file,
+        '-C',
+        home,
+      ])
       mkdirSync(modules, { recursive: true })
       cpSync(join(home, 'package'), join(modules, 'askee'), { recursive: true })
       // Install as npm would, but reuse the local dependencies.
@@ -102,6 +108,8 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       for (const name of readdirSync(join(ROOT, 'node_modules')).filter((one) => dependencies.test(one)))
         cpSync(join(ROOT, 'node_modules', name), join(modules, 'askee/node_modules', name), {
           recursive: true,
+          // Node's thousands of header files.
+          filter: (path) => basename(path) !== 'include',
         })
     }, TIMEOUT_MS)
     afterAll(() => mesh.stop())
@@ -120,21 +128,23 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const other = await mesh.start('other', requester.addresses)
         await grantTestConsent(other, requester)
         await publish(newer(0))
-        const campaign = await submit(requester, 20)
+        const campaign = await submit(requester, ROUNDS)
         const accepted = async () =>
           (await requester.client.campaign(campaign)).tasks.filter(({ state }) => state === 'accepted').length
         await waitForCondition('begun', async () => (await accepted()) > 0)
 
         expect((await requester.client.campaign(campaign)).state).toBe('running')
+        await requester.client.scheduleCampaign(campaign, { held: IS_HELD })
         expect(await update('worker')).toMatchObject({ installed: newer(0) })
         expect(await update('requester')).toMatchObject({ installed: newer(0) })
         for (const { client, node } of [worker, requester])
           expect(await client.status()).toMatchObject({ version: newer(0), node })
 
+        if (IS_HELD) await requester.client.scheduleCampaign(campaign, { held: false })
         const { tasks, accused } = await requester.client.wait(campaign)
-        const first = tasks.slice(0, tasks.length / 20).map(({ result }) => result)
+        const first = tasks.slice(0, tasks.length / ROUNDS).map(({ result }) => result)
         expect(tasks.map(({ state }) => state)).toEqual(tasks.map(() => 'accepted'))
-        expect(tasks.map(({ result }) => result)).toEqual(Array.from({ length: 20 }, () => first).flat())
+        expect(tasks.map(({ result }) => result)).toEqual(Array.from({ length: ROUNDS }, () => first).flat())
         expect(accused).toEqual([])
       },
       TIMEOUT_MS,

@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ZoneMesh } from '../../../../../test/bench/zone-mesh.ts'
 import { measureSecondProject, measureSpread } from '../../../../../test/bench/zones.ts'
@@ -23,8 +24,13 @@ describe('campaigns on virtual time', () => {
   })
 
   it('TRU-6 accept no wrong result from liars that a followed project has exposed, unlike without gossip', async () => {
-    expect(await measureSecondProject(1, true, 10)).toMatchObject({ exposed: 6, wrong: 0, corrected: 0 })
-    const { wrong, corrected } = await measureSecondProject(1, false, 10)
+    const campaigns = chooseCaseCount(3, 10)
+    expect(await measureSecondProject(1, true, campaigns)).toMatchObject({
+      exposed: 6,
+      wrong: 0,
+      corrected: 0,
+    })
+    const { wrong, corrected } = await measureSecondProject(1, false, campaigns)
     expect(wrong + corrected).toBeGreaterThan(0)
   })
 
