@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { runScenario, type Scenario } from '../src/mesh/scenario.ts'
@@ -34,10 +35,10 @@ async function measure(machines: number, isOwn: boolean, jobs: Scenario['jobs'])
 
 describe('the referee', { timeout: 10 * MINUTE }, () => {
   it.each([
-    ['one own machine', 1, true],
-    ['two volunteers', 2, false],
-  ])('CMP-22 lets %s finish about as soon as four with the same CPUs', async (_, machines, isOwn) => {
-    const jobs = [createJob(2 * MINUTE, 384, 5 * MINUTE)]
+    ['one own machine', 1, true, chooseCaseCount(192, 384)],
+    ['two volunteers', 2, false, 384],
+  ])('CMP-22 lets %s finish about as soon as four with the same CPUs', async (_, machines, isOwn, tasks) => {
+    const jobs = [createJob(2 * MINUTE, tasks, 5 * MINUTE)]
     expect(await measure(machines, isOwn, jobs)).toBeLessThan(1.5 * (await measure(4, isOwn, jobs)))
   })
 

@@ -8,7 +8,7 @@ import { createControlClient } from '@askee/client'
 import { loadModule } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { askee } from '../../fixtures/askee.ts'
+import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import { waitForCondition } from '../../fixtures/mesh.ts'
 
 const MAIN = fileURLToPath(new URL('../../../apps/cli/bin/askee.js', import.meta.url))
@@ -63,7 +63,7 @@ describe('the services of installers/fleet/compose.yaml', () => {
     }
   }
   const operator = async (...args: string[]): Promise<string> => {
-    const { code, stdout, stderr } = await askee(['fleet', ...args])
+    const { code, stdout, stderr } = await runAskeeInReusedProcess(['fleet', ...args])
     expect(code, stderr).toBe(0)
     return stdout
   }

@@ -2,7 +2,7 @@ import { chmodSync, cpSync, existsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KeysView } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee } from '../../fixtures/askee.ts'
+import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -25,7 +25,8 @@ beforeAll(async () => {
 afterAll(() => mesh.stop())
 
 const inMesh = (name: string): string => join(mesh.directory, name)
-const keys = (name: string, ...args: string[]) => askee(['keys', ...args, '--data', inMesh(name)])
+const keys = (name: string, ...args: string[]) =>
+  runAskeeInReusedProcess(['keys', ...args, '--data', inMesh(name)])
 const json = async (name: string, ...args: string[]) =>
   JSON.parse((await keys(name, ...args, '--json')).stdout)
 
@@ -78,7 +79,7 @@ describe('askee keys', () => {
     'AUD-1 KEY-1 after the audit key is rotated, the audit log can still be verified with the earlier key',
     async () => {
       const verify = (key: string) =>
-        askee(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])
+        runAskeeInReusedProcess(['audit', 'verify', '--key', key, '--data', inMesh('node'), '--json'])
       const noted = activeOf(await node.client.keys(), 'audit').kid
       expect(JSON.parse((await verify(noted)).stdout)).toMatchObject({ key: noted, sealed: { size: 0 } })
       const before = (await node.client.auditLog()).size
