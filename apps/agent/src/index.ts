@@ -5,6 +5,7 @@ export {
   changeDevicePassphrase,
   type DeviceKeyChoice,
   eraseData,
+  isAgentFile,
   isDataDirectory,
   isDataDirectoryLocked,
   readSecretFile,

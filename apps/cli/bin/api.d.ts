@@ -2,7 +2,7 @@
 
 /**
  * Connects to a running agent: by default the one that `askee agent` starts.
- * @throws an error with the `code` `client/unreachable` if no agent answers
+ * @throws an error with the `code` `client/unreachable` if no agent runs, or `client/no-answer` if it is suspended or hangs
  */
 export function connect(options?: ConnectOptions): Promise<Agent>
 

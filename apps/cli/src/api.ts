@@ -18,7 +18,7 @@ export const connect: typeof api.connect = async (options = {}) => {
     request: (client: ControlClient) => Promise<T>,
   ): Promise<T> => {
     const { signal } = parseCallOptions(given)
-    return request(createControlClient(socket, signal)).finally(() => signal?.throwIfAborted())
+    return request(createControlClient(socket, signal, warn)).finally(() => signal?.throwIfAborted())
   }
   return {
     node: (await call({ signal }, (client) => client.status(undefined, 0))).node,
@@ -32,6 +32,10 @@ export const connect: typeof api.connect = async (options = {}) => {
 /** @public */
 export const runLocally: typeof api.runLocally = (program, options = {}) =>
   runJob(program, options, startFolder(options))
+
+function warn(text: string): void {
+  process.emitWarning(text, 'AskeeWarning')
+}
 
 /** A generator starts with its iteration, by when the working directory may have changed. */
 function startFolder(options: api.JobOptions): string {

@@ -19,6 +19,7 @@ const BY_CODE: readonly [prefix: string, exit: number][] = [
   ['cli/timeout', EXIT_CODES.timeout],
   ['rules/lines', EXIT_CODES.usage],
   ['client/unreachable', EXIT_CODES.unreachable],
+  ['client/no-answer', EXIT_CODES.unreachable],
   ['compute/unknown-campaign', EXIT_CODES.notFound],
   ['compute/ambiguous-campaign', EXIT_CODES.usage],
   ['consent/ambiguous', EXIT_CODES.usage],

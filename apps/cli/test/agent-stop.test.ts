@@ -29,6 +29,7 @@ describe('askee agent', () => {
   it.skipIf(process.platform === 'win32').each([
     ['SIGINT', 'this Node', []],
     ['SIGTERM', 'this Node', []],
+    ['SIGHUP', 'this Node', []],
     ['SIGTERM', 'an outdated Node that started a newer one', ['--import', OLD_NODE]],
   ] as const)('STO-2 stops cleanly during start-up when %s is sent to %s', async (signal, which, options) => {
     const data = join(folder, `${signal} ${which.length}`)

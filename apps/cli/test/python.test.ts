@@ -98,6 +98,33 @@ askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
     expect(counts).toEqual([1, 1, 2, 3])
   })
 
+  it('OPS-9 reports a suspended, a starting and a dead agent', async () => {
+    const { at } = await createResearcherFixture()
+    const code = `import json, os, signal, socket, subprocess
+from askee import _agent, _process
+def report(name, phase):
+    pathlib.Path("agent-process.json").write_text(json.dumps({"pid": agent.pid, "identity": identity, "phase": phase}))
+    try:
+        _agent.Agent(pathlib.Path(name)).ask("GET", "/v1/status")
+    except askee.AskeeError as error:
+        print(error.code, error)
+silent = socket.socket(socket.AF_UNIX)
+silent.bind("silent.sock")
+silent.listen()
+with subprocess.Popen("cat", stdin=subprocess.PIPE) as agent:
+    identity = _process._inspect(agent.pid)[1]
+    report("none.sock", "starting")
+    agent.send_signal(signal.SIGSTOP)
+    report("silent.sock", "running")
+    agent.kill()
+report("none.sock", "running")`
+    expect(await python(at('.'), code)).toEqual(
+      [/unreachable.*still starting/, /no-answer.*kill -CONT/, /unreachable.*crashed/].map((pattern) =>
+        expect.stringMatching(pattern),
+      ),
+    )
+  })
+
   it('CMP-9 tells how to cancel a campaign that outlives the script', async () => {
     const { at, agent } = await createResearcherFixture()
     agent.isStalled = true

@@ -20,15 +20,19 @@ export function locateLoginFile(name: string, platform = process.platform): stri
   return platform === 'win32' ? undefined : join(config, `autostart/${name}.desktop`)
 }
 
-/** @param command the command line that starts the app */
+/**
+ * @param command the command line that starts the app
+ * @param data the data directory, unless it is the default one. An item for another directory does not count as set
+ */
 export function createLoginItem(
   app: App,
   command: readonly string[],
   platform = process.platform,
   name = NAME,
+  data?: string,
 ): LoginItem {
   // Start hidden: the window opens only when the user asks for it.
-  const args = [START_HIDDEN_OPTION]
+  const args = [...(data === undefined ? [] : ['--data', data]), START_HIDDEN_OPTION]
   // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
   const system: LoginItem = {
     isSet() {
@@ -44,9 +48,14 @@ export function createLoginItem(
   }
   const file = locateLoginFile(name, platform)
   if (file === undefined) return system
-  if (platform !== 'darwin') return createFileItem(file, formatDesktopEntry([...command, ...args]))
+  if (platform !== 'darwin')
+    return createFileItem(file, formatDesktopEntry([...command, ...args]), /"--data" ".*"/)
   // A login item may fail silently unless the app is notarized. A launch agent replaces the item that earlier versions set.
-  const agent = createFileItem(file, formatLaunchAgent(`${name}.login`, [...command, ...args]))
+  const agent = createFileItem(
+    file,
+    formatLaunchAgent(`${name}.login`, [...command, ...args]),
+    /--data<\/string>.*/,
+  )
   if (name !== NAME) return agent
   return {
     isSet: () => agent.isSet() || system.isSet(),
@@ -57,11 +66,16 @@ export function createLoginItem(
   }
 }
 
-function createFileItem(file: string, content: string): LoginItem {
+/** @param dataOption matches the part of the file that names a data directory */
+function createFileItem(file: string, content: string, dataOption: RegExp): LoginItem {
   const read = (): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
+  const hasSameData = (): boolean => dataOption.exec(read() ?? '')?.[0] === dataOption.exec(content)?.[0]
   return {
     // Linux desktops switch an entry off with one of these lines.
-    isSet: () => existsSync(file) && !/^(?:Hidden=true|X-GNOME-Autostart-enabled=false)/m.test(read() ?? ''),
+    isSet: () =>
+      existsSync(file) &&
+      hasSameData() &&
+      !/^(?:Hidden=true|X-GNOME-Autostart-enabled=false)/m.test(read() ?? ''),
     set(isWanted) {
       if (!isWanted) return existsSync(file) ? unlinkSync(file) : undefined
       mkdirSync(dirname(file), { recursive: true })

@@ -1,4 +1,4 @@
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { locateInstalledNode } from './agent/command.ts'
 import { resolveAgentLaunchSettings } from './agent/program.ts'
@@ -53,7 +53,8 @@ export async function startDesktopApp(
   const isTemporary = isTemporaryLocation(process.execPath)
   if (isTemporary && (await offerMove(electron))) return undefined
   // A checkout is started through npm, which a login item cannot do.
-  const atLogin = isPackaged && !isTemporary ? createLoginItem(app, self) : null
+  const data = args.includes('--data') ? resolve(program.dataDirectory) : undefined
+  const atLogin = isPackaged && !isTemporary ? createLoginItem(app, self, undefined, undefined, data) : null
   const node = isPackaged ? locateInstalledNode(process.resourcesPath) : null
   const desktop = await runDesktopApp(electron, { ...init, node, atLogin })
   if (desktop === undefined) return undefined

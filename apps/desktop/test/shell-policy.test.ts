@@ -89,6 +89,11 @@ describe('the desktop app', () => {
       item.set(true)
       const entry = readFileSync(join(folder, 'autostart/askee.desktop'), 'utf8')
       expect(entry).toContain('Exec="/usr/bin/askee-desktop" "--hidden"\n')
+      const other = createLoginItem({} as App, ['/usr/bin/askee-desktop'], 'linux', undefined, '/a b')
+      expect([item.isSet(), other.isSet()]).toEqual([true, false])
+      other.set(true)
+      expect(readFileSync(join(folder, 'autostart/askee.desktop'), 'utf8')).toContain('"--data" "/a b"')
+      expect([item.isSet(), other.isSet()]).toEqual([false, true])
       item.set(false)
       expect(item.isSet()).toBe(false)
     } finally {

@@ -6,7 +6,7 @@ import type { HttpCall, StreamedBody, Transport } from './transport.ts'
 
 type RouteMethods = { [Name in keyof Routes]: ReturnType<NonNullable<Routes[Name]['client']>> }
 
-/** One method for each route. Methods throw AskeeError: `client/unreachable`, `client/answer`, or the agent's error code. */
+/** One method for each route. Methods throw AskeeError: `client/unreachable`, `client/no-answer`, `client/answer`, or the agent's error code. */
 export interface ControlClient extends RouteMethods {
   /** Like `cancelCampaign`, but returns the campaign without its outputs. */
   cancelled(id: string, reason: string): Promise<CampaignOverviewView>

@@ -8,18 +8,36 @@ import type { Duplex } from 'node:stream'
 import { type ControlClient, createClient } from './client.ts'
 import { controlAddress } from './control-address.ts'
 import { createRemoteTransport, createSocketTransport } from './http.ts'
+import type { NoticeListener } from './watchdog.ts'
 
+export { AGENT_LOG_FILE, openAgentLog, rotateAgentLog } from './agent-log.ts'
+export {
+  AGENT_PROCESS_FILE,
+  type AgentProcess,
+  type AgentProcessRecord,
+  explainAbsence,
+  explainDeath,
+  explainSilence,
+  findAgentProcess,
+  isMissing,
+} from './agent-process.ts'
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
 export { createSocketTransport } from './http.ts'
+export { inspectProcess } from './process-info.ts'
 export * from './repair-markers.ts'
 
 /**
  * Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe.
  * @param signal ends all of the client's requests, and refuses later ones
+ * @param onNotice receives a message if the agent was moved, or while requests wait for one that does not answer
  */
-export function createControlClient(socket: string, signal?: AbortSignal): ControlClient {
-  const transport = createSocketTransport(controlAddress(socket), dirname(socket))
+export function createControlClient(
+  socket: string,
+  signal?: AbortSignal,
+  onNotice?: NoticeListener,
+): ControlClient {
+  const transport = createSocketTransport(controlAddress(socket), dirname(socket), onNotice)
   if (signal === undefined) return createClient(transport)
   return createClient(async (call) => {
     signal.throwIfAborted()
@@ -28,6 +46,10 @@ export function createControlClient(socket: string, signal?: AbortSignal): Contr
 }
 
 /** Creates a client for the agent on `host`. `connect` opens a connection to that agent's control socket. */
-export function createRemoteClient(host: string, connect: () => Promise<Duplex>): ControlClient {
-  return createClient(createRemoteTransport(host, connect))
+export function createRemoteClient(
+  host: string,
+  connect: () => Promise<Duplex>,
+  onNotice?: NoticeListener,
+): ControlClient {
+  return createClient(createRemoteTransport(host, connect, onNotice))
 }

@@ -97,6 +97,9 @@ export const DATA_ENTRIES = {
   updates: row('updates', MACHINE, replaceable('downloaded updates and their metadata')),
   server: row('server', MACHINE, replaceable('the settings and certificates of askee serve')),
   log: row('agent.log', MACHINE, replaceable('warnings and errors')),
+  olderLog: row('agent.log.1', MACHINE, replaceable('older warnings and errors')),
+  options: row('agent-options.json', MACHINE, irreplaceable('the options that askee start has saved')),
+  process: row('agent-process.json', MACHINE, replaceable('the id and state of the agent’s process')),
   runtime: row(
     'runtime.json',
     { ...MACHINE, update: 'trial' },

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -54,6 +54,27 @@ describe('a command that hits an I/O error', () => {
       expect(run('status', '--data', closed)).toMatch(/closed\/control\.sock.*no permission/)
       expect(run('wasm', 'check', join(closed, 'task.wasm'))).toMatch(
         /closed\/task\.wasm: this user has no permission/,
+      )
+    },
+  )
+
+  it.skipIf(!mayBeNobody)(
+    'OPS-9 root leaves no files in a user’s data, and names the remedy for earlier ones',
+    async () => {
+      const data = join(folder, 'user')
+      mkdirSync(data, { mode: 0o700 })
+      chownSync(data, NOBODY, NOBODY)
+      chmodSync(folder, 0o755)
+      for (const command of [
+        ['start', ...AGENT, '--listen', '/ip4/127.0.0.1/tcp/0'],
+        ['stop'],
+        ['data', 'repair'],
+      ])
+        expect(await askee([...command, '--data', data])).toMatchObject({ code: 0 })
+      expect(execFileSync('find', [data, '-user', '0'], { encoding: 'utf8' })).toBe('')
+      chownSync(join(data, 'consents.db'), 0, 0)
+      expect((await askee(['data', 'repair', '--data', data])).stderr).toMatch(
+        /consents\.db belongs to root.*sudo chown -R/s,
       )
     },
   )

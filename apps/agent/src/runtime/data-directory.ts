@@ -21,7 +21,8 @@ export async function prepareDataDirectory(path: string): Promise<void> {
 }
 
 /**
- * Checks that `uid`, the owner of `path`, is the current user. The check always passes for root.
+ * Checks that `uid`, the owner of `path`, is the current user. The check always passes for root, whose own data may be in
+ * another user's volume. On another user's data, the command becomes that user before it gets here.
  * @throws AskeeError `agent/foreign-directory`
  */
 export function assertOwnedByUser(path: string, uid: number): void {

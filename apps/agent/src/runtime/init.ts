@@ -75,6 +75,8 @@ export interface AgentInit {
   readonly updater?: readonly string[]
   /** Path of the script that watches for user input. It must stay valid when an update replaces the running version. */
   readonly inputWatcher?: string
+  /** The command-line options from which this configuration was made. The status shows them. */
+  readonly options?: readonly string[]
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 

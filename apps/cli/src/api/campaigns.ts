@@ -10,8 +10,8 @@ export class JobCampaigns {
   #submission: PromiseWithResolvers<void> | undefined
 
   /** @param closed ends all requests */
-  constructor(socket: string, closed: AbortSignal) {
-    this.client = createControlClient(socket, closed)
+  constructor(socket: string, closed: AbortSignal, onNotice: (text: string) => void) {
+    this.client = createControlClient(socket, closed, onNotice)
   }
 
   onEvent(event: JobEvent): void {

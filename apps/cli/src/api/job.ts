@@ -63,7 +63,11 @@ class JobRun {
   #stopping: Promise<boolean> | undefined
 
   constructor(socket: string | undefined) {
-    this.#campaigns = socket === undefined ? undefined : new JobCampaigns(socket, this.#closed.signal)
+    const onNotice = (message: string): void => {
+      if (this.#queue.writable) this.#queue.write({ type: 'warning', code: 'agent-state', message })
+    }
+    this.#campaigns =
+      socket === undefined ? undefined : new JobCampaigns(socket, this.#closed.signal, onNotice)
   }
 
   /** Runs the job to its end. The caller need not handle a rejection. */

@@ -1,9 +1,12 @@
 import { types } from 'node:util'
-import type { ControlClient } from '@askee/client'
+import { type ControlClient, findAgentProcess } from '@askee/client'
 import type { Command } from 'commander'
 import { printHint } from '../terminal/hints.ts'
+import { printNote } from '../terminal/output.ts'
 import { confirm, isInteractive } from '../terminal/prompt.ts'
-import { isAgentRunning, startInBackground } from './process.ts'
+import { findOtherOwner } from './owner.ts'
+import { isAgentRunningOnceSettled, startInBackground } from './process.ts'
+import { formatOptions, readSavedOptions } from './saved-options.ts'
 
 /** The commands that work without an agent, or manage it themselves. */
 const WITHOUT_OFFER: ReadonlySet<string> = new Set(
@@ -38,9 +41,13 @@ export function withStartOffer(client: ControlClient, data: string, isDefault: b
 }
 
 async function offerToStart(client: ControlClient, data: string, isDefault: boolean): Promise<void> {
-  if (await isAgentRunning(client)) return
+  if (await isAgentRunningOnceSettled(client, data)) return
+  // The request explains an agent that exists. Root cannot become the owner here, because the command may need its rights.
+  if (findAgentProcess(data)?.isVerified || findOtherOwner(data) !== undefined) return
+  const saved = formatOptions(readSavedOptions(data))
   if (!(await confirm(`Askee is not running${isDefault ? '' : ` in ${data}`}. Start it in the background?`)))
     return
   await startInBackground(client, data)
+  if (saved.length > 0) printNote(`Saved options: ${saved.join(' ')}`)
   printHint('Askee runs in the background. To end it: askee stop\n')
 }

@@ -6,6 +6,7 @@ import { withStartOffer } from '../background/offer.ts'
 import { normalizePath } from '../paths.ts'
 import { parseHost } from '../remote/host.ts'
 import type { RemoteDialer } from '../remote/ssh.ts'
+import { printHint } from '../terminal/hints.ts'
 import type { JsonOption } from '../terminal/output.ts'
 import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
@@ -27,10 +28,18 @@ export function createClientCommand(name: string): Command {
 /** A client for the agent that `--host`, `--control` or `--data` selects, or else for the default agent. */
 export function createClient({ host, control, data, json }: ClientOptions): ControlClient {
   if (host !== undefined)
-    return createRemoteClient(parseHost(host).destination, () => dialRemote(host, 'control'))
-  const client = createControlClient(control ?? controlSocketIn(data))
+    return createRemoteClient(parseHost(host).destination, () => dialRemote(host, 'control'), printNotice)
+  const client = createControlClient(control ?? controlSocketIn(data), undefined, printNotice)
   if (control !== undefined || json === true) return client
   return withStartOffer(client, data ?? normalizePath(defaultDataDirectory()), data === undefined)
+}
+
+let lastNotice: string | undefined
+
+/** A command may have several clients, which notice the same. */
+function printNotice(text: string): void {
+  if (text !== lastNotice) printHint(text)
+  lastNotice = text
 }
 
 export function controlSocketIn(data: string = normalizePath(defaultDataDirectory())): string {

@@ -12,28 +12,23 @@ import { runUnderSupervisor } from './supervise.ts'
 /**
  * Restarts the agent in this process, keeping its pid. If a new version was downloaded and passes its trial run, the agent
  * restarts in that version. Call this after the agent has stopped.
+ * @param stopping cancels the restart
  */
-export async function restartAgent(data: string): Promise<void> {
+export async function restartAgent(data: string, stopping: AbortSignal): Promise<void> {
   const program = process.argv[1] ?? ''
   const args = process.argv.slice(2)
   const installation = detectInstallation(program)
   const folders = resolveVersionFolders(installation.command)
   if (installation.kind === 'npm' && existsSync(folders.next)) {
     printNote('trying the new version; the previous one is kept until it has run')
-    let isStopped = false
-    const stop = (): void => {
-      isStopped = true
-    }
-    process.once('SIGINT', stop).once('SIGTERM', stop)
     try {
       await activateNextVersion(folders, data, args)
     } catch (error) {
       printNote(errorText(error))
       recordFailure(data, error)
     }
-    if (isStopped) return
   }
-  execAskeeCommand(args)
+  if (!stopping.aborted) execAskeeCommand(args)
 }
 
 /** Replaces this process with another `askee` command. */

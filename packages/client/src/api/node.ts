@@ -20,6 +20,8 @@ export const statusSchema = z.object({
   features: z.array(z.string()).optional(),
   /** The installed version, if it differs from the running one. It takes effect when the agent restarts. */
   upgradedTo: z.string().optional(),
+  /** The options that the agent was started with, typed or saved, each as `--name` or `--name=value`. Older agents omit it. */
+  options: z.array(z.string()).optional(),
   node: z.string(),
   owner: z.string(),
   /** The key that encrypts all other secrets on disk. */

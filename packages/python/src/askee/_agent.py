@@ -7,23 +7,32 @@ import hashlib
 import http.client
 import io
 import json
+import logging
 import ntpath
 import os
 import re
 import socket
 import stat
 import sys
+import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 from ._errors import AskeeError, with_keywords
+from ._process import explain_absence, explain_move, explain_silence, find_agent
+
+_LOG = logging.getLogger("askee")
+#: Seconds of silence before the agent is probed, before the user is warned, and before a client's first request fails.
+_PROBE_AFTER, _WARN_AFTER, _FAIL_AFTER = 3, 15, 55
 
 
 class Agent:
     def __init__(self, control: Path) -> None:
         self.control = control
+        self._has_answered = False
+        self._is_reported = False
 
     def ask(self, method: str, path: str, body: Any = None) -> Any:
         """Sends a request and returns its parsed JSON response. A body that is not bytes is sent as JSON."""
@@ -47,7 +56,11 @@ class Agent:
         content = body if body is None or is_raw else json.dumps(body).encode()
         kind = "application/octet-stream" if is_raw else "application/json"
         connection = _UnixConnection(self.control)
+        ended = threading.Event()
         try:
+            if not self._has_answered:
+                self._await_first_answer()
+            _start_thread(lambda: self._watch(ended))
             connection.request(method, path, content, {} if content is None else {"Content-Type": kind})
             response = connection.getresponse()
             if response.status >= 400:
@@ -56,7 +69,61 @@ class Agent:
         except (OSError, http.client.HTTPException) as error:
             raise _unreachable(self.control, error) from error
         finally:
+            ended.set()
             connection.close()
+
+    def _await_first_answer(self) -> None:
+        """Fails before anything is sent if the agent is suspended or hangs."""
+        move = explain_move(self.control.parent)
+        if move is not None:
+            _LOG.warning("%s", move)
+        for silence, agent in self._probe():
+            if agent.get("state") == "suspended" or silence >= _FAIL_AFTER:
+                raise AskeeError("client/no-answer", explain_silence(agent))
+            self._report(silence, agent)
+        self._has_answered = True
+        self._is_reported = False
+
+    def _watch(self, ended: threading.Event) -> None:
+        """Warns if the agent falls silent during a request. That has no deadline, and continues when the agent does."""
+        while not ended.wait(_PROBE_AFTER):
+            for silence, agent in self._probe():
+                if ended.is_set():
+                    return
+                self._report(silence, agent)
+            self._is_reported = False
+
+    def _report(self, silence: int, agent: dict[str, Any]) -> None:
+        if not self._is_reported and (agent.get("state") == "suspended" or silence >= _WARN_AFTER):
+            self._is_reported = True
+            _LOG.warning("%s. Still waiting for it", explain_silence(agent))
+
+    def _probe(self) -> Iterator[tuple[int, dict[str, Any]]]:
+        """Requests a path that no version has. Until that ends, yields the seconds of silence and the agent's process."""
+
+        def ask() -> None:
+            with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(_UnixConnection(self.control)) as probe:
+                probe.request("GET", "/alive")
+                probe.getresponse().read()
+
+        # A thread, because a pipe on Windows has no timeout.
+        asking = _start_thread(ask)
+        silence = 0
+        while asking is not None and asking.is_alive():
+            if silence >= _PROBE_AFTER:
+                yield silence, find_agent(self.control.parent)
+            asking.join(1)
+            silence += 1
+
+
+def _start_thread(target: Callable[[], None]) -> threading.Thread | None:
+    """Returns None while the interpreter exits, when requests must still work."""
+    thread = threading.Thread(target=target, name="askee-watchdog", daemon=True)
+    try:
+        thread.start()
+    except RuntimeError:
+        return None
+    return thread
 
 
 class _UnixConnection(http.client.HTTPConnection):
@@ -150,6 +217,5 @@ def _unreachable(path: Path, error: Exception) -> AskeeError:
     if isinstance(error, PermissionError):
         return AskeeError("client/unreachable", f"{path}: only the user who runs the agent may talk to it")
     if isinstance(error, (FileNotFoundError, ConnectionRefusedError)):
-        text = f"no agent answers at {path}. Start it with: askee agent. For another data folder, use data="
-        return AskeeError("client/unreachable", text)
+        return AskeeError("client/unreachable", f"no agent answers at {path}. {explain_absence(path.parent)}")
     return AskeeError("client/cut", f"the agent at {path} went away: {error or type(error).__name__}")

@@ -50,6 +50,7 @@ export function createNodeHandlers(
         version: AGENT_VERSION,
         features: [...AGENT_FEATURES],
         upgradedTo: detectPendingUpgrade(),
+        options: init.options && [...init.options],
         node: mesh.self,
         owner: secrets.owner.id,
         deviceKey: toDeviceKeyView(secrets.deviceKey),

@@ -1,12 +1,23 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
+import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Agent, AgentInit } from '@askee/agent'
+import { explainSilence, findAgentProcess } from '@askee/client'
 import { AskeeError, stunServerSchema } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { detectInstallation, findTufRoot } from '@askee/updates/install'
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
+import { announcePresence, writesAgentLog } from '../../background/presence.ts'
+import {
+  applySavedOptions,
+  formatOptions,
+  listOptions,
+  type OptionWords,
+  readSavedOptions,
+} from '../../background/saved-options.ts'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { followAgentLoad, tuneGarbageCollection } from '../../garbage-collection.ts'
 import { printHint } from '../../terminal/hints.ts'
@@ -57,7 +68,19 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
 export function createAgentCommand(): Command {
   return addAgentOptions(new Command('agent'))
     .description('run a node; it computes for nobody until you grant a consent')
-    .action((options: AgentCommandOptions) => runAgent(options))
+    .action(async (options: AgentCommandOptions, command: Command) => {
+      await actAsOwner(options.data, options)
+      const words = addSavedOptions(command, readSavedOptions(options.data))
+      await runAgent(command.opts(), words)
+    })
+}
+
+/** Applies and prints the saved options that the command line does not override. Returns all options in force. */
+export function addSavedOptions(command: Command, saved: OptionWords): OptionWords {
+  applySavedOptions(command, saved)
+  const applied = listOptions(command, 'config')
+  if (applied.length > 0) printNote(`Saved options: ${formatOptions(applied).join(' ')}`)
+  return [...applied, ...listOptions(command, 'cli')]
 }
 
 export function addAgentOptions(command: Command): Command {
@@ -125,9 +148,10 @@ export function addAgentOptions(command: Command): Command {
       'file with a fleet code; the agent joins that fleet without asking (askee help operators/operators)',
     )
     .addOption(
-      new Option('--log-level <level>', 'lowest level logged (default: info, or warn on a terminal)').choices(
-        ['debug', 'info', 'warn', 'error', 'silent'],
-      ),
+      new Option(
+        '--log-level <level>',
+        'lowest level logged (default: info, or warn on a terminal and in agent.log)',
+      ).choices(['debug', 'info', 'warn', 'error', 'silent']),
     )
     .addOption(new Option('--lifeline', 'stop when standard input closes').hideHelp())
     .addOption(new Option('--try <copy>', 'only open a copy of the data directory, then exit').hideHelp())
@@ -163,13 +187,22 @@ interface Website {
   start(agent: Agent): Promise<() => void>
 }
 
-export async function runAgent(options: AgentCommandOptions, website?: Website): Promise<void> {
+/** @param words `options` as the status shows them */
+export async function runAgent(
+  options: AgentCommandOptions,
+  words: OptionWords,
+  website?: Website,
+): Promise<void> {
   tuneGarbageCollection()
   ignoreStdoutFailures()
   // Files of the agent are private to its user.
   process.umask(0o077)
   const lifeline = options.lifeline === true ? process.stdin : undefined
   const stopping = createStopSignal(lifeline)
+  const network = await loadNetworkConfig(options)
+  const deviceKey = toDeviceKeyChoice(options, '--passphrase-file')
+  const setPhase =
+    options.try === undefined ? announcePresence(options, website ? 'serve' : 'agent') : undefined
   const { DEFAULT_AGENT_INIT, hasPublicAddress, startAgent, checkDataCompatibility } = await import(
     '@askee/agent'
   )
@@ -177,7 +210,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     ...DEFAULT_AGENT_INIT,
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_AGENT_INIT.listen,
-    ...(await loadNetworkConfig(options)),
+    ...network,
     ...(website && { domain: website.domain, certificateProblem: website.certificateProblem }),
     bootstrap: options.bootstrap ?? [],
     stun: options.stun,
@@ -192,8 +225,9 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     storageBytes: Math.round(options.storageGb * 1e9),
     executor: options.executor,
     behavior: options.behavior,
-    deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
-    logLevel: options.logLevel ?? (process.stderr.isTTY ? 'warn' : 'info'),
+    deviceKey,
+    options: words,
+    logLevel: options.logLevel ?? (process.stderr.isTTY || writesAgentLog(options.data) ? 'warn' : 'info'),
     ...(options.fleetCodeFile === undefined ? {} : { fleetCodeFile: options.fleetCodeFile }),
     ...helperCommands(options.data, process.argv[1]),
   }
@@ -205,11 +239,15 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
   try {
     agent = await startAgent(init, {}, stopping)
   } catch (error) {
+    const holder = findAgentProcess(options.data)
+    if (holder?.state === 'suspended')
+      return rethrowAndExit(new AskeeError('store/in-use', explainSilence(holder)))
     if (!stopping.aborted) return rethrowAndExit(error)
     printNote('stopped before it was ready')
     // The stop was requested, so this is a success.
     process.exit(EXIT_CODES.ok)
   }
+  setPhase?.('running')
   const stopWebsite = await website?.start(agent).catch(async (error: unknown) => {
     await agent.stop().catch(() => undefined)
     return rethrowAndExit(error)
@@ -233,9 +271,11 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     )
   }
   const request = await waitForStop(agent.stopRequested, lifeline, stopping)
+  setPhase?.(request === 'restart' ? 'starting' : 'stopping')
+  if (stopping.aborted && writesAgentLog(options.data)) printNote((stopping.reason as Error).message)
   await agent.stop().catch(rethrowAndExit)
   stopWebsite?.()
-  if (request === 'restart') await restartAgent(options.data)
+  if (request === 'restart') await restartAgent(options.data, stopping)
   // libp2p leaves timers that would keep the process alive for two more seconds.
   process.exit()
 }
@@ -246,12 +286,26 @@ function rethrowAndExit(error: unknown): never {
   throw error
 }
 
-/** Aborts on SIGINT, SIGTERM or the end of `lifeline` (stdin), even during start-up. A second signal kills the process. */
+/** A second one of these kills the process. */
+const INSISTING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGBREAK']
+/**
+ * The other signals that would end the process. They may come repeatedly: both a terminal and its shell send SIGHUP. Those
+ * that report a fault of the process, such as SIGSEGV and SIGABRT, cannot be handled safely.
+ */
+const OTHER_SIGNALS = 'SIGHUP SIGUSR2 SIGALRM SIGVTALRM SIGPROF SIGXCPU SIGPWR SIGSTKFLT SIGPOLL'.split(' ')
+
+/** Aborts on a signal that would end the process, or at the end of `lifeline` (stdin), even during start-up. */
 export function createStopSignal(lifeline?: NodeJS.ReadStream): AbortSignal {
   const stopping = new AbortController()
-  const stop = (): void => stopping.abort(new AskeeError('cli/stopped', 'told to stop'))
-  process.once('SIGINT', stop).once('SIGTERM', stop)
-  lifeline?.once('end', stop).once('error', stop).resume()
+  const stop = (cause: string) => (): void =>
+    stopping.abort(new AskeeError('cli/stopped', `told to stop by ${cause}`))
+  // V8's profiler samples with SIGPROF, and Node's diagnostic options use SIGUSR2.
+  const isDiagnosed = /--\S*(?:prof|inspect|-signal)/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`)
+  const isFree = (name: string): boolean =>
+    name in constants.signals && !(isDiagnosed && /PROF|USR2/.test(name))
+  for (const name of INSISTING_SIGNALS.filter(isFree)) process.once(name, stop(name))
+  for (const name of OTHER_SIGNALS.filter(isFree)) process.on(name, stop(name))
+  lifeline?.once('end', stop('its parent')).once('error', stop('its parent')).resume()
   return stopping.signal
 }
 

@@ -1,5 +1,6 @@
 import type { ConsentView, NodeStatusView, ParanoidModeView } from '@askee/client'
 import { Command } from 'commander'
+import { formatOptions } from '../../background/saved-options.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { createDetailsOption, tailorTo } from '../../terminal/details.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
@@ -50,6 +51,9 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
       ? []
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
+    ...formatOptions(status.options ?? []).map(
+      (option, i) => `${(i === 0 ? 'options' : '').padEnd(10)}${escapeTerminalText(option)}`,
+    ),
     ...formatConnections(status),
     ...pathLines(status),
     ...formatBootstrapPeers(status.firstPeers, status.connections?.open ?? status.peers.length, 10),

@@ -8,6 +8,7 @@ import {
   storedTufRootPath,
 } from '@askee/updates/install'
 import { Command } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../../terminal/output.ts'
 import {
   canInstallUpdate,
@@ -46,6 +47,8 @@ async function update(options: UpdateOptions): Promise<void> {
   const { deviceKey } = agentPaths(options.data, options.control)
   // Another user's agent could not read files that root wrote into its directory, so root uses its own.
   const ownData = isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data
+  // Under sudo, even the default directory may be the user's.
+  await actAsOwner(ownData)
   const { updates } = agentPaths(ownData, 'control.sock')
   const root = await trustedRoot(options.root ?? findTufRoot(installation.command, ownData))
   const source = { root, place: options.from, memory: join(updates, 'trusted.json') }

@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import { type DamageView, REPAIR_REQUESTED_FILE } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
+import { applySavedKeyOptions } from '../../background/saved-options.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
 import {
@@ -29,12 +31,26 @@ export function createRepairCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option(...JSON_OPTION)
-    .action(async (options: RepairOptions) => {
+    .action(async (options: RepairOptions, command: Command) => {
       process.umask(0o077)
       const { agentPaths, repairData } = await import('@askee/agent')
-      const deviceKey = toDeviceKeyChoice(options, '--passphrase-file')
-      const damage = await repairData({ dataDirectory: options.data, deviceKey }).catch((error: unknown) => {
-        if (errorCode(error) !== 'store/in-use') throw error
+      const repairHere = async (): Promise<readonly DamageView[]> => {
+        await actAsOwner(options.data, options)
+        applySavedKeyOptions(command)
+        return repairData({
+          dataDirectory: options.data,
+          deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
+        })
+      }
+      const damage = await repairHere().catch(async (error: unknown) => {
+        // A running agent repairs its data as its own user.
+        const isForeign = errorCode(error) === 'agent/foreign-directory'
+        const isRunning =
+          isForeign &&
+          (await createClient({ ...options, json: true })
+            .state()
+            .then(Boolean, () => false))
+        if (errorCode(error) !== 'store/in-use' && !isRunning) throw error
         return repairRunningAgent(options)
       })
       const { setAside } = agentPaths(options.data, 'control.sock')

@@ -1,6 +1,8 @@
 import type { AcceptRestoredDataResult, DatabaseMismatch } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
+import { applySavedKeyOptions } from '../../background/saved-options.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { type JsonOption, printNote, printResult } from '../../terminal/output.ts'
@@ -45,8 +47,10 @@ function createAcceptRestoredCommand(): Command {
     .option('--reason <text>', 'recorded in the audit log of this machine', 'restored from a copy')
     .option('--yes', 'do not ask')
     .option(...JSON_OPTION)
-    .action(async (options: AcceptOptions) => {
+    .action(async (options: AcceptOptions, command: Command) => {
       process.umask(0o077)
+      await actAsOwner(options.data, options)
+      applySavedKeyOptions(command)
       const { acceptRestoredData } = await import('@askee/agent')
       const accepted = await acceptRestoredData({
         dataDirectory: options.data,

@@ -2,6 +2,7 @@ import { realpath } from 'node:fs/promises'
 import { AskeeError, errorCode, shellQuote, systemRandom, toFileError } from '@askee/core'
 import { tryStat } from '@askee/jobs'
 import { Command, Option } from 'commander'
+import { actAsOwner, tryToActAsOwner } from '../../background/owner.ts'
 import { printNpxHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import {
@@ -55,6 +56,7 @@ export function createKeysRestoreCommand(): Command {
       process.umask(0o077)
       const deviceKey = toDeviceKeyChoice(options, '--device-passphrase-file')
       const backup = await readBackup(file)
+      await actAsOwner(options.data, options)
       const { restoreKeyBackup, unlockWithPassphraseFile } = await import('@askee/agent')
       const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
@@ -99,6 +101,8 @@ export function createPassphraseCommand(): Command {
     .option(...JSON_OPTION)
     .action(async (options: PassphraseOptions) => {
       const { data, backup, newPassphraseFile } = options
+      // Root may do this itself, because the replaced file keeps its owner.
+      if (backup === undefined) tryToActAsOwner(data, options)
       await changeKeyPassphrase(options)
       if (options.json === true) return printJson({ changed: backup ?? data })
       printToStdout(`the passphrase of ${backup ?? data} is now the one in ${newPassphraseFile}`)

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { shellQuote, systemClock } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { normalizePathArguments } from '../../paths.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -59,6 +60,7 @@ export function createRecoveryRestoreCommand(): Command {
       process.umask(0o077)
       const deviceKey = toDeviceKeyChoice(options, '--device-passphrase-file')
       const key = await readRecoveryKey(options.keyFile, options.share)
+      await actAsOwner(options.data, { ...options, keyFile: undefined })
       const { restoreNode } = await import('@askee/agent')
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreNode({ dataDirectory: options.data, deviceKey, key, places })
@@ -122,6 +124,7 @@ export function createStandbyCommand(): Command {
       }
       normalizePathArguments(agent)
       const options = agent.opts<AgentCommandOptions>()
+      await actAsOwner(options.data, { ...options, keyFile })
       // A service manager reruns this command after a takeover, and then it only starts the agent.
       if (!existsSync(options.data) || readdirSync(options.data).length === 0) {
         const lifeline = options.lifeline === true ? process.stdin : undefined

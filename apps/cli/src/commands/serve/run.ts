@@ -8,10 +8,12 @@ import { MINUTE, SECOND } from '@askee/core/units'
 import { parseDomainName } from '@askee/discovery'
 import { readCertificate, resolveForwardedHosts } from '@askee/server'
 import type { Command } from 'commander'
+import { assertNotLockedOut, assertNotRootForOtherUser } from '../../background/owner.ts'
+import { optionName, readSavedOptions } from '../../background/saved-options.ts'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
-import { type AgentCommandOptions, runAgent } from '../agent/agent.ts'
+import { type AgentCommandOptions, addSavedOptions, runAgent } from '../agent/agent.ts'
 import { createClient } from '../client.ts'
 import { findPageAssets } from '../invitation-page/index.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
@@ -33,6 +35,8 @@ import {
   startWebsite,
 } from './website.ts'
 
+/** A server has its own values of these, and does not take them from `askee start`. */
+const NETWORK_OPTIONS = ['listen', 'announce', 'network', 'tls-cert', 'tls-key']
 const RELAY_PORT = 4001
 const SERVICE_START_TIMEOUT_MS = 5 * MINUTE
 
@@ -41,6 +45,10 @@ export async function runServe(command: Command): Promise<void> {
   const options = command.opts<ServeOptions>()
   options.domain = parseDomainName(options.domain)
   if (options.check === true) return void (await printChecks(options))
+  assertNotRootForOtherUser(options.data, 'A server needs rights that root would lose as that user.')
+  await assertNotLockedOut(options.data)
+  const saved = readSavedOptions(options.data).filter((word) => !NETWORK_OPTIONS.includes(optionName(word)))
+  const words = addSavedOptions(command, saved)
   validate(options)
   if (usesAcme(options) && options.agreeTos !== true) {
     await askForTermsOfService(options)
@@ -51,7 +59,7 @@ export async function runServe(command: Command): Promise<void> {
     return runAsService(options)
   }
   let certificateProblem: string | undefined
-  await runAgent(await toAgentOptions(options), {
+  await runAgent(await toAgentOptions(options), words, {
     domain: options.domain,
     certificateProblem: () => certificateProblem,
     async start(agent) {

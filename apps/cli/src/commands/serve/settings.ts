@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path'
 import { decodeText } from '@askee/core/text'
 import type { Command, Option } from 'commander'
 import { z } from 'zod'
+import { toOptionWords } from '../../background/saved-options.ts'
 import { usageError } from '../../exit.ts'
-import { optionPlaceholder, pathKindOfPlaceholder } from '../../paths.ts'
 import type { AgentCommandOptions } from '../agent/agent.ts'
 import { isUrl } from '../invitation-page/installers.ts'
 
@@ -87,12 +87,6 @@ function givenOptions(command: Command): Option[] {
 function toWords(option: Option, value: unknown): string[] {
   const name = option.name()
   if (NOT_STORED.includes(name)) return []
-  if (typeof value === 'boolean') return [`--${name}`]
-  const isFile = pathKindOfPlaceholder(optionPlaceholder(option.flags)) === 'file'
   // Installer files are copied instead.
-  const values = [value]
-    .flat()
-    .map(String)
-    .filter((text) => name !== 'installer' || isUrl(text))
-  return values.map((text) => `--${name}=${isFile ? resolve(text) : text}`)
+  return toOptionWords(option, name === 'installer' ? (value as string[]).filter(isUrl) : value)
 }

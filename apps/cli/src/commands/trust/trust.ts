@@ -9,6 +9,7 @@ import type {
 import { errorCode, shellQuote } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
+import { actAsOwner } from '../../background/owner.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { showsDetails, tailorTo } from '../../terminal/details.ts'
 import { makeCommandsPasteable, printNpxHint } from '../../terminal/hints.ts'
@@ -289,6 +290,8 @@ function createVerifyProofCommand(): Command {
 async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): Promise<void> {
   const { readProofClaim, createProver } = await import('@askee/proofs')
   const claim = readProofClaim(answer)
+  // The prover caches its keys in the data directory.
+  await actAsOwner(data)
   const prover = createProver(SYSTEM_COMPONENTS, join(data, 'proofs'))
   await prover.verifyZKProof(claim, answer, new AbortController().signal)
   const { node, campaign, task, deadline } = claim

@@ -1,17 +1,27 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import type { AgentInit } from '@askee/agent'
 import type { ControlClient } from '@askee/client'
 import { createControlClient } from '@askee/client'
 import { AskeeError, errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
+import { actAsOwner, tryToActAsOwner } from '../../background/owner.ts'
+import { applySavedOptions, listOptions, tryReadSavedOptions } from '../../background/saved-options.ts'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { withNpxPrefix } from '../../terminal/hints.ts'
 import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { type AgentCommandOptions, createAgentCommand } from '../agent/agent.ts'
+import {
+  addDeviceKeyOptions,
+  type DeviceKeyOptions,
+  PASSPHRASE_FILE_HELP,
+  toDeviceKeyChoice,
+} from '../agent/device-key.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { defaultDataDirectory, JSON_OPTION } from '../options.ts'
 
-interface LeaveOptions extends ClientOptions {
+interface LeaveOptions extends ClientOptions, DeviceKeyOptions {
   data: string
   erase?: boolean
   mdns: boolean
@@ -26,12 +36,13 @@ const POLL_INTERVAL_MS = 200
 const STANDBY_MINUTES = 10
 
 export function createLeaveCommand(): Command {
-  return new Command('leave')
+  return addDeviceKeyOptions(new Command('leave'))
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
     .option('--erase', 'delete its data too: keys, consents, log and blocks; withdraw its recovery fragment')
     .option('--no-mdns', 'when no agent runs, do not look for peers on the local network')
+    .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option(...JSON_OPTION)
     .action(leave)
 }
@@ -54,7 +65,7 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
     else printToStdout(`nothing to leave: no agent has been in ${directory}`)
     return
   }
-  const ended = await endConsents(options).catch((error: unknown): Ended => {
+  const ended = await endConsents(options, command).catch((error: unknown): Ended => {
     if (options.erase !== true) throw error
     // Damaged data or a missing key must not prevent erasure.
     return { consents: 0, told: 0, failure: errorText(error) }
@@ -93,8 +104,8 @@ interface Ended {
   readonly failure?: string
 }
 
-async function endConsents(options: LeaveOptions): Promise<Ended> {
-  const { client, stop } = await agentFor(options)
+async function endConsents(options: LeaveOptions, command: Command): Promise<Ended> {
+  const { client, stop } = await agentFor(options, command)
   await dismissStandby(client)
   const { consents } = await client.revokeAll('leaving')
   const firstTokens = consents.flatMap(({ tokens }) => tokens.slice(0, 1))
@@ -133,7 +144,7 @@ interface ReachedAgent {
 }
 
 /** Connects to the running agent or starts a temporary one, because only an agent can notify the requesters. */
-async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
+async function agentFor(options: LeaveOptions, command: Command): Promise<ReachedAgent> {
   const client = createClient(options)
   if (await isReachable(client)) {
     const stop = async (): Promise<void> => {
@@ -142,20 +153,46 @@ async function agentFor(options: LeaveOptions): Promise<ReachedAgent> {
     }
     return { client, stop }
   }
+  // Whatever root writes before an erasure is erased too.
+  if (options.erase === true) tryToActAsOwner(options.data, options)
+  else await actAsOwner(options.data, options)
   const { agentPaths, DEFAULT_AGENT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
   const { unsure } = agentPaths(options.data)
   const wait = startStandbyTimeout(unsure, waitingForLeaseError(options.data).message, printNote)
   try {
-    const init = {
-      ...DEFAULT_AGENT_INIT,
-      dataDirectory: options.data,
-      localDiscovery: options.mdns ? ('mdns' as const) : ('off' as const),
-      logLevel: 'silent' as const,
-    }
+    const init = { ...DEFAULT_AGENT_INIT, ...configureTemporaryAgent(options.data, command) }
     const agent = await startAgent(init, {}, wait.signal)
     return { client: createControlClient(agent.socket), stop: agent.stop }
   } finally {
     wait.end()
+  }
+}
+
+/** The temporary agent keeps to the saved options. If they are damaged, it neither listens nor uses mDNS. */
+function configureTemporaryAgent(
+  data: string,
+  leave: Command,
+): Partial<AgentInit> & Pick<AgentInit, 'dataDirectory'> {
+  const saved = tryReadSavedOptions(data)
+  const agent = createAgentCommand()
+  agent.parseOptions([...listOptions(leave, 'cli').filter((word) => word !== '--erase'), `--data=${data}`])
+  applySavedOptions(agent, saved ?? ['--no-mdns'])
+  const options = agent.opts<AgentCommandOptions>()
+  const { network, bootstrap = [], stun, maxConnections, executor } = options
+  // It needs no certificate, which may be gone by now.
+  const listen = saved === undefined ? [] : options.listen?.filter((one) => !/\/(tls\/ws|wss)$/.test(one))
+  return {
+    network,
+    bootstrap,
+    stun,
+    maxConnections,
+    executor,
+    ...(listen && { listen }),
+    dataDirectory: data,
+    localDiscovery: options.mdns ? 'mdns' : 'off',
+    storageBytes: Math.round(options.storageGb * 1e9),
+    deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
+    logLevel: 'silent',
   }
 }
 

@@ -1,0 +1,158 @@
+/** Keeps root from leaving files in a user's data directory that the user cannot open. */
+import {
+  accessSync,
+  closeSync,
+  constants,
+  existsSync,
+  lstatSync,
+  openSync,
+  readdirSync,
+  realpathSync,
+  statSync,
+} from 'node:fs'
+import { userInfo } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { AskeeError, orUndefined, shellQuote } from '@askee/core'
+import { printNote } from '../terminal/output.ts'
+
+/** The folders whose entries are checked too. The others may hold very many. */
+const SMALL_FOLDERS = ['keys', 'keys/secrets', 'remembered', 'server']
+/** An agent works even if it cannot open these. */
+const INESSENTIAL = /^(?:alone|lock-host|repair-\w+|set-aside|updates|agent\.log.*|agent-process\.json)$/
+
+interface Owner {
+  readonly uid: number
+  readonly gid: number
+  /** False if root may be meant to own the data, as in a container whose new volume belongs to the host's user. */
+  readonly isCertain: boolean
+}
+
+/**
+ * Prepares a command that writes into a data directory. If root runs it on another user's data, this process becomes that
+ * user for good.
+ * @param options the command's options; the owner must be able to read the files that they name
+ * @throws AskeeError `agent/foreign-directory` if root cannot act as the owner, or has locked the owner out before
+ */
+export async function actAsOwner(data: string, options: object = {}): Promise<void> {
+  const obstacle = tryToActAsOwner(data, options)
+  if (obstacle !== undefined)
+    assertNotRootForOtherUser(data, `Root cannot act as that user, because ${obstacle}.`)
+  await assertNotLockedOut(data)
+}
+
+/** Like {@link actAsOwner}, for a command that root may also run as itself. Returns why root has remained root. */
+export function tryToActAsOwner(data: string, options: object = {}): string | undefined {
+  const owner = findOtherOwner(data)
+  if (owner === undefined) return undefined
+  const files = Object.entries(options).flatMap(([key, value]) =>
+    /File$|^tls/.test(key) ? [`${value}`] : [],
+  )
+  const needed = [nearestExisting(data), process.execPath, process.argv[1] ?? '', ...files].filter(existsSync)
+  const user = orUndefined(() => withEffectiveUser(owner.uid, () => userInfo()))
+  const gid = user?.gid ?? owner.gid
+  const groups = process.getgroups?.() ?? []
+  try {
+    if (user === undefined) process.setgroups?.([gid])
+    // Node's types lack this function.
+    else
+      (process as unknown as { initgroups(user: string, gid: number): void }).initgroups(user.username, gid)
+    const closed = withEffectiveUser(owner.uid, () => needed.find((path) => !canOpen(path)))
+    if (closed !== undefined) {
+      process.setgroups?.(groups)
+      return `that user cannot read ${closed}`
+    }
+  } catch {
+    orUndefined(() => process.setgroups?.(groups))
+    return 'this system does not let it change its user'
+  }
+  process.setgid?.(gid)
+  process.setuid?.(owner.uid)
+  if (user !== undefined)
+    Object.assign(process.env, { HOME: user.homedir, USER: user.username, LOGNAME: user.username })
+  printNote(`Acting as the user ${user?.username ?? owner.uid}, the owner of ${data}`)
+  return undefined
+}
+
+/** @throws AskeeError `agent/foreign-directory` if this process is root's, and the data is another user's */
+export function assertNotRootForOtherUser(data: string, reason: string): void {
+  const owner = findOtherOwner(data)
+  if (owner?.isCertain !== true) return
+  const text = `${data} belongs to another user, who could not open files that root writes. ${reason}\nNothing was changed. Run the command as that user, with: sudo -u '#${owner.uid}'`
+  throw new AskeeError('agent/foreign-directory', text, { path: data })
+}
+
+/** For root, returns the other user to whom the data belongs, or will belong. */
+export function findOtherOwner(data: string): Owner | undefined {
+  if (process.geteuid?.() !== 0) return undefined
+  // The keys decide, because root's own data may be in a volume of another user.
+  const keys = orUndefined(() => lstatSync(join(data, 'keys')))
+  const folder = orUndefined(() => statSync(nearestExisting(data)))
+  const { uid = 0, gid = 0 } = keys ?? folder ?? {}
+  if (uid === 0) return undefined
+  const isCertain = keys !== undefined || process.env.SUDO_UID === String(uid)
+  // A new directory in a folder that others can read, such as a checkout in CI, is root's own.
+  const isPrivate = ((folder?.mode ?? 0) & 0o007) === 0
+  return isCertain || isPrivate || existsSync(data) ? { uid, gid, isCertain } : undefined
+}
+
+/** @throws AskeeError `agent/foreign-directory`, with the remedy, if root has left files that this user cannot open */
+export async function assertNotLockedOut(data: string): Promise<void> {
+  if ((process.geteuid?.() ?? 0) === 0) return
+  const refuse = (problem: string): AskeeError => {
+    const user = orUndefined(() => userInfo().username) ?? String(process.geteuid?.())
+    const remedy = `sudo chown -R ${shellQuote(user)} ${shellQuote(realpathSync(data))}`
+    return new AskeeError('agent/foreign-directory', `${problem} ${remedy}`, { path: data })
+  }
+  if (isClosedByRoot(data) && (statSync(data).mode & 0o40777) === 0o40700)
+    throw refuse(
+      `${data} belongs to another user, root. Use a data directory of your own.\nIf Askee created this one under sudo, stop that agent and take it over:`,
+    )
+  const closed = ['', ...SMALL_FOLDERS]
+    .flatMap(
+      (folder) => orUndefined(() => readdirSync(join(data, folder)).map((name) => join(folder, name))) ?? [],
+    )
+    .filter((path) => !INESSENTIAL.test(path) && isClosedByRoot(join(data, path)))
+  if (closed.length === 0) return
+  const { isAgentFile } = await import('@askee/agent')
+  const [first, ...others] = closed.filter((path) => isAgentFile(path.split('/')[0] ?? ''))
+  if (first === undefined) return
+  const files = others.length === 0 ? `${first} belongs` : `${first} and ${others.length} more belong`
+  throw refuse(
+    `In ${data}, ${files} to root, probably because Askee was run with sudo.\nStop any agent that root runs there, and take the files back:`,
+  )
+}
+
+function isClosedByRoot(path: string): boolean {
+  if (orUndefined(() => statSync(path).uid) !== 0) return false
+  // The agent replaces small files instead of changing them.
+  const isChanged = statSync(path).isDirectory() || /(?:\.db(?:-\w+)?|lock|\.sock)$/.test(path)
+  try {
+    accessSync(path, constants.R_OK | (isChanged ? constants.W_OK : 0))
+    return false
+  } catch {
+    return true
+  }
+}
+
+function withEffectiveUser<T>(uid: number, action: () => T): T {
+  process.seteuid?.(uid)
+  try {
+    return action()
+  } finally {
+    process.seteuid?.(0)
+  }
+}
+
+/** Unlike `access`, this uses the effective user. */
+function canOpen(path: string): boolean {
+  const descriptor = orUndefined(() => openSync(path, constants.O_RDONLY | constants.O_NONBLOCK))
+  if (descriptor !== undefined) closeSync(descriptor)
+  return descriptor !== undefined
+}
+
+function nearestExisting(path: string): string {
+  const absolute = resolve(path)
+  return existsSync(absolute) || dirname(absolute) === absolute
+    ? absolute
+    : nearestExisting(dirname(absolute))
+}

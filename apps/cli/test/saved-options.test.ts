@@ -1,0 +1,61 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { warnOfLogout } from '../src/background/process.ts'
+import {
+  applySavedOptions,
+  listOptions,
+  readSavedOptions,
+  saveOptions,
+} from '../src/background/saved-options.ts'
+import { createAgentCommand } from '../src/commands/agent/agent.ts'
+import { printNote } from '../src/terminal/output.ts'
+
+vi.mock('../src/terminal/output.ts')
+
+function parse(line: string) {
+  const command = createAgentCommand()
+  command.parseOptions(line.split(' '))
+  return command
+}
+
+it('OPS-9 saves paths as absolute ones, and no option that applies to one start', () => {
+  const typed = parse(
+    '--tls-key a.pem --pkcs11-module libp11.so --fleet-code-file c --data d --json --no-mdns',
+  )
+  expect(new Set(listOptions(typed, 'cli'))).toEqual(
+    new Set([`--tls-key=${resolve('a.pem')}`, '--pkcs11-module=libp11.so', '--no-mdns']),
+  )
+})
+
+it('OPS-9 a typed option replaces all saved values of that option, and no others', () => {
+  const command = parse('--listen /ip4/127.0.0.1/tcp/1')
+  applySavedOptions(command, ['--listen=/ip4/0.0.0.0/tcp/2', '--storage-gb=0.5', '--no-mdns'])
+  expect(command.opts()).toMatchObject({ listen: ['/ip4/127.0.0.1/tcp/1'], storageGb: 0.5, mdns: false })
+})
+
+it.each(['--newer-limit=1', '--slots=0', '--data=/other'])('OPS-9 refuses the saved option %s', (word) => {
+  expect(() => applySavedOptions(parse('--json'), [word])).toThrow('askee start --reset')
+})
+
+it('OPS-9 damaged options come from their second copy, and never give way to the defaults', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'askee-options-'))
+  onTestFinished(() => rmSync(data, { recursive: true }))
+  const file = join(data, 'agent-options.json')
+  await saveOptions(data, ['--storage-gb=1'])
+  writeFileSync(file, readFileSync(file, 'utf8').replace('gb=1', 'gb=9'))
+  expect(readSavedOptions(data)).toEqual(['--storage-gb=1'])
+  rmSync(file)
+  expect(readSavedOptions(data)).toEqual(['--storage-gb=1'])
+  writeFileSync(`${file}.copy`, '')
+  expect(() => readSavedOptions(data)).toThrow('is damaged')
+})
+
+it('OPS-9 points to the app only on Windows over ssh', () => {
+  warnOfLogout('linux', { SSH_CONNECTION: 'x' })
+  warnOfLogout('win32', {})
+  expect(printNote).not.toHaveBeenCalled()
+  warnOfLogout('win32', { SSH_CONNECTION: 'x' })
+  expect(printNote).toHaveBeenCalledWith(expect.stringContaining('Askee app'))
+})
