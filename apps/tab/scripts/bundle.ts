@@ -18,7 +18,7 @@ const NODE_MODULES: Readonly<Record<string, string>> = {
 const RUNTIME = inTab('compat/runtime.ts')
 /** Libraries of features that a tab turns off, and what libraries load only in Node. */
 const OMITTED =
-  /^(@libp2p\/(autonat|mdns|upnp-nat)|@multiformats\/dns|@napi-rs\/keyring|better-sqlite3-multiple-ciphers|o1js|fs)$/
+  /^(@libp2p\/(autonat|upnp-nat)|@multiformats\/dns|@napi-rs\/keyring|better-sqlite3-multiple-ciphers|o1js|fs)$/
 
 /** Returns a module with the exports of a Node module. Those that have no browser version throw when they are called. */
 async function generateNodeModule(name: string): Promise<string> {

@@ -14,12 +14,15 @@ export function getAddressScope(address: string): AddressScope {
 
 /**
  * Sorts addresses from most to least widely reachable. Public secure WebSocket addresses come first, because they pass
- * firewalls. Of two equally reachable addresses, the shorter one comes first.
+ * firewalls. Private hosts keep their order, because the mesh has ranked its interfaces. Otherwise the shorter address comes first.
  */
 export function sortByAddressScope(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>
     isPublicWssAddress(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))
-  return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
+  const hosts = addresses.map(getHost)
+  const place = (address: string): number =>
+    getAddressScope(address) === 'network' ? hosts.indexOf(getHost(address)) : 0
+  return addresses.toSorted((a, b) => rank(a) - rank(b) || place(a) - place(b) || a.length - b.length)
 }
 
 /** Returns the ID of the relay that an address leads through, or undefined for a direct address. */

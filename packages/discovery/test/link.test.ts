@@ -1,7 +1,7 @@
 import { digestOf, digestToBytes, utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { getAddressScope, sortByAddressScope } from '../src/addresses.ts'
+import { getAddressScope, sortByAddressScope, sortForCode, sortForLink } from '../src/addresses.ts'
 import { buildFullLink, buildShortLink, parseInvitationLink } from '../src/link.ts'
 import { captureError } from './support.ts'
 
@@ -103,6 +103,11 @@ describe('invitation links', () => {
       }),
       { seed: 4, numRuns: 1000 },
     )
+  })
+
+  it("DIS-4 keeps the mesh's order of private addresses, although a later one is shorter", () => {
+    const all = ['192.168.178.20', '10.8.0.2', '172.17.0.1'].map((ip) => `/ip4/${ip}/tcp/1/p2p/${ID}`)
+    expect([sortForCode(all), sortForLink(all)]).toEqual([all, all])
   })
 
   it('DIS-4 prefers the most widely reachable address', () => {

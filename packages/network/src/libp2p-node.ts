@@ -11,7 +11,13 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { createRelayServer, createTransports, createUpnpService, fastNoiseEncrypter } from '#platform'
+import {
+  createRelayServer,
+  createTransports,
+  createUpnpService,
+  fastNoiseEncrypter,
+  multicastDiscovery,
+} from '#platform'
 import { createInboundGate, createOverloadDetector } from './connections/inbound-gate.ts'
 import { resolveConnectionLimit } from './connections/limit.ts'
 import {
@@ -34,7 +40,6 @@ import type { MulticastSchedule } from './multicast-schedule.ts'
 import { abandonSilentAddresses } from './patches/address-timeout.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
-import { multicastDiscovery } from './patches/mdns.ts'
 import { type AddressFilter, splitByAudience, withSharedReservations } from './patches/private-addresses.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
 import { withSafeAbort } from './patches/yamux.ts'

@@ -13,7 +13,7 @@ const SEARCH_INTERVAL_MS = 5 * SECOND
 export class MulticastSchedule {
   readonly #timers: Timers
   readonly #clock: Clock
-  #query: (() => void) | undefined
+  #query: ((isSearch: boolean) => void) | undefined
   #cancel: () => void = () => {}
   #queriedAt = Number.NEGATIVE_INFINITY
 
@@ -23,7 +23,7 @@ export class MulticastSchedule {
   }
 
   /** Schedules the queries that follow the first one. */
-  start(query: () => void): void {
+  start(query: (isSearch: boolean) => void): void {
     this.#query = query
     this.restart()
   }
@@ -39,18 +39,18 @@ export class MulticastSchedule {
   }
 
   queryNow(): void {
-    if (this.#clock.monotonic() - this.#queriedAt >= SEARCH_INTERVAL_MS) this.#send()
+    if (this.#clock.monotonic() - this.#queriedAt >= SEARCH_INTERVAL_MS) this.#send(true)
   }
 
-  #send(): void {
+  #send(isSearch: boolean): void {
     this.#queriedAt = this.#clock.monotonic()
-    this.#query?.()
+    this.#query?.(isSearch)
   }
 
   #schedule(interval: Milliseconds): void {
     this.#cancel()
     this.#cancel = this.#timers.after(interval, () => {
-      this.#send()
+      this.#send(false)
       this.#schedule(Math.min(2 * interval, MAX_MDNS_QUERY_INTERVAL_MS))
     })
   }

@@ -338,9 +338,11 @@ export class PeerManager {
   }
 }
 
+/** The scope id reveals an adapter that was replugged, and has therefore left its multicast group. */
 function interfaceAddresses(): string {
   return Object.values(networkInterfaces())
-    .flatMap((list) => (list ?? []).filter((entry) => !entry.internal).map((entry) => entry.address))
+    .flatMap((list) => (list ?? []).filter((entry) => !entry.internal))
+    .map(({ address, scopeid }) => `${address}%${scopeid}`)
     .sort()
     .join()
 }

@@ -3,7 +3,15 @@ import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { Connection, PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, testRelay } from '#platform'
+import {
+  isBehindVpn,
+  ListeningPorts,
+  PeerStoreFile,
+  relayStatsOf,
+  sortByInterface,
+  startStunServer,
+  testRelay,
+} from '#platform'
 import { BlockFetcher } from './blocks/fetching.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
@@ -368,9 +376,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         // libp2p withholds a public address until distant peers confirm it, but an invitation on a campus needs it.
         const unconfirmed = listening
           .addresses()
-          .filter(isPublicIPv4Listener)
+          .filter((at) => isPublicIPv4Listener(at) && !isBehindVpn(at))
           .map((at) => `${at}/p2p/${identity.id}`)
-        return [...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])]
+        return sortByInterface([...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])])
       },
       neighbors() {
         multicast.queryNow()
@@ -390,7 +398,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           )
         const stored = (await node.peerStore.get(id).catch(() => undefined))?.addresses ?? []
         const addresses = dialed.length > 0 ? dialed : stored.map(({ multiaddr }) => multiaddr)
-        return addresses.map(String).map((at) => (at.endsWith(peer) ? at : `${at}/p2p/${peer}`))
+        return sortByInterface(addresses.map(String)).map((at) =>
+          at.endsWith(peer) ? at : `${at}/p2p/${peer}`,
+        )
       },
       requests,
       blocks,

@@ -7,16 +7,21 @@ import ssdp from '@achingbrain/ssdp'
 import { silentLogger, systemRandom } from '@askee/core'
 import { chooseCaseCount, VirtualTime } from '@askee/core/testing'
 import type { Startable } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import fc from 'fast-check'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { expectToSurvive, mutationsOf, watchForCrashes } from '../../core/test/hostile-input.ts'
-import { MDNS_SERVICE } from '../src/defaults.ts'
-import { multicastDiscovery } from '../src/patches/mdns.ts'
+import { multicastDiscovery } from '../src/mdns.ts'
 import { createUpnpService, isOnLocalNetwork } from '../src/patches/ssdp.ts'
-import { quietLogger } from '../src/quiet-logger.ts'
 import { probeStunServer, startStunServer, stunBindingResponse } from '../src/reach/stun.ts'
+import { describeInterfaces } from './interface-table.ts'
 import { randomNodeId } from './nodes.ts'
+
+vi.mock('node:os', async (original) => ({
+  ...(await original<object>()),
+  networkInterfaces: () => describeInterfaces({ lo: '127.0.0.1/8' }),
+}))
 
 const HOST = '127.0.0.1'
 const CASES = chooseCaseCount(500, 20_000)
@@ -93,34 +98,28 @@ it('NET-5 mDNS still answers after any datagram', async () => {
   await once(reserved.bind(0, HOST), 'listening')
   const { port } = reserved.address()
   await once(reserved.close(), 'close')
-  const address = '/ip4/127.0.0.1/tcp/4001'
-  const components = {
-    peerId,
-    logger: quietLogger(),
-    addressManager: { getAddresses: () => [multiaddr(`${address}/p2p/${peerId}`)] },
-    transportManager: { getAddrs: () => [multiaddr(address)] },
-  }
+  const address = multiaddr(`/ip4/${HOST}/tcp/4001/p2p/${peerId}`)
   const create = multicastDiscovery({ clock, onMulticast: () => {} }, port)
-  const discovery = create(components as never) as unknown as Startable
-  // With loopback as its multicast group, the node receives its own queries and responses.
-  Object.assign(discovery, { ip: HOST })
+  const discovery = create({
+    peerId: peerIdFromString(peerId),
+    addressManager: { getAddresses: () => [address] },
+    transportManager: { getAddrs: () => [] },
+  }) as unknown as Startable
   const socket = await captureSocket(async () => discovery.start())
   onTestFinished(() => discovery.stop())
+  // The node receives its own query and response.
   const samples: Buffer[] = []
   for await (const [bytes] of on(socket, 'message')) if (samples.push(bytes) === 2) break
   const [query, response] = samples as [Buffer, Buffer]
   expect(String(response)).toContain(peerId)
-  // The name of the responder, whose own responses are ignored.
-  const foreign = Buffer.from(response)
-  foreign.fill('x', ...[0, 63].map((at) => at + foreign.indexOf(63, 12 + MDNS_SERVICE.length) + 1))
-  const { mdns } = discovery as unknown as { mdns: EventEmitter }
+  const foreign = Buffer.from(response.toString('latin1').replaceAll(peerId, randomNodeId()), 'latin1')
 
   await expectToSurvive(mutationsOf(query, response, foreign), CASES, async (bytes) => {
     await clock.advance(10_000)
     client.send(bytes, port, HOST)
     client.send(query, port, HOST)
-    const [{ answers }] = await once(mdns, 'response')
-    if (!String(answers.at(-1)?.data).includes(peerId)) await once(mdns, 'response')
+    for await (const [answer, from] of on(socket, 'message'))
+      if (from.port === port && response.equals(answer)) return
   })
 })
 

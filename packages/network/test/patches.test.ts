@@ -27,7 +27,6 @@ const PATCHES: Record<string, Record<string, string>> = {
   'gossip-crowds.ts': { [GOSSIP]: 'topics backoff heartbeat selectPeersToForward createOutboundStream' },
   'gossip-interop.ts': { [GOSSIP]: 'gossipTracer seenCache sendRpc' },
   'gossip-streams.ts': { [GOSSIP]: 'protocols streamsOutbound onPeerConnected' },
-  'mdns.ts': { '@libp2p/mdns@12.0.34': '_onMdnsQuery peerName mdns' },
   'noise.ts': { '@chainsafe/libp2p-noise@17.0.0': 'crypto decoder lengthDecoder' },
   'private-addresses.ts': {
     [DHT]: 'rpc handleMessage',

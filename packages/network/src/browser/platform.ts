@@ -24,6 +24,8 @@ export const createStunSelector: Platform['createStunSelector'] = () => ({
   check: async () => 'none',
 })
 export const relayStatsOf: Platform['relayStatsOf'] = () => undefined
+export const sortByInterface: Platform['sortByInterface'] = (addresses) => [...addresses]
+export const isBehindVpn: Platform['isBehindVpn'] = () => false
 
 function unavailable(): never {
   throw new AskeeError('mesh/internal', 'a browser has no sockets and no files')
@@ -31,6 +33,7 @@ function unavailable(): never {
 
 export const createRelayServer: Platform['createRelayServer'] = unavailable
 export const createUpnpService: Platform['createUpnpService'] = unavailable
+export const multicastDiscovery: Platform['multicastDiscovery'] = unavailable
 export const startStunServer: Platform['startStunServer'] = unavailable
 export const testRelay: Platform['testRelay'] = unavailable
 export const httpGet: Platform['httpGet'] = unavailable
