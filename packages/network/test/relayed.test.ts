@@ -1,4 +1,4 @@
-import { silentLogger, systemClock, systemRandom } from '@askee/core'
+import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { chooseCaseCount, eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import type { Stream } from '@libp2p/interface'
@@ -75,7 +75,8 @@ describe('relayed connections', () => {
     skip,
   }) => {
     // Private candidates are neither sent nor accepted, and nobody answers STUN: the attempt cannot succeed.
-    const transport = () => webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
+    const transport = () =>
+      webRTCTransport(() => [], new WebRTCTrafficCounter(), { logger: silentLogger, timers: systemTimers })
     const [one, other] = [await transport(), await transport()]
     if (one === undefined) skip('no WebRTC on this system')
     const [relay, dialer, dialed] = [await started(RELAY), await started({}, one), await started({}, other)]
@@ -125,7 +126,10 @@ describe('relayed connections', () => {
   })
 
   it('NET-5 a node still answers after any WebRTC offer', async () => {
-    const transport = await webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
+    const transport = await webRTCTransport(() => [], new WebRTCTrafficCounter(), {
+      logger: silentLogger,
+      timers: systemTimers,
+    })
     const [dialed, dialer] = [await started({ listen: RELAY.listen }, transport), await started()]
     const connection = await dialer.dial(addressOf(dialed))
     // The offer has no candidate, so nothing is sent to any address.
@@ -154,7 +158,7 @@ a=ice-ufrag:abcd\na=ice-pwd:${'a'.repeat(22)}\na=fingerprint:sha-256 ${'AA:'.rep
 
   it('NET-8 a dial that the relay refuses leaves no WebRTC connection open', async ({ skip }) => {
     const traffic = new WebRTCTrafficCounter()
-    const transport = await webRTCTransport(() => [], traffic, silentLogger)
+    const transport = await webRTCTransport(() => [], traffic, { logger: silentLogger, timers: systemTimers })
     if (transport === undefined) skip('no WebRTC on this system')
     const [relay, dialer, absent] = [await started(RELAY), await started({}, transport), await started()]
     await expect(dialer.dial(over(relay, absent, '/webrtc'))).rejects.toThrow()

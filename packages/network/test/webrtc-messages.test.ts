@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { silentLogger } from '@askee/core'
+import { silentLogger, systemTimers } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import type { Stream } from '@libp2p/interface'
 import fc from 'fast-check'
@@ -33,7 +33,10 @@ it('NET-8 a WebRTC stream sends a request as one message', () => {
 
 /** Connects a peer connection of the transport to a bare one on loopback. */
 async function connectPair(): Promise<{ victim: PeerConnection; attacker: PeerConnection }> {
-  const create = await webRTCTransport(() => [], new WebRTCTrafficCounter(), silentLogger)
+  const create = await webRTCTransport(() => [], new WebRTCTrafficCounter(), {
+    logger: silentLogger,
+    timers: systemTimers,
+  })
   const transport = create?.({ logger: quietLogger(), upgrader: {} } as never) as unknown as {
     init: { rtcConfiguration(): Promise<{ peerConnection: PeerConnection }> }
   }

@@ -23,14 +23,14 @@ export interface HolePunching {
 
 /** Creates the WebRTC transport together with its STUN servers. */
 export async function createHolePunching(components: Components, isEnabled: boolean): Promise<HolePunching> {
-  const { namedServers, ownAddresses, logger } = components
+  const { namedServers, ownAddresses } = components
   let circuits: Multiaddr[] = []
   const stun = createStunSelector(components, () => [
     ...namedServers(),
     ...getStunServers([...circuits, ...ownAddresses()]),
   ])
   const traffic = new WebRTCTrafficCounter(components.clock)
-  const transport = isEnabled ? await webRTCTransport(() => stun.select(), traffic, logger) : undefined
+  const transport = isEnabled ? await webRTCTransport(() => stun.select(), traffic, components) : undefined
   return {
     transport,
     traffic,

@@ -1,11 +1,13 @@
-import { errorText, type Logger } from '@askee/core'
+import { errorText } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { DataChannel, DataChannelInitConfig, DescriptionType } from 'node-datachannel'
+import type { MeshParts } from '../parts.ts'
 import { withoutFailedWebRTCConnections } from '../patches/components.ts'
 import { ignoreTextMessages } from '../patches/webrtc-messages.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
 import { MAX_WEBRTC_CONNECTIONS, WEBRTC_BACKLOG_BYTES } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
+import { SctpAckPolicy } from './sctp-acks.ts'
 
 /**
  * Creates the WebRTC transport for direct connections between nodes behind NAT, signaled over a relay. JavaScript
@@ -17,13 +19,14 @@ import type { WebRTCTrafficCounter } from './direct-traffic.ts'
 export async function webRTCTransport(
   stunServers: () => Promise<readonly string[]> | readonly string[],
   traffic: WebRTCTrafficCounter,
-  logger: Logger,
+  { logger, timers }: MeshParts<'logger' | 'timers'>,
 ) {
   const loaded = await Promise.all([import('@libp2p/webrtc'), import('node-datachannel')]).catch((error) => {
     logger.warn({ error: errorText(error) }, 'no WebRTC on this system: peers behind routers need a relay')
   })
   if (loaded === undefined) return undefined
-  const [{ webRTC }, { PeerConnection }] = loaded
+  const [{ webRTC }, { PeerConnection, setSctpSettings }] = loaded
+  const acks = new SctpAckPolicy(timers, setSctpSettings)
 
   /** Filters private addresses out of sent and received ICE candidates, because ICE bypasses the connection gater. */
   class PublicPeerConnection extends PeerConnection {
@@ -34,7 +37,22 @@ export async function webRTCTransport(
 
     override close(): void {
       traffic.end(this)
+      acks.endHandshake(this)
       super.close()
+    }
+
+    override onIceStateChange(listener: (state: string) => void): void {
+      super.onIceStateChange((state) => {
+        if (state === 'connected' && this.state() === 'connecting') acks.beginHandshake(this)
+        listener(state)
+      })
+    }
+
+    override onStateChange(listener: (state: string) => void): void {
+      super.onStateChange((state) => {
+        if (state !== 'connecting') acks.endHandshake(this)
+        listener(state)
+      })
     }
 
     override createDataChannel(label: string, config?: DataChannelInitConfig): DataChannel {
