@@ -1,7 +1,7 @@
 import type { CampaignSummaryView } from '@askee/client'
 import { formatUndecidedReasons } from '@askee/jobs'
 import { describe, expect, it } from 'vitest'
-import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/jobs/waiting.ts'
+import { createProgressFormatter } from '../src/commands/jobs/waiting.ts'
 import { formatCount } from '../src/terminal/count.ts'
 
 const NOBODY = {
@@ -14,70 +14,8 @@ const NOBODY = {
   disreputable: 0,
   unattested: 0,
 }
-const any = { f: 1, engines: 'any', assurance: 'strict', purpose: 'folding' } as const
-const diverse = { ...any, engines: 'diverse' } as const
 
 describe('messages while waiting for a campaign', () => {
-  it('CLI-1 stop asking for more volunteers once there are enough to decide a task', () => {
-    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 3, engines: { v8: 3 } })).toBeNull()
-    expect(
-      describeMissingVolunteers({ ...any, f: 0 }, { ...NOBODY, ready: 1, engines: { v8: 1 } }),
-    ).toBeNull()
-    expect(describeMissingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
-    expect(describeMissingVolunteers({ ...any, assurance: 'checked' }, { ...NOBODY, ready: 1 })).toBeNull()
-    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 2 })).toMatch(/run with fewer replicas\.$/)
-    expect(
-      describeMissingVolunteers(diverse, { ...NOBODY, ready: 3, engines: { v8: 2, wasmtime: 1 } }),
-    ).toBeNull()
-  })
-
-  it.each([
-    ['anyone', /invite create --purpose folding$/],
-    ['invited', /invite create --private --purpose folding$/],
-    ['approved', /askee volunteers approve NODE$/],
-    ['fleet', /your fleet.*askee volunteers approve NODE$/],
-  ] as const)('CLI-1 suggest how to get volunteers that the mode %s admits', (mode, advice) => {
-    expect(describeMissingVolunteers(any, NOBODY, mode)).toMatch(advice)
-  })
-
-  it.each([
-    [
-      any,
-      NOBODY,
-      /^0 volunteers so far; it needs 3 \(2 equal results decide\)\. .*offline, paused or in use.*purpose "folding".*askee why/,
-    ],
-    [
-      any,
-      { ...NOBODY, ready: 1, engines: { v8: 1 }, gone: 2 },
-      /^1 volunteer so far \(v8 1\), 2 gone; it needs 3 /,
-    ],
-    [{ ...diverse, f: 0 }, NOBODY, /^0 volunteers so far; it needs 2 with two different engines\. /],
-    [
-      { ...diverse, f: 0 },
-      { ...NOBODY, ready: 1, engines: { wasmtime: 1 } },
-      /^1 volunteer so far \(wasmtime 1\); it needs 2, one of them with an engine other than wasmtime\. /,
-    ],
-    [
-      diverse,
-      { ...NOBODY, ready: 5, engines: { v8: 5 } },
-      /^5 volunteers so far \(v8 5\); it needs 6 \(2 equal results decide\), one of them with an engine other than v8\. /,
-    ],
-    [any, { ...NOBODY, cramped: 2 }, /^0 volunteers so far, 2 whose consent allows too little disk for it; /],
-    [
-      any,
-      { ...NOBODY, unattested: 2, disreputable: 1 },
-      /^0 volunteers so far, 1 below --min-reputation, 2 that --attested leaves out .*; it needs 3 .*\. Tasks wait/,
-    ],
-    [any, { ...NOBODY, ending: 1 }, /1 whose consent ends within a minute/],
-    [
-      any,
-      { ...NOBODY, gone: 1, paused: 1 },
-      /^0 volunteers so far, 1 paused by [^,]*; .*consent covers the work/,
-    ],
-  ])('CLI-1 count available and missing volunteers (%#)', (campaign, volunteers, text) => {
-    expect(describeMissingVolunteers(campaign, volunteers)).toMatch(text)
-  })
-
   it('CLI-1 list each reason for undecided tasks once, with the affected tasks', () => {
     const because = (reason: string | null) => (index: number) => ({ index, reason })
     const tasks = [

@@ -42,6 +42,14 @@ describe('askee why and askee pause', () => {
     expect(line).toMatch(/^ {2}for "Lab\\u\{1b\}\[2J": "x\\u\{a\}y", since /)
   })
 
+  it('GOV-10 askee why names the cause of failed tasks, and prints its message as text', () => {
+    const error = { code: 'gpu/melted', message: 'a\u001bb' }
+    const reason = { ...none, code: 'task/unknown', source: 'work', since: 0, action: 'wait', error } as const
+    const [, cause, detail] = formatWorkState({ ...state, reasons: [{ ...reason, project: 'Lab' }] })
+    expect(cause).toMatch(/^"Lab": A task or an offer failed/)
+    expect(detail).toMatch(/: gpu\/melted: a\\u\{1b\}b$/)
+  })
+
   it('GOV-9 askee why does not count a downloading task as running', () => {
     const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
     const running = [1, null, null].map((ends) => ({ ...task, name: null, purpose: 'x', ends }))

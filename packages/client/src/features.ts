@@ -34,6 +34,8 @@ export const AGENT_FEATURES = [
   'history',
   /** `GET /v1/campaigns/:id/waits`. */
   'waits',
+  /** `problems` in campaigns and their waits, `GET /v1/runs/:id/notices` and `POST /v1/sandbox/check`. */
+  'problems',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

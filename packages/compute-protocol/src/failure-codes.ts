@@ -23,3 +23,34 @@ export function classifyFailure(code: string): FailureCause | undefined {
 export function isVolunteerLimitCode(code: string): boolean {
   return [VOLUNTEER_TIME_LIMIT_CODE, VOLUNTEER_MEMORY_LIMIT_CODE, BROWSER_LIMIT_CODE].includes(code)
 }
+
+const ROUTINE_CODES = [
+  'consent/suspended',
+  'consent/revoked',
+  'consent/expired',
+  'consent/not-admitted',
+  'compute/busy',
+  'compute/duplicate',
+  'compute/queued',
+  'compute/overdue',
+  'compute/dropped',
+  'compute/interrupted',
+  'compute/stopped',
+  'compute/deadline',
+  'compute/finished',
+  'compute/unknown-campaign',
+  'compute/quarantined',
+  'mesh/rate-limited',
+  'mesh/paused',
+  'mesh/stopped',
+  'mesh/unreachable',
+  'mesh/unsupported-protocol',
+]
+
+/**
+ * Whether a lease or an offer that ends with this code needs no explanation of its own: it is part of scheduling, or follows from
+ * a pause, an absence or a standing, which both sides show already. Every other code is shown to both sides (GOV-10).
+ */
+export function isRoutineCode(code: string): boolean {
+  return ROUTINE_CODES.includes(code) || code.startsWith('admission/')
+}

@@ -42,6 +42,8 @@ export const PROTOCOL_FEATURES = [
   'admission',
   /** The requester waits for the uploads of a paused worker, and volunteers may fetch a program from each other. */
   'resumable-transfers',
+  /** A worker reports a full disk as `blocks/disk-full` instead of `blocks/full`, which also stands for its storage limit. */
+  'disk-full',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

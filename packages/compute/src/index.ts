@@ -12,6 +12,7 @@ export {
   verifyCommitment,
   verifyReceipts,
 } from '@askee/compute-protocol/documents'
+export { isRoutineCode } from '@askee/compute-protocol/failure-codes'
 export {
   MAX_CAMPAIGN_DURATION,
   MAX_DURATION_BY_KIND,
@@ -38,7 +39,7 @@ export { createRequester } from '@askee/requester/requester'
 export { storeImage } from '@askee/requester/shared-image'
 export * from '@askee/requester/trust-wiring'
 export type * from '@askee/worker/api'
-export type { WorkerComponents } from '@askee/worker/components'
+export type { WorkerComponents, WorkerJob } from '@askee/worker/components'
 export type { WorkerInit } from '@askee/worker/init'
 export { calculateSlotLimits } from '@askee/worker/slot-count'
 export { createWorker } from '@askee/worker/worker'

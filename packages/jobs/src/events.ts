@@ -62,6 +62,7 @@ export type NoticeCode =
   | 'unread-pipe'
   | 'unsent-folder'
   | 'unused-parameter'
+  | 'waiting'
   | 'written-files'
 
 /** A message for the job's user. File names and other untrusted text in it are escaped. */

@@ -411,6 +411,7 @@ class JournalingRequester implements Requester {
     for (const load of changedLoads(campaign, changes)) this.#loadListeners.emit(load)
     for (const effect of effects) {
       if (effect.type === 'finished') this.#finish(campaign)
+      if (effect.type === 'lease-lost') campaign.problems.record(effect.node, 'task', effect.reason)
       if (effect.type === 'registered') this.#registered.add(effect.node)
       const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
       if (event !== undefined) this.#listeners.emit(event)

@@ -72,6 +72,7 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
     },
     acceptsSpooledInput: true,
     execute: (request) => chosen?.execute(request) ?? Promise.reject(stoppedError()),
+    check: async () => await chosen?.check?.(),
     prepare: (wallTime) => chosen?.prepare?.(wallTime),
     endSeries: (series) => chosen?.endSeries?.(series),
     forget: async (module) => await chosen?.forget?.(module),

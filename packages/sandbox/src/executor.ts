@@ -223,6 +223,11 @@ export interface Executor extends Startable {
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`
    */
   execute(request: ExecutionRequest): Promise<RunningTaskHandle>
+  /**
+   * Starts a process as for a task, and ends it.
+   * @throws why that no longer works, as after the installation was moved or replaced
+   */
+  check?(): Promise<void>
   /** Starts, in the background, the engine that a task with this time limit is likely to need. */
   prepare?(wallTime: Milliseconds): void
   /** Ends the idle processes of this series. Absent if the executor does not reuse processes. */

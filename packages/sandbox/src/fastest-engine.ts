@@ -94,6 +94,10 @@ export function createFastestEngineExecutor(
       })
       return execution
     },
+    async check() {
+      await wasmtime.check?.()
+      await (await v8)?.check?.()
+    },
     prepare(wallTime) {
       // A failure reaches the task that needs V8.
       if (wallTime > SHORT_TIME_LIMIT) ensureV8().catch(() => undefined)

@@ -40,6 +40,17 @@ describe('executor selection', () => {
     )
   })
 
+  it('GOV-10 the check fails once the program that runs tasks is gone', async () => {
+    executor = chooseExecutor(testComponents, { policy: 'portable' })
+    await executor.start()
+    await executor.check?.()
+    await executor.stop()
+    const { execPath } = process
+    process.execPath = join(dirname(execPath), 'removed')
+    await executor.start().finally(() => Object.assign(process, { execPath }))
+    await expect(executor.check?.()).rejects.toMatchObject({ code: 'sandbox/start' })
+  })
+
   it.skipIf(process.platform === 'win32')(
     'SBX-3 falls back to the portable executor and names the missing containment layer',
     async () => {

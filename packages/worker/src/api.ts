@@ -1,6 +1,6 @@
 import type { AdmissionStatus, InheritedTotals, Standing } from '@askee/compute-protocol/admission'
 import type { TransferStatus } from '@askee/compute-protocol/transfers'
-import type { TaskKind } from '@askee/consent'
+import type { TaskKind, WorkRequest } from '@askee/consent'
 import type {
   BlockProgress,
   CampaignId,
@@ -36,6 +36,8 @@ export interface Worker extends Startable {
   progress(): Promise<RunningTaskProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
+  /** What that campaign asks for. */
+  uncoveredWork(requester: NodeId): WorkRequest | undefined
   /** Whether a connected requester admits this node. Undefined until it answers, and for requesters of earlier versions. */
   admissionOf(requester: NodeId): AdmissionStatus | undefined
   /** This node's standing with a connected requester. Undefined until it answers. */

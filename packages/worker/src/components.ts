@@ -5,7 +5,7 @@ import type {
   ConsentUseRecorder,
   WorkRequest,
 } from '@askee/consent'
-import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
+import type { BlockStore, CampaignId, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
@@ -24,6 +24,12 @@ export interface WorkerCredentials {
   readonly personality?: Uint8Array | null
   /** A random name of this process, and whether it has stopped itself because its data was copied or rolled back. */
   readonly health?: { readonly instance: string; readonly isStopped: boolean }
+}
+
+/** A requester's campaign, or all of them. */
+export interface WorkerJob {
+  readonly requester: NodeId
+  readonly campaign?: CampaignId
 }
 
 export interface WorkerComponents {
@@ -50,6 +56,10 @@ export interface WorkerComponents {
   readonly mayFollow?: (question: WorkRequest) => boolean
   /** Called when the size of a block is known, before it is stored or downloaded further. It throws to refuse the block. */
   readonly admitDownload?: (download: { bytes: number; isModule: boolean; sharedBytes: number }) => void
+  /** Called when a task is refused or fails, with the code that its requester gets and the error behind it, if there is one. */
+  readonly onTaskError?: (job: WorkerJob, code: string, error?: unknown) => void
+  /** Called when an offer or a request for jobs has ended, or cannot be made. `error` is undefined after a success. */
+  readonly onOffer?: (job: WorkerJob, error?: unknown) => void
   /** Unfreezes tasks that the freezer has suspended, so that tasks that are being stopped can save a checkpoint. */
   readonly thaw?: () => void
   /** Notifies the worker synchronously when consents end. */

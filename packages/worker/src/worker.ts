@@ -2,7 +2,7 @@ import type { AdmissionStatus, Standing } from '@askee/compute-protocol/admissio
 import type { Settlement } from '@askee/compute-protocol/documents'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
 import { type TransferStatus, TransferTracker } from '@askee/compute-protocol/transfers'
-import type { EndedTokensNotice } from '@askee/consent'
+import type { EndedTokensNotice, WorkRequest } from '@askee/consent'
 import { AskeeError, type BlockProgress, type Digest, ListenerSet, type NodeId } from '@askee/core'
 import type {
   AllowedWorkLevel,
@@ -16,7 +16,7 @@ import type {
 import { CheckpointExchange } from './checkpoints/checkpoint-exchange.ts'
 import { LostWorkReporter } from './checkpoints/lost-work.ts'
 import { SavedTaskStore } from './checkpoints/saved-tasks.ts'
-import type { WorkerComponents } from './components.ts'
+import type { WorkerComponents, WorkerJob } from './components.ts'
 import type { WorkerContext } from './context.ts'
 import { ImageSwarm } from './data/image-swarm.ts'
 import { LeaseDataStore, permitOf } from './data/lease-data.ts'
@@ -167,7 +167,8 @@ class VolunteerWorker implements Worker {
         offeredTo: (requester) => this.#offers.offeredTo.has(requester),
         assign: (from, signed, message) => {
           const response = acceptLeases(context, from, signed, message)
-          for (const { code } of response.refused) this.#onLeaseRefused(from, code)
+          for (const { code } of response.refused)
+            this.#onLeaseRefused({ requester: from, campaign: signed.id }, code)
           return response
         },
         reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
@@ -264,7 +265,11 @@ class VolunteerWorker implements Worker {
   }
 
   hasUncovered(requester: NodeId): boolean {
-    return this.#offers.hasUncovered(requester)
+    return !!this.uncoveredWork(requester)
+  }
+
+  uncoveredWork(requester: NodeId): WorkRequest | undefined {
+    return this.#offers.uncoveredWork(requester)
   }
 
   admissionOf(requester: NodeId): AdmissionStatus | undefined {
@@ -389,7 +394,7 @@ class VolunteerWorker implements Worker {
     else if (effect.type === 'report') {
       const { lease, requester, code, until } = effect
       endedLeases.add(lease, requester, code)
-      this.#onLeaseRefused(requester, code)
+      this.#onLeaseRefused(effect, code)
       if (code === 'consent/suspended' && journal.defer(lease, code)) return
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
@@ -411,9 +416,10 @@ class VolunteerWorker implements Worker {
     }
   }
 
-  /** A requester assigns nothing more to a node that lacked consent for a lease, until the node offers again. */
-  #onLeaseRefused(requester: NodeId, code: string): void {
-    if (code.startsWith('consent/')) this.#offers.invalidate(requester)
+  #onLeaseRefused(job: WorkerJob, code: string): void {
+    this.#context.onTaskError?.(job, code)
+    // A requester assigns nothing more to a node that lacked consent for a lease, until the node offers again.
+    if (code.startsWith('consent/')) this.#offers.invalidate(job.requester)
   }
 
   #settle(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {

@@ -75,7 +75,7 @@ except KeyboardInterrupt:
     waiting.cancel()
 print(*(result.error for result in waiting))
 `)
-    expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 2 are needed.")
+    expect(stderr).toContain('A consent must cover the purpose "nobody agreed to this"')
     expect(stderr).toMatch(/Job (\w+) goes on.*\nJob \1 was cancelled/)
     expect(stdout.split('\n')).toEqual([
       '[0, 1, 2, 3, 4, 5] []',

@@ -316,7 +316,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     const id = await draftOf({ 'a.txt': 'one' })
     await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args], f: 1 })
     const page = await openDashboardPage(requester, browser, `job/${id}`)
-    await page.waitForSelector('text=It needs 1 more volunteer.')
+    await page.waitForSelector('text=It needs another volunteer.')
     await page.waitForSelector('text=Answered, waiting for another computer')
     await page.waitForSelector('.task-list .number:text-is("Answered")')
     await page.waitForSelector('li:has-text("Another computer, to confirm the answer")')

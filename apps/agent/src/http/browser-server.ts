@@ -11,6 +11,9 @@ import { checkOrigin, createRefusal, type HttpRefusal, SECURITY_HEADERS } from '
 import { createBrowserSessions } from './browser-sessions.ts'
 import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
+const NO_PAGE =
+  "the window's files are missing. If Askee was moved, restart the agent. In a checkout, run npm run build"
+
 /** Where `npm run build` puts the page. */
 const DASHBOARD_BUILD_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
 /** The only files that are served, with the translations and the manual. */
@@ -149,7 +152,7 @@ export function createBrowserServer(
     },
     async invite(isExposed = false) {
       await readFile(`${page}/index.html`).catch((cause: unknown) => {
-        throw new AskeeError('control/no-page', 'the window was not built: run npm run build', {}, { cause })
+        throw new AskeeError('control/no-page', NO_PAGE, {}, { cause })
       })
       return `http://127.0.0.1:${await open()}/#login=${sessions.invite(isExposed)}`
     },

@@ -20,7 +20,6 @@ export function toCampaignOverviewView(
     kind: report.kind,
     state: report.state,
     cancelled: report.cancelled,
-    ...(report.stranded && { stranded: report.stranded }),
     ...(report.transfers && { transfers: report.transfers }),
     volunteers: { ...report.volunteers, engines: { ...report.volunteers.engines } },
     f: report.f,

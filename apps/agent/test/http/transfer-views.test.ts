@@ -29,24 +29,3 @@ it('GOV-9 a campaign sums its own transfers, and names the limit of those that m
     },
   ])
 })
-
-it.each([
-  ['few-volunteers', 'line', undefined],
-  ['no-volunteers', 'queued', undefined],
-  ['volunteers-paused', 'line', undefined],
-  ['volunteers-paused', 'paused', 'volunteers-paused'],
-  ['disk-full', 'line', 'disk-full'],
-] as const)(
-  'GOV-9 the stall %s beside a transfer with the limit %s is reported as %s',
-  (stalled, limit, expected) => {
-    expect(withTransfers({ ...campaign, stalled }, [{ ...moving, limit }]).stalled).toBe(expected)
-    expect(withTransfers({ ...campaign, stalled }, [])).toEqual({ ...campaign, stalled })
-  },
-)
-
-it('GOV-9 stranded tasks are reported beside a paused transfer, but not beside a moving one', () => {
-  const stranded = { ...campaign, stranded: 1 }
-  const paused = { ...moving, limit: 'paused' } as const
-  expect(withTransfers(stranded, [paused]).stranded).toBe(1)
-  expect(withTransfers(stranded, [paused, moving]).stranded).toBeUndefined()
-})

@@ -1,21 +1,26 @@
 import { type ControlClient, createControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
-import type { JobEvent } from '@askee/jobs'
+import { formatTaskFailure, type JobEvent, type JobNotice, WaitReporter, withFlags } from '@askee/jobs'
 
 /** Follows the campaigns of one job on its agent, so that they can be cancelled. */
 export class JobCampaigns {
   readonly client: ControlClient
   readonly #ids = new Set<string>()
+  readonly #waits: WaitReporter
+  readonly #failures = new Set<string>()
+  #waitingSince: number | undefined
   /** Set while it is unknown whether the agent has accepted a campaign. */
   #submission: PromiseWithResolvers<void> | undefined
 
   /** @param closed ends all requests */
   constructor(socket: string, closed: AbortSignal, onNotice: (text: string) => void) {
     this.client = createControlClient(socket, closed, onNotice)
+    this.#waits = new WaitReporter(this.client)
   }
 
   onEvent(event: JobEvent): void {
     if (event.type === 'waiting') for (const id of event.awaited.ids) this.#ids.add(id)
+    if (event.type === 'waiting') this.#waitingSince ??= performance.now()
     if (event.type === 'submitting') this.#submission ??= Promise.withResolvers()
     if (event.type !== 'submitted') return
     this.#ids.add(event.campaign)
@@ -23,10 +28,21 @@ export class JobCampaigns {
     this.#submission = undefined
   }
 
-  /** Returns why the job cannot advance, if the agent reports a reason. */
-  async findStall(): Promise<string | undefined> {
-    const listed = await this.client.campaigns().catch(() => [])
-    return listed.find(({ id, stalled }) => this.#ids.has(id) && stalled)?.stalled
+  /** Returns why the job cannot advance, if the agent reports a reason, and the notices that are new. */
+  async poll(): Promise<{ stalled: string | undefined; notices: JobNotice[] }> {
+    const campaigns = (await this.client.campaigns().catch(() => [])).filter(({ id }) => this.#ids.has(id))
+    const elapsed = performance.now() - (this.#waitingSince ?? performance.now())
+    const waits = await this.#waits.poll(campaigns, elapsed).catch(() => [])
+    const messages = waits.map(({ phrase }) => withFlags(phrase))
+    for (const { state, failure } of campaigns) {
+      if (state !== 'running' || failure === undefined || this.#failures.has(failure.code)) continue
+      this.#failures.add(failure.code)
+      messages.push(`A task failed at a volunteer: ${formatTaskFailure(failure)}`)
+    }
+    return {
+      stalled: campaigns.find(({ stalled }) => stalled)?.stalled,
+      notices: messages.map((message) => ({ type: 'note', code: 'waiting', message })),
+    }
   }
 
   /** Cancels the campaigns, including one that is being submitted. The caller limits the wait. */

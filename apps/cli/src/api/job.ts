@@ -106,7 +106,9 @@ class JobRun {
   async #pollProgress(): Promise<never> {
     for (;;) {
       await systemTimers.sleep(SECOND, this.#closed.signal)
-      this.#reportProgress(await this.#campaigns?.findStall())
+      const { stalled, notices = [] } = (await this.#campaigns?.poll()) ?? {}
+      for (const notice of notices) this.#onEvent(notice)
+      this.#reportProgress(stalled)
     }
   }
 

@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { ListSection, ProgramOutput } from '../components/basics.tsx'
 import { duration, messages } from '../i18n/index.ts'
 import { taskName } from './task-list.tsx'
+import { describeProblem } from './waits.tsx'
 import type { Task, TaskFailure } from './work.ts'
 
 /** Maximum number of tasks listed for each failure cause. */
@@ -67,6 +68,7 @@ function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
 
 function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): JSX.Element | null {
   if (failure.cause === 'exit') return null
+  if (failure.cause === 'engine') return <span>{describeProblem(failure.code).join('. ')}</span>
   const option = optionFor(failure)
   // A job has no command line to add an option to.
   if (isJob && option !== undefined)
@@ -83,7 +85,7 @@ function optionFor({ cause, code, cpuTimeMs }: TaskFailure): string | undefined 
   if (code === 'out-of-fuel') return '--fuel'
   if (cause === 'memory') return '--memory-mb'
   if (cause === 'output') return '--output-kb'
-  if (cause === 'module' || cause === 'engine' || cause === 'trap') return 'askee run --local'
+  if (cause === 'module' || cause === 'trap') return 'askee run --local'
   if (cause !== 'time') return undefined
   if (cpuTimeMs === undefined) return '--time'
   const minutes = Math.ceil((2 * cpuTimeMs) / 60_000)

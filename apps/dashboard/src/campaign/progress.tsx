@@ -14,14 +14,13 @@ import { FailedTasks } from './failed-tasks.tsx'
 import { TaskBar } from './task-bar.tsx'
 import { type ReplaceInput, TaskList } from './task-list.tsx'
 import { JobTimeline } from './timeline.tsx'
-import { JobWaits } from './waits.tsx'
+import { describeProblem, JobWaits } from './waits.tsx'
 import {
   type CampaignsWithTasks,
   countResultsPerInterval,
   countTasksInStates,
   estimateTimeLeft,
   findVolunteerInvitation,
-  requiredVolunteerCount,
   selectRepresentativeCampaign,
   TASK_STATES,
   type TaskState,
@@ -66,17 +65,18 @@ function outlook(work: CampaignsWithTasks, waiting: number): string {
     return text.waitsForSpace(text.stalled[stalled])
   if (campaign.held) return text.queue.isHeld
   const left = estimateTimeLeft(work, Date.now())
-  const [transfer] = mergeTransfers(work.campaigns)
-  if (transfer !== undefined && stalled === undefined)
-    return left ? text.left(roughSpan(left)) : describeTransfer(transfer, messages)
+  const [problem] = campaign.problems ?? []
+  const failing =
+    problem && text.failing({ computers: problem.count, cause: describeProblem(problem.code)[0] })
+  if (failing && (stalled || !left)) return failing
+  if (stalled && waiting > 0) return `${messages.admission.waiting(waiting)}.`
+  if (stalled === 'volunteers-paused') return text.waitsForPaused
+  if (stalled === 'no-volunteers') return text.waits
   const stranded = work.campaigns.reduce((sum, { stranded = 0 }) => sum + stranded, 0)
   if (stranded > 0) return text.stranded(stranded)
-  const { ready, paused = 0, frozen = 0, unconsented = 0 } = campaign.volunteers
-  const missing = requiredVolunteerCount(campaign) - ready
-  if (missing > 0 && waiting > 0) return `${messages.admission.waiting(waiting)}.`
-  if (ready + paused === 0 && unconsented > 0) return text.waitsForConsent
-  if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
-  if (missing > 0) return text.waitsForMore(missing)
+  if (stalled) return text.waitsForAnother
+  const [transfer] = mergeTransfers(work.campaigns)
+  if (transfer !== undefined && !left) return describeTransfer(transfer, messages)
   if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
   return left === undefined ? text.noPace : text.left(roughSpan(left))
 }

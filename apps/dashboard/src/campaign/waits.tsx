@@ -1,4 +1,4 @@
-import type { JobWaitsView } from '@askee/client'
+import { classifyProblem, type JobWaitsView } from '@askee/client'
 import { MIB } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
@@ -21,17 +21,42 @@ export function JobWaits({ id }: { id: string }): JSX.Element {
       </ListSection>
       <ListSection title={volunteers} class="tasks volunteers">
         {value.machines.length === 0 && <Row name={text.nobody} advice={needs} number={0} />}
-        {value.machines.map(({ reason, count, examples }) => {
-          const [label = reason, advice]: readonly string[] = text.machines[reason]
-          const names = examples.map(({ node, name }) => (name ? messages.quoted(name) : node.slice(-8)))
-          const name = `${label} (${names.join(', ')}${count > names.length ? ', …' : ''})`
+        {value.problems?.map((problem) => {
+          const [label, advice] = describeProblem(problem.code)
           return (
-            <Row key={reason} name={name} advice={reason === 'no-offer' ? needs : advice} number={count} />
+            <Row key={problem.code} name={withNames(label, problem)} advice={advice} number={problem.count} />
+          )
+        })}
+        {value.machines.map((group) => {
+          const { reason, count } = group
+          const [label = reason, advice]: readonly string[] = text.machines[reason]
+          return (
+            <Row
+              key={reason}
+              name={withNames(label, group)}
+              advice={reason === 'no-offer' ? needs : advice}
+              number={count}
+            />
           )
         })}
       </ListSection>
     </>
   )
+}
+
+/** Why a volunteer refuses or fails tasks, and the remedy. An unknown code is shown as it is. */
+export function describeProblem(code: string): readonly [label: string, advice: string] {
+  const cause = classifyProblem(code)
+  const [label, advice] = messages.campaigns.problems[cause]
+  return [cause === 'unknown' ? `${label} ${code}` : label, advice]
+}
+
+function withNames(
+  label: string,
+  { count, examples }: Pick<JobWaitsView['machines'][number], 'count' | 'examples'>,
+): string {
+  const names = examples.map(({ node, name }) => (name ? messages.quoted(name) : node.slice(-8)))
+  return `${label} (${names.join(', ')}${count > names.length ? ', …' : ''})`
 }
 
 function Row(props: { name: string; advice: string | undefined; number: number }): JSX.Element {

@@ -123,12 +123,6 @@ export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks):
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
-/** How many volunteers must be ready for a task to be decided. */
-export function requiredVolunteerCount({ f, assurance, volunteers }: CompactCampaignView): number {
-  if (volunteers.own) return 1
-  return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
-}
-
 /**
  * Counts the results in each time interval since the first submission. The intervals reach until now, or until the last result
  * if all campaigns have ended.

@@ -23,26 +23,32 @@ export function describeWorkState(
 ): StatusText {
   const { say, because } = describeActivity(work, messages, shown)
   const refusal = work.reasons.find(({ code, action }) => code.startsWith('admission/') && action === 'wait')
-  if (refusal === undefined) return { say, because }
-  const standing = describeStanding(refusal, messages, shown)
-  return { say, because: `${because} ${standing}`.trim() }
+  const problem = work.reasons.find(({ code }) => code.startsWith('task/'))
+  const notices = [refusal, problem].map((reason) => reason && describeStanding(reason, messages, shown))
+  return { say, because: [because, ...notices].filter(Boolean).join(' ') }
 }
 
-/** Describes why a project restricts this computer, and until when. */
+/** Whether the reason is shown in every state, as a notice of its own. */
+export function isNotice({ code }: StateReasonView): boolean {
+  return /^(admission|task)\//.test(code)
+}
+
+/** Describes why a project restricts this computer and until when, or why its tasks fail here. */
 export function describeStanding(
-  { code, until, project }: Pick<StateReasonView, 'code' | 'until' | 'project'>,
+  { code, until, project, error }: Pick<StateReasonView, 'code' | 'until' | 'project' | 'error'>,
   messages: Messages,
   shown: (name: string) => string = messages.quoted,
 ): string {
   const parts = [
     project && `${shown(project)}:`,
     messages.reasons[code] ?? code,
+    code === 'task/unknown' && error?.code,
     until && messages.why.excludedUntil(until),
   ]
   return parts.filter(Boolean).join(' ')
 }
 
-/** Like `describeWorkState`, for a screen that lists the standings itself. */
+/** Like `describeWorkState`, for a screen that lists the notices itself. */
 export function describeActivity(
   { state, until, next, running, reasons, transfers: [transfer] = [] }: WorkStateView,
   messages: Messages,
@@ -78,7 +84,7 @@ export function describeActivity(
   }
   const [reason] = reasons
   if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }
-  if (reason.code.startsWith('admission/')) return { say: text.waiting, because: '' }
+  if (isNotice(reason)) return { say: text.waiting, because: '' }
   const why = messages.reasons[reason.code] ?? reason.code
   return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
 }

@@ -50,7 +50,7 @@ export function IdleReasonsScreen(): JSX.Element {
 }
 
 /** Formats a reason's measured value, threshold, start time and, if known, end time. */
-function factsOf({ code, measured, threshold, since, until }: StateReasonView): string {
+function factsOf({ code, measured, threshold, since, until, error }: StateReasonView): string {
   const shown = (value: number | string | null): string =>
     typeof value === 'number' ? count(value) : (value ?? '')
   const compare = (values: { now: string; needed: string }): string =>
@@ -63,6 +63,7 @@ function factsOf({ code, measured, threshold, since, until }: StateReasonView): 
       : compare({ now: shown(measured), needed: shown(threshold) }),
     messages.why.since(since),
     until === null ? '' : messages.why[code.startsWith('admission/') ? 'excludedUntil' : 'until'](until),
+    error === undefined ? '' : `(${error.message ?? error.code})`,
   ]
     .filter((text) => text !== '')
     .join(' ')

@@ -5,11 +5,11 @@ import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionForm } from '../components/actions.tsx'
 import { TextField } from '../components/controls.tsx'
 import { messages, shortId } from '../i18n/index.ts'
-import { describeStanding } from '../i18n/status-text.ts'
+import { describeStanding, isNotice } from '../i18n/status-text.ts'
 
-/** Names each project that restricts this computer, with the reason. */
+/** Names each project that restricts this computer or whose tasks fail here, with the reason. */
 export function AdmissionNotices({ reasons }: { reasons: readonly StateReasonView[] }): JSX.Element {
-  const standings = reasons.filter(({ code }) => code.startsWith('admission/'))
+  const standings = reasons.filter(isNotice)
   return (
     <>
       {standings.map((reason, index) => (

@@ -219,5 +219,7 @@ export function monitorAgent(
 }
 
 function isIdle({ state, reasons }: WorkStateView): boolean {
-  return state === 'waiting' && reasons.every(({ source }) => source === 'work')
+  return (
+    state === 'waiting' && reasons.every(({ source, code }) => source === 'work' && !code.startsWith('task/'))
+  )
 }

@@ -158,7 +158,9 @@ function iconOf(status: AgentStatus): TrayIcon {
   const { state, reasons } = status.state
   if (state === 'unused') return 'unasked'
   if (state === 'finishing') return 'working'
-  return state === 'waiting' && reasons[0]?.source === 'safety' ? 'problem' : state
+  const needsOwner =
+    reasons[0]?.source === 'safety' || reasons.some(({ code }) => /^task\/(sandbox|disk-|clock)/.test(code))
+  return state === 'waiting' && needsOwner ? 'problem' : state
 }
 
 function questionItems(question: Question, { tray, expiry }: Messages, now: number): TrayItem[] {

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { admissionModeSchema } from './admission.ts'
 import { hexDigestSchema } from './common.ts'
 import { transfersSchema } from './transfers.ts'
+import { volunteerProblemSchema } from './waits.ts'
 
 export const MAX_CAMPAIGN_PRIORITY = 100
 export const MAX_CAMPAIGN_NAME_LENGTH = 200
@@ -66,8 +67,10 @@ export const queueEntrySchema = z.object({
   stalled: z.enum(STALL_CAUSES).optional(),
   /** Up to 100 blocks of its program or data that were damaged on the agent's disk. Their tasks wait until they are sent again. */
   lostBlocks: z.array(z.string()).optional(),
-  /** How many tasks none of the present volunteers can finish, although there are enough volunteers. */
+  /** How many tasks none of the present volunteers can finish. */
   stranded: z.int().optional(),
+  /** Why volunteers refuse or fail its tasks. */
+  problems: z.array(volunteerProblemSchema).optional(),
   /** How many tasks have an answer that waits for another vote. */
   answered: z.int().optional(),
   transfers: transfersSchema,

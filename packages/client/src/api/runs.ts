@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { admissionModeSchema } from './admission.ts'
 import { campaignSubmissionSchema, preparedProgramSchema } from './campaigns.ts'
-import { hexDigestSchema } from './common.ts'
+import { hexDigestSchema, queryInteger } from './common.ts'
 import { jobLabelsSchema } from './queue.ts'
 
 const MAX_RUN_BYTES = 128 * 1024 * 1024
@@ -112,6 +112,15 @@ export const runRoutes = {
     body: runSubmissionSchema,
     maxBodyBytes: MAX_RUN_BYTES,
     response: submittedRunSchema,
+  }),
+  runNotices: get('/v1/runs/:id/notices', {
+    summary:
+      'What to tell the user who waits for a campaign: why it does not advance, and why volunteers fail',
+    /** `idleMs`: for how long no result has arrived, or 0 if one has since the last request. */
+    query: z.strictObject({ idleMs: queryInteger(0, Number.MAX_SAFE_INTEGER).default(0) }),
+    /** A notice keeps its `key` while its causes stay the same. */
+    response: z.object({ notices: z.array(z.object({ key: z.string(), phrase: phraseSchema })) }),
+    client: (send) => (id: string, idleMs: number) => send({ params: { id }, query: { idleMs } }),
   }),
   peerFeatures: get('/v1/runs/peer-features', {
     summary: 'Whether a sample of the connected peers accepts outputs above 16 MiB',

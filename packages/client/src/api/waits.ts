@@ -51,6 +51,12 @@ const machineReasonSchema = z.enum([
   'computing',
 ])
 
+/** The connected volunteers whose latest task or offer ended with one error code, such as `blocks/disk-full`. */
+export const volunteerProblemSchema = z.object({ code: z.string(), count: z.int() })
+
+/** A machine's name is untrusted text. */
+const machineExamples = z.array(z.object({ node: z.string(), name: z.string().optional() }))
+
 const group = {
   count: z.int(),
   /** The scheduler's rules that gave the reason. Their names may change between versions. */
@@ -66,14 +72,15 @@ export const jobWaitsSchema = z.object({
       examples: z.array(z.object({ campaign: z.string(), index: z.int() })),
     }),
   ),
-  /** A machine's name is untrusted text. */
   machines: z.array(
     z.object({
       reason: machineReasonSchema,
       ...group,
-      examples: z.array(z.object({ node: z.string(), name: z.string().optional() })),
+      examples: machineExamples,
     }),
   ),
+  /** Why machines refuse or fail the job's tasks. They are also among `machines`. Omitted if there are none. */
+  problems: z.array(volunteerProblemSchema.extend({ examples: machineExamples })).optional(),
   /** What a consent must cover. Absent if the job has ended. */
   needs: z
     .object({

@@ -24,8 +24,10 @@ export const stateReasonSchema = z.object({
    * declines new ones. `work` restricts nothing: it explains why the machine works.
    */
   action: z.enum(['stop', 'freeze', 'finish', 'wait', 'work']),
-  /** For the codes `admission/*`, the name that the project claims, which is not verified. */
+  /** For the codes `admission/*` and `task/*`, the name that the project claims, which is not verified. */
   project: z.string().nullable().optional(),
+  /** For the codes `task/*` and `work/uncovered`, the error behind the reason. Its message may quote other nodes. */
+  error: z.object({ code: z.string(), message: z.string().optional() }).optional(),
 })
 export type StateReasonView = z.output<typeof stateReasonSchema>
 
@@ -104,6 +106,11 @@ export const workRoutes = {
   state: get('/v1/state', {
     summary: 'Whether this machine works now, for whom, and why not',
     response: workStateSchema,
+  }),
+  /** While the sandbox does not start, the state has the reason `task/sandbox`. */
+  checkSandbox: post('/v1/sandbox/check', {
+    summary: 'Starts the sandbox as for a task, and returns why that failed, or null',
+    response: z.object({ problem: z.string().nullable() }),
   }),
   activity: get('/v1/activity', {
     summary: 'What this machine did in the last 24 hours',

@@ -10,6 +10,7 @@ import type { ExecutionLimits } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
 import { option, phrase, withFlags } from '../phrase.ts'
 import { MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME, type MemoryAndTimeLimits } from './limits.ts'
+import { describeProblem } from './problems.ts'
 
 /** Optional details of a failed task, which make the advice more specific. */
 export interface FailureAdviceContext {
@@ -25,6 +26,16 @@ const CHECKPOINT_REMEDIES = [
   ['checkpoint/disk', ' A volunteer could not write to its disk.'],
   ['checkpoint/memory', ' A volunteer had too little free memory to save the task.'],
 ] as const
+/** The codes of the cause `engine` that have advice of their own. */
+const ENGINE_CODES = [
+  'start',
+  'pass-thread',
+  'pass-time',
+  'child-died',
+  'engine',
+  'shared-data',
+  'browser-limit',
+].map((name) => `fault/${name}`)
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
 /** Returns an explanation of each trap for the program's author, with the option that may fix it. */
@@ -91,7 +102,7 @@ export function adviseOnTime({ limits, invited, cpuTimeMs }: FailureAdviceContex
 
 /** Suggests a remedy for a task that volunteers could not compute. */
 function adviseOnFailure(
-  { cause, cpuTimeMs }: Pick<TaskFailureView, 'cause' | 'cpuTimeMs'>,
+  { cause, code, cpuTimeMs }: Pick<TaskFailureView, 'cause' | 'code' | 'cpuTimeMs'>,
   context: FailureAdviceContext = {},
 ): Phrase {
   switch (cause) {
@@ -104,19 +115,20 @@ function adviseOnFailure(
     case 'volunteer-memory':
       return phrase`It needs a volunteer who allows more memory (--ram-mb of the consent), or a smaller input.`
     case 'module':
-      return phrase`Check the program with askee wasm check; the volunteers may need a newer version of Askee.`
+      return phrase`${describeProblem('fault/module')[1]}`
     case 'engine':
-      return phrase`Try the program on this machine with askee run --local.`
+      return phrase`${describeProblem(code)[1]}`
   }
 }
 
-/** Returns the advice for each trap and each cause of a failure, for a client that cannot choose the stack's depth. */
+/** Returns the advice for each trap, each cause of a failure and some of its codes, for a client that cannot choose the stack's depth. */
 export function listAdvice(context: FailureAdviceContext): Record<string, Phrase> {
   const causes = taskFailureSchema.shape.cause.options
   return {
     ...trapExplanations(context),
     'stack-overflow': phrase`stack overflow: its calls were nested too deeply. Use a loop.`,
-    ...Object.fromEntries(causes.map((cause) => [cause, adviseOnFailure({ cause }, context)])),
+    ...Object.fromEntries(causes.map((cause) => [cause, adviseOnFailure({ cause, code: '' }, context)])),
+    ...Object.fromEntries(ENGINE_CODES.map((code) => [code, adviseOnFailure({ cause: 'engine', code })])),
   }
 }
 

@@ -24,11 +24,6 @@ _MAX_VOLUNTEER_WARNINGS = 3
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
-_STORAGE_REMEDIES = {
-    "disk-full": "the agent's disk is full. Free some space",
-    "disk-error": "the agent cannot write to its disk. Check the disk and your quota",
-    "storage-limit": "the agent has reached its storage limit. Restart it with a larger --storage-gb",
-}
 
 
 @dataclass(frozen=True)
@@ -114,7 +109,6 @@ class Campaign(Iterator[Result], Queued):
     def __init__(self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Input], runs_function: bool = False) -> None:
         """:param submitted: the agent's response to the submission"""
         self.id: str = submitted["id"]
-        self._needed = submitted["replicas"]
         self._advice = {**submitted["advice"], **{cause: with_keywords(one) for cause, one in submitted.get("advicePhrases", {}).items()}}
         self._agent = agent
         self._inputs = inputs
@@ -225,7 +219,7 @@ class Campaign(Iterator[Result], Queued):
         index = line["index"]
         given = self._inputs[index]
         if line["type"] == "undecidable":
-            advice = f". {self._advice[line['failure']['cause']]}" if "failure" in line else ""
+            advice = f". {self._advise(line['failure'])}" if "failure" in line else ""
             return Result(index, given, error=f"no result: {line['reason']}{advice}", _is_own_failure="failure" in line)
         if line["output"] is None:
             output = self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
@@ -240,11 +234,15 @@ class Campaign(Iterator[Result], Queued):
         error = _exit_text(ending) if trap is None else self._advice[trap]
         return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
 
+    def _advise(self, failure: Mapping[str, str]) -> str:
+        return str(self._advice.get(failure["code"], self._advice[failure["cause"]]))
+
     def _report(self, done: threading.Event) -> None:
-        """Until `done` is set, logs the campaign's progress, its failures and any shortage of volunteers."""
+        """Until `done` is set, logs the campaign's progress, its failures and what it waits for."""
         started = time.monotonic()
         logged: set[str] = set()
         due = started + _MIN_REPORT_SECONDS
+        answers, answered = 0, started
         while not done.wait(1):
             if self.progress is not None:
                 self.progress.update()
@@ -261,9 +259,13 @@ class Campaign(Iterator[Result], Queued):
                 if one["id"] != self.id or one["state"] != "running":
                     continue
                 self._repair(one.get("lostBlocks", []))
-                for text in self._status_lines(one):
-                    if text not in logged:
-                        logged.add(text)
+                if (count := one["accepted"] + one.get("provisional", 0)) > answers:
+                    answers, answered = count, now
+                notices = self._wait_notices(one, now - answered)
+                is_waiting = any(key.startswith(("waits/", "storage/")) for key in notices)
+                for key, text in (*notices.items(), *((text, text) for text in self._status_lines(one, is_waiting))):
+                    if key not in logged:
+                        logged.add(key)
                         if self.progress is not None:
                             self.progress.clear()
                         _LOG.warning("%s", text)
@@ -295,36 +297,29 @@ class Campaign(Iterator[Result], Queued):
                 return
             _LOG.warning("The damaged data could not be sent again: %s", error)
 
-    def _status_lines(self, campaign: dict[str, Any]) -> Iterator[str]:
-        volunteers = campaign["volunteers"]
+    def _wait_notices(self, campaign: dict[str, Any], idle_seconds: float) -> dict[str, str]:
+        """Returns the agent's explanations of why the campaign waits, each under a key that changes only with its causes."""
+        try:
+            notices = self._agent.ask("GET", f"/v1/runs/{self.id}/notices?idleMs={round(idle_seconds * 1000)}")["notices"]
+        except AskeeError:
+            # An older agent lacks the route.
+            stalled = campaign.get("stalled", "held")
+            return {} if stalled == "held" else {f"waits/{stalled}": f"Job {self.id[:12]} waits ({stalled}). See why: askee jobs why {self.id[:12]}"}
+        return {notice["key"]: with_keywords(notice["phrase"]) for notice in notices}
+
+    def _status_lines(self, campaign: dict[str, Any], is_waiting: bool) -> Iterator[str]:
         if "failure" in campaign:
             failure = campaign["failure"]
-            yield f"A task failed at a volunteer: {failure['message']}. {self._advice[failure['cause']]}"
+            yield f"A task failed at a volunteer: {failure['message']}. {self._advise(failure)}"
         lost = campaign.get("lost", {})
         if lost.get("replicas"):
             yield f"Interruptions at volunteers cost {duration_text(lost['cpuTimeMs'] / 1000)} of CPU time. That work is repeated"
         if lost.get("checkpoints"):
             yield f"Checkpoints failed ({lost['checkpointCode']}), so an interruption loses more work"
-        if remedy := _STORAGE_REMEDIES.get(campaign.get("stalled", "")):
-            yield f"Results wait at the volunteers, because {remedy}, or delete ended jobs: askee jobs delete --older-than 7d"
-            return
         if campaign.get("held"):
             yield f"Job {self.id[:12]} is held. To continue: release(), or askee jobs release {self.id[:12]}"
             return
-        if campaign.get("stranded"):
-            yield f"No present volunteer can finish some tasks. See why: askee jobs why {self.id[:12]}"
-        is_short = volunteers["ready"] < self._needed and not volunteers.get("own") and "transfers" not in campaign
-        if is_short and volunteers.get("unconsented"):
-            yield f"The consent of {volunteers['unconsented']} of your volunteers has ended. They can renew it, or accept a new invitation"
-        if is_short and campaign["accepted"] == 0:
-            paused = f" {volunteers['paused']} more are paused." if volunteers.get("paused") else ""
-            agreed = f"{volunteers['ready']} volunteers have agreed to {campaign['purpose']!r} so far"
-            yield f"{agreed}; {self._needed} are needed.{paused} Still waiting"
-            if "progress" not in campaign:
-                return
-        elif "volunteers" in campaign.get("stalled", ""):
-            yield f"Too few volunteers are available now. See why: askee jobs why {self.id[:12]}"
-        if self.progress is not None and self.progress.is_shown:
+        if is_waiting or (self.progress is not None and self.progress.is_shown):
             return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
         if campaign.get("answered"):

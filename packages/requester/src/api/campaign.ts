@@ -9,6 +9,7 @@ import type { VerificationStats } from '../coordinator/confidence.ts'
 import type { TaskFailure } from '../coordinator/leases/failures.ts'
 import type { VolunteerCounts } from '../coordinator/leases/volunteers.ts'
 import type { EngineName } from '../coordinator/state/types.ts'
+import type { VolunteerProblem } from './waits.ts'
 
 export type {
   EngineName,
@@ -115,6 +116,8 @@ export interface QueueEntry extends CampaignSchedule {
   readonly lostBlocks?: string[]
   /** Number of tasks that none of the present volunteers can finish. */
   readonly stranded?: number
+  /** Why volunteers refuse or fail its tasks. */
+  readonly problems?: VolunteerProblem[]
   /** Number of tasks whose answer waits for another vote. */
   readonly answered?: number
 }

@@ -12,6 +12,7 @@ import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { Journal, JournalEntry } from '../journal/journal.ts'
 import type { Announcer } from '../protocol/announcer.ts'
 import { PendingReconnections } from '../protocol/reconnections.ts'
+import { VolunteerProblems } from './problems.ts'
 
 /** Data that must be written to disk in the same transaction as an event. */
 export type JournalAttachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
@@ -36,6 +37,8 @@ export interface Campaign {
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
+  /** Not journaled either. */
+  readonly problems: VolunteerProblems
   /** The shortest time in which each node has responded to a request. */
   readonly roundTrips: Map<NodeId, number>
   readonly routes: CampaignRouter
@@ -60,6 +63,7 @@ export function createCampaign(
     latest: parts.state.advancedAt ?? 0,
     liveness: initialLivenessState(silence),
     turnedAway: new Map(),
+    problems: new VolunteerProblems(),
     roundTrips: new Map(),
     pacer: new CoordinatorPacer(),
     reconnecting: new PendingReconnections(),

@@ -1,23 +1,14 @@
 import { AskeeError, type CampaignId, type Digest } from '@askee/core'
 import { formatCount } from '@askee/core/text'
-import type {
-  CampaignAnnotation,
-  CampaignRequest,
-  CampaignSummary,
-  QueueEntry,
-  StallCause,
-  TaskNames,
-} from '../api.ts'
+import type { CampaignAnnotation, CampaignRequest, CampaignSummary, QueueEntry, TaskNames } from '../api.ts'
 import type { RequesterContext } from '../context.ts'
-import { countVoters } from '../coordinator/state/credibility.ts'
 import type { CoordinatorEffect } from '../coordinator/state/events.ts'
-import type { CoordinatorState } from '../coordinator/state/state.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'
 import type { CampaignBlockIndex } from '../transfers/campaign-blocks.ts'
-import { toStorageProblem } from '../transfers/outputs.ts'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
+import { ObstacleFinder, type Obstacles } from './obstacles.ts'
 import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
 
 export interface JobQueueContext extends RequesterContext {
@@ -37,7 +28,8 @@ export class JobQueue {
   }
 
   list(): CampaignSummary[] {
-    return this.#ctx.campaigns.list((campaign) => this.summarize(campaign))
+    const obstacles = new ObstacleFinder(this.#ctx)
+    return this.#ctx.campaigns.list((campaign) => this.summarize(campaign, obstacles))
   }
 
   /** A job's campaigns, newest first. */
@@ -45,13 +37,12 @@ export class JobQueue {
     return job === undefined ? [] : this.list().filter((one) => (one.job?.id ?? one.id) === job)
   }
 
-  summarize(campaign: CampaignReportInput): CampaignSummary {
+  summarize(campaign: CampaignReportInput, obstacles = new ObstacleFinder(this.#ctx)): CampaignSummary {
     const { journal, clock } = this.#ctx
     const summary = buildCampaignSummary(campaign, clock.now())
     const entry = journal.catalog.get(summary.id)
     const { exitCodes: _, replaced: __, ...recorded } = entry
     const { admission } = campaign.state.config
-    const stalled = summary.state === 'running' && this.#stallCause(summary, campaign.state)
     const lostBlocks = summary.state === 'running' ? this.#blocks.lost(this.#ctx.blocks, summary.id) : []
     return {
       ...summary,
@@ -59,15 +50,16 @@ export class JobQueue {
       ...recorded,
       ...(admission && { admission }),
       outcomes: countOutcomes(entry, campaign.state),
-      ...(stalled && { stalled }),
+      ...obstacles.find(summary.id),
     }
   }
 
   /** The fields of a campaign's overview that its coordinator does not know. */
-  describe(id: CampaignId): Pick<QueueEntry, 'job' | 'stalled'> {
+  describe(id: CampaignId): Pick<QueueEntry, 'job'> & Obstacles {
     const current = this.#ctx.find(id)
-    const { job, stalled } = current ? this.summarize(current) : (this.#ctx.campaigns.ended(id) ?? {})
-    return { ...(job && { job }), ...(stalled && { stalled }) }
+    const obstacles = new ObstacleFinder(this.#ctx)
+    const { job } = current ? this.summarize(current, obstacles) : (this.#ctx.campaigns.ended(id) ?? {})
+    return { ...(job && { job }), ...obstacles.find(id) }
   }
 
   /** Keeps only the summary of a fully settled campaign in memory. */
@@ -126,24 +118,6 @@ export class JobQueue {
       journal.catalog.completeExitCodes(id, tails)
       await this.refresh(id)
     }
-  }
-
-  #stallCause(
-    { id, held, volunteers, progress }: CampaignSummary,
-    state: CoordinatorState,
-  ): StallCause | undefined {
-    const { config, open, present } = state
-    const { outputs, loop } = this.#ctx
-    const problem = outputs.problem(id) ?? (loop.writeError ? toStorageProblem(loop.writeError) : undefined)
-    if (problem !== undefined) return problem
-    if (held) return 'held'
-    if (open === 0 || progress?.running) return undefined
-    const { ready, frozen = 0, paused = 0, own = 0 } = volunteers
-    const needed = config.assurance === 'checked' || own > 0 ? 1 : config.f + 1
-    const duplicates = present.size - countVoters(state, [...present])
-    if (ready - frozen - duplicates >= needed) return undefined
-    if (ready + paused - duplicates >= needed) return 'volunteers-paused'
-    return ready + paused === 0 ? 'no-volunteers' : 'few-volunteers'
   }
 }
 

@@ -14,7 +14,6 @@ import type {
 import { computeVerificationStats } from '../coordinator/confidence.ts'
 import { failureToReport } from '../coordinator/leases/failures.ts'
 import { furthestReplicaProgress } from '../coordinator/leases/progress.ts'
-import { countStrandedTasks } from '../coordinator/leases/shortage.ts'
 import { countVolunteers } from '../coordinator/leases/volunteers.ts'
 import { assuranceLevelOf } from '../coordinator/policies/index.ts'
 import type { AccusationRecord, CoordinatorState } from '../coordinator/state/state.ts'
@@ -54,7 +53,7 @@ export function buildCampaignSummary(
     provisional: state.tasks.filter((task) => isProvisional(state, task)).length,
     refused: countRejectedResults(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
-    ...buildQueueEntry(state, now),
+    ...buildQueueEntry(state),
     ...(doubted > 0 && { doubted }),
     ...(failed > 0 && { failed }),
     ...(failure && { failure }),
@@ -62,7 +61,7 @@ export function buildCampaignSummary(
   }
 }
 
-function buildQueueEntry(state: CoordinatorState, now: Timestamp): QueueEntry {
+function buildQueueEntry(state: CoordinatorState): QueueEntry {
   const {
     config: { job },
     phase,
@@ -70,13 +69,11 @@ function buildQueueEntry(state: CoordinatorState, now: Timestamp): QueueEntry {
     priority = 0,
     losses,
   } = state
-  const stranded = countStrandedTasks(state, now)
   const answered = Object.keys(state.active).filter((index) =>
     awaitsMoreVotes(state, state.tasks[Number(index)] as TaskRecord),
   ).length
   const entry = {
     ...(job && { job }),
-    ...(stranded > 0 && { stranded }),
     ...(answered > 0 && { answered }),
     ...(priority !== 0 && { priority }),
     ...(isHeld && phase === 'running' && { held: true }),
@@ -117,7 +114,7 @@ export function buildCampaignOverview(
     f: state.config.f,
     engines: state.lowered?.engines ?? enginePolicyOf(signed.manifest),
     assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
-    ...buildQueueEntry(state, now),
+    ...buildQueueEntry(state),
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
     accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),

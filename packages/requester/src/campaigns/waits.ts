@@ -4,6 +4,8 @@ import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
 import { type CampaignId, getOrInsert, type NodeId } from '@askee/core'
 import { isAdmitted } from '../admission/campaign-access.ts'
 import type { JobWaits, Member, WaitGroup } from '../api.ts'
+import type { RequesterContext } from '../context.ts'
+import type { EventOf } from '../coordinator/state/events.ts'
 import { explainCampaign } from '../coordinator/waits/explain.ts'
 import {
   type Explanation,
@@ -14,12 +16,13 @@ import {
 } from '../coordinator/waits/reasons.ts'
 import type { Referee } from '../referee/referee.ts'
 import type { Campaign } from './campaign.ts'
-import type { JobQueueContext } from './jobs.ts'
+import type { CampaignRegistry } from './campaigns.ts'
 import { collectNodeFacts } from './node-facts.ts'
+import { groupProblems } from './problems.ts'
 
 const MAX_EXAMPLES = 3
 /** How many pairs of a task and a machine are put through the placement filters for one job. */
-const MAX_TESTS = 50_000
+export const MAX_TESTS = 50_000
 const EXCLUDED: ReadonlySet<Member['standing']['status']> = new Set([
   'quarantined',
   'isolated',
@@ -32,7 +35,10 @@ const EXCLUDED: ReadonlySet<Member['standing']['status']> = new Set([
 
 /** @param known the volunteers of earlier jobs, each with the end of its last known consent */
 export function explainJob(
-  { ctx, referee }: { readonly ctx: JobQueueContext; readonly referee: Referee },
+  {
+    ctx,
+    referee,
+  }: { readonly ctx: RequesterContext & { readonly campaigns: CampaignRegistry }; readonly referee: Referee },
   id: CampaignId,
   known: ReadonlyMap<NodeId, number | null>,
 ): JobWaits {
@@ -46,8 +52,7 @@ export function explainJob(
   if (first === undefined) return { tasks: [], machines: [] }
   const tasks: JobWaits['tasks'] = createGroups(TASK_REASONS)
   const reasons = new Map<NodeId, Explanation<MachineReason>>()
-  const transfers = ctx.transfers.list(ctx.find).filter(({ limit }) => limit !== 'paused')
-  const transfersOf = Map.groupBy(transfers, ({ campaign }) => campaign)
+  const transferring = findTransferringNodes(ctx)
   const busy = { inThisJob: findComputingNodes(parts), inOtherJobs: findComputingNodes(others) }
   const isShared = others.some(({ state }) => state.referee.running || state.referee.parallel?.length)
   const queuedBehind = isShared ? 'referee-busy' : 'referee-queue'
@@ -57,16 +62,10 @@ export function explainJob(
       ...busy,
       hasStorageProblem: (outputs.problem(campaign) ?? loop.writeError) !== undefined,
       turnedAway: part.turnedAway,
-      transferring: new Set(transfersOf.get(campaign)?.map(({ peer }) => peer)),
+      transferring: transferring.get(campaign) ?? new Set(),
       refereeWaitOf: (task) => (referee.isQueued(campaign, task) ? queuedBehind : 'referee'),
     }
-    const event = {
-      type: 'assign',
-      now: ctx.clock.now(),
-      entropy: '',
-      ...collectNodeFacts(ctx, part),
-    } as const
-    explainCampaign(part.state, event, outside, MAX_TESTS / parts.length, {
+    explainCampaign(part.state, createPreviewEvent(ctx, part), outside, MAX_TESTS / parts.length, {
       onTasks: (index, count, explanation) =>
         addToGroup(tasks, explanation, count, (i) => ({ campaign, index: index + i })),
       onMachine(node, explanation) {
@@ -77,24 +76,58 @@ export function explainJob(
     })
   }
   const machines: JobWaits['machines'] = createGroups(MACHINE_REASONS)
-  for (const member of ctx.admission.members([...reasons.keys(), ...known.keys()])) {
+  const codes = new Map(parts.flatMap((part) => listProblems(ctx, part)))
+  const names = new Map<NodeId, string>()
+  const toExample = (node: NodeId): JobWaits['machines'][number]['examples'][number] => {
+    const name = names.get(node)
+    return { node, ...(name && { name }) }
+  }
+  for (const member of ctx.admission.members([...reasons.keys(), ...known.keys(), ...codes.keys()])) {
     const { node, site, label: name = member.name } = member
     // A site's nodes never return, and its own entry is no machine.
     if (site !== undefined && !ctx.mesh.isConnected(node)) continue
+    if (name) names.set(node, name)
     const explanation = explainMember(ctx, first, member, reasons.get(node), known.get(node))
-    addToGroup(machines, explanation, 1, () => ({ node, ...(name && { name }) }))
+    addToGroup(machines, explanation, 1, () => toExample(node))
   }
+  const problems = groupProblems(codes).map(({ nodes, ...problem }) => ({
+    ...problem,
+    examples: nodes.slice(0, MAX_EXAMPLES).map(toExample),
+  }))
   const { purpose, kind, ceilings } = first.signed.manifest
   const { memoryBytes, durationMs } = getRequiredConsentLimits(first.signed.manifest)
   return {
     tasks: tasks.filter(({ count }) => count > 0),
     machines: machines.filter(({ count }) => count > 0),
+    ...(problems.length > 0 && { problems }),
     needs: { purpose, kind, memoryBytes, ...(!ceilings && { durationMs }) },
   }
 }
 
+/** The event of an assignment round that would take place now. */
+export function createPreviewEvent(ctx: RequesterContext, campaign: Campaign): EventOf<'assign'> {
+  return { type: 'assign', now: ctx.clock.now(), entropy: '', ...collectNodeFacts(ctx, campaign) }
+}
+
+/** The nodes that send or receive data, by campaign. */
+export function findTransferringNodes({ transfers, find }: RequesterContext): Map<CampaignId, Set<NodeId>> {
+  const nodes = new Map<CampaignId, Set<NodeId>>()
+  for (const { campaign, peer, limit } of transfers.list(find))
+    if (limit !== 'paused') getOrInsert(nodes, campaign, () => new Set()).add(peer)
+  return nodes
+}
+
+/** The error code of each volunteer that has a problem with the campaign, and could otherwise work for it. */
+export function listProblems({ mesh, admission }: RequesterContext, campaign: Campaign): [NodeId, string][] {
+  const hasRecovered = (node: NodeId): boolean =>
+    campaign.state.leases.ofNode(node).some(({ stage, progress }) => stage === 'live' && progress)
+  return [...campaign.problems.codes()].filter(
+    ([node]) => mesh.isConnected(node) && isAdmitted(admission, campaign, node) && !hasRecovered(node),
+  )
+}
+
 function explainMember(
-  { admission, mesh, clock }: JobQueueContext,
+  { admission, mesh, clock }: RequesterContext,
   campaign: Campaign,
   { node, standing }: Member,
   inJob: Explanation<MachineReason> | undefined,

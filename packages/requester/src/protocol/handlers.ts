@@ -45,6 +45,9 @@ type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputa
 type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit'
 type Offer = Omit<OfferWithFeatures, 'v'>
 
+/** Refusals of an offer that have a wait reason of their own. */
+const EXPLAINED_REFUSALS = ['compute/reputation', 'compute/claims', 'compute/excluded', 'compute/journal']
+
 /** Registers the handlers for workers' messages, and returns the functions that unregister them. */
 export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
   const { mesh } = ctx
@@ -86,11 +89,28 @@ function running(ctx: HandlerContext, id: CampaignId, node: NodeId): Campaign {
   throw new AskeeError('compute/finished', `the job ${id} is ${campaign.state.phase}`)
 }
 
-/** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
 async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Promise<void> {
+  const campaign = running(ctx, offer.campaign, from)
+  try {
+    await acceptOffer(ctx, campaign, from, offer)
+    campaign.problems.resolve(from, 'offer')
+  } catch (error) {
+    const code = errorCode(error)
+    if (code !== undefined && !EXPLAINED_REFUSALS.includes(code))
+      campaign.problems.record(from, 'offer', code)
+    throw error
+  }
+}
+
+/** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
+async function acceptOffer(
+  ctx: HandlerContext,
+  campaign: Campaign,
+  from: NodeId,
+  offer: Offer,
+): Promise<void> {
   const { mesh, clock } = ctx
   const { features, capabilities } = offer
-  const campaign = running(ctx, offer.campaign, from)
   const { manifest } = manifestForPeer(campaign.signed, offer)
   const required = getRequiredConsentLimits(manifest)
   if (isFromFuture(manifest, clock.now()))
@@ -143,6 +163,8 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   }
   campaign.turnedAway.delete(from)
   const { id: consent, expires, grantor } = claims
+  // A new consent may allow what the earlier one refused.
+  if (campaign.state.nodes[from]?.consent !== consent) campaign.problems.resolve(from, 'task')
   const conduct = features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
   // Check again: meanwhile the node may have been removed, or another offer may have reached the node limit.
   assertAdmitted(ctx.admission, campaign, from)
@@ -230,6 +252,7 @@ async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array)
       throw new AskeeError('compute/campaign', 'the commitment is for another job')
     if (value.v === 2) assertCommitmentMatches(campaign, value)
     const commits = value.commitments
+    campaign.problems.resolve(from, 'task')
     named.push(...commits.map(({ lease }) => lease))
     const roundTrip = campaign.roundTrips.get(from) ?? 0
     const event = {

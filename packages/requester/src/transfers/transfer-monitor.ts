@@ -57,9 +57,15 @@ export class TransferMonitor {
   list(find: (id: CampaignId) => Campaign | undefined): TransferStatus[] {
     const isPaused = ({ campaign, peer }: TransferSubject): boolean =>
       find(campaign)?.state.nodes[peer]?.paused === true
+    const isActive = ({ campaign: id, peer }: TransferSubject): boolean => {
+      const campaign = find(id)
+      if (campaign?.state.phase !== 'running') return false
+      // A volunteer that has given up its tasks no longer downloads their data.
+      return !campaign.problems.has(peer) || campaign.state.leases.ofNode(peer).length > 0
+    }
     return this.#tracker
       .list((subject, { idleTime }) => idleTime > PAUSED_AFTER && isPaused(subject))
-      .filter(({ campaign }) => find(campaign)?.state.phase === 'running')
+      .filter(isActive)
   }
 
   update(campaign: Campaign, subject: Subject, id: string, update: TransferUpdate): void {

@@ -60,6 +60,7 @@ export function createWardenExecutor(
     null
   /** The runner's HELLO text at the last start. It identifies the engine in the cache. */
   let engineHello = ''
+  let basePolicy: WardenPolicyInit | undefined
 
   /** Starts a trial warden and runner to find out which containment layers are active. */
   async function probe(base: WardenPolicyInit): Promise<{ report: WardenContainmentReport; hello: string }> {
@@ -111,7 +112,8 @@ export function createWardenExecutor(
       signal?.throwIfAborted()
       engineHello = hello
       const engineVersion = engine.versionOf(hello)
-      started = { launcher: createLauncher({ ...base, tier: report.tier }, hello), report, engineVersion }
+      basePolicy = { ...base, tier: report.tier }
+      started = { launcher: createLauncher(basePolicy, hello), report, engineVersion }
     },
     async stop() {
       if (started === null) return
@@ -138,6 +140,9 @@ export function createWardenExecutor(
       }
     },
     execute: (request) => started?.launcher.execute(request) ?? Promise.reject(stoppedError()),
+    async check() {
+      if (started && basePolicy) assertConfiguration(engineHello, (await probe(basePolicy)).hello)
+    },
     endSeries: (series) => started?.launcher.endSeries(series),
     forget: async (module) => await cache?.forget(engineHello, module),
     keptBytes: async (module) => (await cache?.bytesOf(engineHello, module)) ?? 0,

@@ -148,6 +148,7 @@ export class WardenProcess implements ReusableProcess {
     const closed = Promise.withResolvers<void>()
     const gone = (how: string) => {
       this.isGone = true
+      if (this.#stdout === null) this.#end = { code: 'fault/start', message: how }
       this.#stdin?.destroy()
       this.#cancelGrace()
       this.#ended.resolve()

@@ -62,7 +62,7 @@ export function createPortableExecutor(
   components: PortableExecutorComponents,
   init: PortableExecutorInit = {},
 ): Executor {
-  let started: { launcher: TaskLauncher; wrapper: CommandWrapper } | null = null
+  let started: { launcher: PortableLauncher; wrapper: CommandWrapper } | null = null
   return {
     async start(signal) {
       if (started !== null) return
@@ -78,6 +78,7 @@ export function createPortableExecutor(
     },
     describe: () => describeWith(started?.wrapper ?? NO_WRAPPER),
     execute: (request) => started?.launcher.execute(request) ?? Promise.reject(stoppedError()),
+    check: async () => await started?.launcher.check(),
     endSeries: (series) => started?.launcher.endSeries(series),
   }
 }
@@ -107,11 +108,13 @@ function describeWith(wrapper: CommandWrapper): EngineDescription {
   }
 }
 
+type PortableLauncher = TaskLauncher & Required<Pick<Executor, 'check'>>
+
 function createLauncher(
   components: PortableExecutorComponents,
   init: PortableExecutorInit,
   { command: prefix, diesWithParent }: CommandWrapper,
-): TaskLauncher {
+): PortableLauncher {
   const { v8Flags = [], niceness = 19, overheadBytes = 256 * 1024 * 1024, startTimeout } = init
   const flags = runnerFlags(
     RUNNER_SCRIPT_DIRECTORY,
@@ -125,8 +128,9 @@ function createLauncher(
     bytes: runnerMemoryLimit(overheadBytes, request),
     cpuPercent: request.limits.cpuPercent ?? 100,
   })
-  return createTaskLauncher(components, init, {
-    launch: () => startRunner(components.timers, { command, configuration, startTimeout }),
+  const launch = () => startRunner(components.timers, { command, configuration, startTimeout })
+  const launcher = createTaskLauncher(components, init, {
+    launch,
     // Any spare can serve any request, because limits are applied when the task arrives.
     kindOf: () => '',
     policyOf(request) {
@@ -137,4 +141,11 @@ function createLauncher(
     // A runner that watches stdin for the parent's exit cannot be reused: its watcher thread would consume the next task.
     isReusable: () => diesWithParent,
   })
+  return {
+    ...launcher,
+    check() {
+      const { process: runner, ready } = launch()
+      return ready.finally(() => runner.kill())
+    },
+  }
 }

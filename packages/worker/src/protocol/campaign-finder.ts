@@ -192,7 +192,7 @@ export class CampaignFinder {
 
   /** Never rejects. */
   async #ask(peer: NodeId): Promise<void> {
-    const { mesh, clock, logger, init, hasLiveConsent } = this.#context
+    const { mesh, clock, logger, init, hasLiveConsent, onOffer } = this.#context
     const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     this.#unasked.delete(peer)
     const { promise: ended, resolve: end } = Promise.withResolvers<void>()
@@ -209,7 +209,9 @@ export class CampaignFinder {
         this.listings.emit(peer, response.manifests)
         for (const manifest of response.manifests) this.#onManifest(manifest)
       })
+      onOffer?.({ requester: peer })
     } catch (error) {
+      onOffer?.({ requester: peer }, error)
       // Without an application, the requester would never notify this node of its standing.
       if (mesh.isConnected(peer)) {
         const mayBeOld = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'

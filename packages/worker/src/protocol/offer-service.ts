@@ -22,6 +22,7 @@ import {
 } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { getRequiredConsentLimits } from '@askee/compute-protocol/task-limits'
+import type { WorkRequest } from '@askee/consent'
 import {
   AskeeError,
   BoundedMap,
@@ -36,6 +37,7 @@ import {
 } from '@askee/core'
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import type { WorkerContext } from '../context.ts'
+import { toWorkRequest } from '../execution/gated-work.ts'
 import { countUsableSlots } from '../execution/scheduler.ts'
 import { hasWorkBuffer } from '../init.ts'
 import { findCoveringConsent } from '../limits/consent-admission.ts'
@@ -119,13 +121,14 @@ export class OfferService {
     return this.#features.get(requester)?.includes(feature) ?? false
   }
 
-  /** Whether the requester recently announced a campaign that no consent covers. */
-  hasUncovered(requester: NodeId): boolean {
-    const { clock } = this.#context
+  /** What the requester's latest campaign that no consent covers asks for, if it was announced recently. */
+  uncoveredWork(requester: NodeId): WorkRequest | undefined {
+    const { clock, init } = this.#context
     const last = this.#uncovered.get(requester)
-    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL) return false
+    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL) return undefined
     // The owner may have consented since.
-    return findCoveringConsent(this.#context, last.manifest) === undefined
+    if (findCoveringConsent(this.#context, last.manifest)) return undefined
+    return toWorkRequest(last.manifest, init.requesterReputation)
   }
 
   /** Forgets the features of a disconnected peer, which may reconnect with another version. */
@@ -177,7 +180,9 @@ export class OfferService {
       return
     }
     if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
-    const capable = this.#isCapable(signed) ? 'capable' : 'incapable'
+    const obstacle = this.#findObstacle(signed)
+    if (obstacle && consent !== null) this.#context.onOffer?.({ requester, campaign }, obstacle)
+    const capable = obstacle ? 'incapable' : 'capable'
     const effects = leases.step({ type: 'announced', now, campaign, requester, deadline, consent, capable })
     if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, spread)
   }
@@ -186,20 +191,23 @@ export class OfferService {
     return base !== undefined || this.supports(manifest.requester, 'long-tasks')
   }
 
-  #isCapable({ id, manifest }: SignedManifest): boolean {
+  /** Why this machine cannot compute the campaign's tasks, if it cannot. */
+  #findObstacle({ id, manifest }: SignedManifest): AskeeError | undefined {
     const { prover, logger, init } = this.#context
-    if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes) return false
+    if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes)
+      return new AskeeError('compute/capability', 'the node has less memory than a task needs')
     const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
-    if (hindrance === null) return true
+    if (hindrance === null) return undefined
     if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
     this.#unproven = id
-    return false
+    return new AskeeError('proofs/unavailable', `no answers can be proven here: ${hindrance}`)
   }
 
   async #offer(signed: SignedManifest, spread: Milliseconds): Promise<void> {
-    const { clock, timers, random, logger, init, stopping } = this.#context
+    const { clock, timers, random, logger, init, stopping, onOffer } = this.#context
     const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     const { requester } = signed.manifest
+    const job = { requester, campaign: signed.id }
     if (this.#inFlight.has(signed.id) || this.#isRegistered(signed, spread)) return
     this.#inFlight.add(signed.id)
     this.offeredTo.add(requester)
@@ -209,7 +217,9 @@ export class OfferService {
       await retryWhileBusy(this.#context, async () => {
         while ((await adaptive.run((timeout) => this.#send(signed, timeout, stopping()))) === 'retry');
       })
+      onOffer?.(job)
     } catch (error) {
+      onOffer?.(job, error)
       // The next announcement triggers a retry.
       logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
       if (!CLOCK_SKEW_CODES.test(String((error as { details?: { code?: unknown } }).details?.code))) return

@@ -177,6 +177,12 @@ export function createCampaignHandlers(
     // A volunteer's agent never needs this package.
     planRun: async ({ body }) => (await import('@askee/jobs')).planRun(client, body),
     submitRun: async ({ body }) => (await import('@askee/jobs')).submitRun(client, requireBlock, body),
+    runNotices: async ({ params, query }) => {
+      const id = requester.find(params.id)
+      const { listWaitNotices } = await import('@askee/jobs')
+      const campaign = requester.list().find((one) => one.id === id)
+      return { notices: campaign ? await listWaitNotices(client, campaign, query.idleMs) : [] }
+    },
     peerFeatures: async () => ({ largeOutputs: await probeLargeOutputs() }),
     prepareProgram: async (request) => {
       const { body } = request

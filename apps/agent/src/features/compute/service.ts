@@ -16,7 +16,7 @@ import {
   type RevocationExchange,
   type RevocationLookup,
 } from '@askee/consent'
-import type { NodeId } from '@askee/core'
+import { measureDisk, type NodeId } from '@askee/core'
 import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
@@ -33,6 +33,7 @@ import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import { type CredentialSources, type MachineCredentials, openMachineCredentials } from './credentials.ts'
+import { WorkProblems } from './problems.ts'
 import { createResultQuota } from './result-quota.ts'
 import { usableMemoryBytes } from './slots.ts'
 
@@ -40,6 +41,7 @@ import { usableMemoryBytes } from './slots.ts'
 export interface ComputeService {
   readonly requester: Requester
   readonly worker: Worker
+  readonly workProblems: WorkProblems
   readonly credentials: MachineCredentials
   /** The reputation that this node gives a requester. A consent allows work only if this value reaches the consent's minimum. */
   requesterReputation(requester: NodeId): number
@@ -138,6 +140,11 @@ export function createComputeService(
   const credentials = openMachineCredentials(base, consents, components)
   const { allocation } = init
   const slots = init.slots === 'by-rules' ? 1 : init.slots
+  const workProblems = new WorkProblems({
+    clock,
+    freeDiskBytes: () => measureDisk(paths.directory)?.freeBytes ?? 0,
+    checkSandbox: async () => executor.check?.(),
+  })
   const worker = createWorker(
     {
       ...ports,
@@ -147,6 +154,8 @@ export function createComputeService(
       prover: createProver({ clock, timers, logger, ...(freezer && { freezer }) }, paths.proofs),
       ...gate,
       ...(allocation?.instrument && { instrument: allocation.instrument }),
+      onTaskError: (job, code, error) => workProblems.onTaskError(job, code, error),
+      onOffer: (job, error) => workProblems.onOffer(job, error),
       thaw: () => freezer?.thaw(),
       hasLiveConsent: (requester) => consents.hasLiveConsent(requester),
       credentials: credentials.presentTo,
@@ -179,11 +188,13 @@ export function createComputeService(
       }),
     },
   )
+  worker.onCompleted((task) => workProblems.onCompleted(task))
   if (allocation !== undefined) worker.setSlots(slots, allocation.memoryBytes)
   const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
   return {
     requester,
     worker,
+    workProblems,
     credentials,
     requesterReputation: reputation,
     revocationExchange,

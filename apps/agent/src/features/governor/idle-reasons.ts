@@ -1,8 +1,12 @@
 import type { StateReasonView } from '@askee/client'
-import type { Standing } from '@askee/compute'
-import type { ConsentEntry } from '@askee/consent'
-import type { NodeId } from '@askee/core'
+import type { Standing, WorkerStatus } from '@askee/compute'
+import { assertConsentCoversWork, type ConsentEntry, type WorkRequest } from '@askee/consent'
+import type { AskeeError, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { ReportedReason } from '@askee/governor'
+import { RECURRENCE, type WorkProblem } from '../compute/problems.ts'
+
+/** A task that has run for this long shows that its job's earlier problem has gone. */
+const MIN_RUN_TIME: Milliseconds = 5000
 
 /** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
 export function createIdleReason(code: string): ReportedReason {
@@ -45,6 +49,74 @@ export function addStandings(
   // A project that refuses this machine may well have work.
   const others = reasons.filter(({ code }) => code !== 'work/none' || refusals.length === 0)
   return [...others, ...refusals, ...standings.filter(({ action }) => action === 'work')]
+}
+
+/**
+ * Adds the latest cause of refused or failed tasks, in every state. While it recurs, it precedes the other reasons for having no
+ * task, and replaces `work/none`.
+ */
+export function addProblem(
+  reasons: readonly StateReasonView[],
+  problems: readonly WorkProblem[],
+  {
+    entries,
+    leases,
+    now,
+  }: { entries: readonly ConsentEntry[]; leases: WorkerStatus['leases']; now: Timestamp },
+): StateReasonView[] {
+  const live = entries.filter(({ live }) => live)
+  const isCurrent = ({ requester, campaign, cause, at }: WorkProblem): boolean => {
+    const own = live.filter(({ manifest }) => requester === undefined || manifest.requester === requester)
+    if (own.length === 0 || (cause.startsWith('consent') && own.some(({ changed }) => changed > at)))
+      return false
+    return !leases.some(
+      ({ state, since, ...lease }) =>
+        lease.campaign === campaign && state === 'running' && since > at && now - since >= MIN_RUN_TIME,
+    )
+  }
+  const problem = problems.find(isCurrent)
+  if (problem === undefined) return [...reasons]
+  const { cause, code, message, requester, since, at } = problem
+  const consent = live.find(({ manifest }) => manifest.requester === requester)
+  const reason: StateReasonView = {
+    ...createIdleReason(`task/${cause}`),
+    source: 'work',
+    since,
+    ...(consent && { project: consent.manifest.name }),
+    error: { code, ...(message && { message }) },
+  }
+  if (now - at >= RECURRENCE) return [...reasons, reason]
+  const others = reasons.filter(({ code }) => code !== 'work/none')
+  const first = others.findIndex(({ code }) => code === 'work/transferring' || code === 'work/uncovered')
+  return others.toSpliced(first < 0 ? others.length : first, 0, reason)
+}
+
+/** Adds to `work/uncovered` what the consent does not allow. */
+export function addUncoveredCause(
+  reason: StateReasonView,
+  entries: readonly ConsentEntry[],
+  uncoveredWork: (requester: NodeId) => WorkRequest | undefined,
+): StateReasonView {
+  if (reason.code !== 'work/uncovered') return reason
+  for (const { live, claims, manifest } of entries.toSorted((a, b) => b.changed - a.changed)) {
+    const work = live && uncoveredWork(manifest.requester)
+    if (!work || claims === null) continue
+    try {
+      assertConsentCoversWork(claims, work)
+    } catch (error) {
+      const { code, message } = error as AskeeError
+      return { ...reason, error: { code, message } }
+    }
+    const error =
+      claims.permissions.resources.bandwidthMbpsMax === 0
+        ? { code: 'consent/bandwidth', message: 'the consent allows no traffic' }
+        : {
+            code: 'consent/storage',
+            message: 'the disk space that the consent allows is too small for a task',
+          }
+    return { ...reason, error }
+  }
+  return reason
 }
 
 /** The facts about requesters that explain why there is no work. */

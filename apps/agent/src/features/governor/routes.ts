@@ -10,8 +10,11 @@ const MORNING_HOUR = 6
 export function createGovernorHandlers({
   governorService,
   activity,
+  workProblems,
   clock,
-}: Uses<'activity' | 'governorService'>): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
+}: Uses<'activity' | 'governorService' | 'workProblems'>): RouteHandlers<
+  typeof workRoutes & typeof rulesRoutes
+> {
   const { governor, rulesService, state } = governorService
   const rulesOf = (request: RulesRequest): Rules => {
     if ('rules' in request) return request.rules
@@ -22,6 +25,7 @@ export function createGovernorHandlers({
   }
   return {
     state,
+    checkSandbox: async () => ({ problem: await workProblems.checkSandbox() }),
     activity: () => activity.view(),
     pause: ({ body }) => {
       governor.pause(endOf(body, clock.now()))

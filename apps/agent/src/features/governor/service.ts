@@ -26,7 +26,14 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
 import { usableMemoryBytes } from '../compute/slots.ts'
-import { addStandings, createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
+import {
+  addProblem,
+  addStandings,
+  addUncoveredCause,
+  createIdleReason,
+  explainMissingConsent,
+  explainWhyNoTasks,
+} from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 import { createRecentWorkDetector } from './stay-awake.ts'
 import { monthlyTrafficSchema, openTrafficLedger } from './traffic.ts'
@@ -79,7 +86,11 @@ export interface GovernorServiceComponents {
 export function createGovernorService(
   base: AgentContext,
   { consents }: Pick<AgentStores, 'consents'>,
-  { worker, requesterReputation }: Pick<ComputeService, 'worker' | 'requesterReputation'>,
+  {
+    worker,
+    workProblems,
+    requesterReputation,
+  }: Pick<ComputeService, 'worker' | 'workProblems' | 'requesterReputation'>,
   { mesh, freezer, watch, mode }: GovernorServiceComponents,
 ): GovernorService {
   const { clock, timers, init } = base
@@ -204,12 +215,15 @@ export function createGovernorService(
     governor.report('work', [isTransferring ? createIdleReason('work/transferring') : idleReason])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
+    const explained = addStandings(reasons, entries, (requester) => worker.standingWith(requester)).map(
+      (reason) => addUncoveredCause(reason, entries, (requester) => worker.uncoveredWork(requester)),
+    )
     return {
       ...verdict,
       ...toTransfersField(transfers),
       damage: base.secrets.damage.view(),
       next: next === null ? null : rulesService.nextAllowedTime(next),
-      reasons: addStandings(reasons, entries, (requester) => worker.standingWith(requester)),
+      reasons: addProblem(explained, workProblems.list(), { entries, leases, now: clock.now() }),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
         const entry = entries.find(({ tokens }) => tokens.includes(consent))
         const name = entry?.manifest.name ?? null

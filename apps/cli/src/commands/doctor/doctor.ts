@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
 import { access, realpath, stat } from 'node:fs/promises'
 import type { PreflightProblem } from '@askee/agent'
-import type { NodeStatusView, SignalsView } from '@askee/client'
+import { type ControlClient, hasAgentFeature, type NodeStatusView, type SignalsView } from '@askee/client'
 import { errorCode, errorText, fileErrorReason, shellQuote, systemClock, systemTimers } from '@askee/core'
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
 import type { FortranTool } from '@askee/toolchain'
@@ -95,7 +95,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
   const { data: dataDirectory, control } = options
   const location = { dataDirectory, ...(control === undefined ? {} : { controlSocket: control }) }
   const found = runPreflightChecks(location, status === null ? 'none' : 'answers')
-  const probed = status === null ? await probe(options.executor) : status.executor
+  const probed = status === null ? await probe(options.executor) : await checkAgent(client, status)
   const executor = typeof probed === 'string' ? null : probed
   const missing = (executor?.report ?? []).filter((layer) => layer.state === 'missing')
   const { listIsolatingLayers } = await import('@askee/sandbox')
@@ -114,6 +114,15 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     hindrances: refusal === undefined ? found : [refusal, ...found],
     fortran: (await import('@askee/toolchain')).checkFortranTools(),
   }
+}
+
+/** Returns the running agent's executor, or the reason why it no longer starts. */
+async function checkAgent(
+  client: ControlClient,
+  status: NodeStatusView,
+): Promise<NodeStatusView['executor'] | string> {
+  const { problem } = hasAgentFeature(status, 'problems') ? await client.checkSandbox() : { problem: null }
+  return problem ?? status.executor
 }
 
 async function wardenPath(): Promise<string | null> {
@@ -160,7 +169,11 @@ async function stateOf(path: string): Promise<string> {
   }
 }
 
-function describeSandbox({ executor, isolated, node }: Diagnosis): string {
+function describeSandbox({ executor, isolated, node, agent }: Diagnosis): string {
+  if (executor === null && agent !== null)
+    return makeCommandsPasteable(
+      'The sandbox of the running agent no longer starts, so its tasks fail. That happens when the installation is moved, replaced or removed. Restart the agent: askee stop, then askee start',
+    )
   if (executor === null) return 'No sandbox starts here, so no task can run.'
   if (executor.name === 'portable')
     return `Tasks run in a plain process, without a launcher, so ${PROTECTION.process}.`

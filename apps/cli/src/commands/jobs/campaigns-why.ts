@@ -1,10 +1,11 @@
 import { type ControlClient, groupJobs, hasAgentFeature, type QueuedJob } from '@askee/client'
+import { describeWaits, formatTaskFailure, withFlags } from '@askee/jobs'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
+import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { JOBS_HELP, selectJobs } from './job-selection.ts'
-import { formatWaits } from './wait-reasons.ts'
 import { formatLostBlocks, formatUnsentTasks, shortId } from './waiting.ts'
 
 /** @internal */
@@ -29,7 +30,7 @@ export function createJobsWhyCommand(): Command {
         return printJson(views)
       }
       if (jobs.length === 0) printToStdout('no job is running')
-      for (const job of jobs) printToStdout(await explain(client, job))
+      for (const job of jobs) printToStdout(withNpxPrefix(await explain(client, job)))
     })
 }
 
@@ -37,13 +38,21 @@ async function explain(client: ControlClient, job: QueuedJob): Promise<string> {
   if (job.state === 'unsent') return formatUnsentTasks(job)
   const waits = await client.jobWaits(job.id)
   const title = `${shortId(job.id)} (${escapeTerminalText(job.title)})`
-  if (waits.tasks.length === 0) return `${title} has no open task`
+  const failure = job.campaigns.findLast((campaign) => campaign.failure)?.failure
+  const failed = failure ? [`A task failed at a volunteer: ${formatTaskFailure(failure)}`] : []
+  if (waits.tasks.length === 0) return [`${title} has no open task`, ...failed].join('\n')
   const names = new Map<string, readonly (string | null)[] | undefined>()
   for (const { campaign } of waits.tasks.flatMap(({ examples }) => examples))
     if (!names.has(campaign)) names.set(campaign, (await client.taskNames(campaign)).names)
   return [
     `${title} has:`,
-    formatWaits(shortId(job.id), waits, ({ campaign, index }) => names.get(campaign)?.[index] ?? `${index}`),
+    withFlags(
+      describeWaits(shortId(job.id), waits, {
+        agentOptions: extractAgentOptions(process.argv),
+        nameOf: ({ campaign, index }) => names.get(campaign)?.[index] ?? `${index}`,
+      }),
+    ),
+    ...(waits.problems?.some(({ code }) => code === failure?.code) ? [] : failed),
     ...(job.running.some(({ lostBlocks }) => lostBlocks) ? [formatLostBlocks(job.id)] : []),
   ].join('\n')
 }

@@ -10,7 +10,7 @@ import {
 import { AskeeError, errorCode } from '@askee/core'
 import { formatDuration } from '@askee/core/text'
 import { HOUR, MINUTE, SECOND } from '@askee/core/units'
-import { formatLostWork } from '@askee/jobs'
+import { formatLostWork, formatWhyHint, listObstacleNotices, withFlags } from '@askee/jobs'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -28,17 +28,7 @@ import { createJobsWhyCommand } from './campaigns-why.ts'
 import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
 import { printCampaign } from './results.ts'
 import { createStoryCommand } from './story.ts'
-import {
-  formatHold,
-  formatLostBlocks,
-  formatStorageRemedy,
-  formatStrandedTasks,
-  formatUnsentTasks,
-  formatVolunteerCounts,
-  formatWhyHint,
-  STALL_LABELS,
-  shortId,
-} from './waiting.ts'
+import { formatHold, formatLostBlocks, formatUnsentTasks, STALL_LABELS, shortId } from './waiting.ts'
 
 export function createCampaignsCommand(): Command {
   const hold = createClientCommand('hold')
@@ -112,22 +102,20 @@ function listProblems(job: QueuedJob): string[] {
   const { id, running, state } = job
   if (state === 'unsent') return [formatUnsentTasks(job)]
   const transfers = mergeTransfers(running).map((one) => `${shortId(id)} is ${formatTransfer(one)}`)
+  const agentOptions = extractAgentOptions(process.argv)
+  const obstacles = running.flatMap((campaign) => listObstacleNotices(campaign, agentOptions))
   return running
-    .flatMap(({ held, stalled, stranded, volunteers, failure, lost, lostBlocks }) => [
+    .flatMap(({ held, stalled, failure, lost, lostBlocks }) => [
       lostBlocks && formatLostBlocks(id),
-      formatStorageRemedy(stalled),
-      stranded && formatStrandedTasks(id, stranded),
-      held
-        ? formatHold(id)
-        : volunteers.ready === 0 &&
-          transfers.length === 0 &&
-          `${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`,
-      !held && !stranded && stalled && formatWhyHint(id),
+      held ? formatHold(id) : stalled && formatWhyHint(id, agentOptions),
       failure && `${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`,
       ...formatLostWork(lost).map((line) => `${shortId(id)}: ${line}`),
     ])
     .filter((line) => typeof line === 'string')
-    .concat(transfers)
+    .concat(
+      obstacles.map(({ phrase }) => withFlags(phrase)),
+      transfers,
+    )
 }
 
 /**

@@ -10,6 +10,7 @@ import { formatTransfer } from '../../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
+import { TASK_REASONS } from './task-problems.ts'
 
 export function createWhyCommand(): Command {
   return createClientCommand('why')
@@ -71,6 +72,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'work/requester-away': 'Nobody you help can be reached now.',
   'work/limited-relay': 'No direct connection to a project was possible, and its relay carries no tasks.',
   ...ADMISSION_REASONS,
+  ...TASK_REASONS,
 }
 
 /** The remedy that is suggested for each reason code. */
@@ -114,7 +116,7 @@ export function formatWorkState({
   else if (state === 'paused' && transfers.length > 0) headline = 'This computer is paused.'
   return [
     `${headline} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
-    ...reasons.map(reasonLine),
+    ...reasons.flatMap((reason) => [reasonLine(reason), ...errorLines(reason)]),
     ...formatDamageNotices(damage),
     ...transfers.map((transfer) => `  ${formatTransfer(transfer)}`),
     ...(state === 'waiting' && next !== null
@@ -177,6 +179,12 @@ function reasonLine(reason: StateReasonView): string {
   const end = until === null || code === 'person/paused' ? '' : ` ${lead} ${formatLocalTime(until)}.`
   const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
   return `${name}${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
+}
+
+function errorLines({ code, since, error }: StateReasonView): string[] {
+  if (error === undefined) return []
+  const text = escapeTerminalText(error.message ? `${error.code}: ${error.message}` : error.code)
+  return [code.startsWith('task/') ? `  First at ${formatLocalTime(since)}: ${text}` : `  ${text}`]
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: DAY }

@@ -18,8 +18,8 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     }
     done: (values: { name: string | number; percent: number }) => string
     left: (time: string | number) => string
+    failing: (values: { cause: string | number; computers: number }) => string
     stranded: (tasks: number) => string
-    waitsForMore: (more: number) => string
     peak: (values: { interval: string | number; results: number }) => string
     confidence: {
       audits: (values: { audited: number; lies: number; recomputed: number; results: number }) => string
@@ -49,6 +49,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
       machines: {
         'no-offer': [string]
         'other-jobs': [string]
+        'other-work': [string]
         'failed-task': [string]
         'same-engine': [string]
         unproven: [string]
@@ -65,6 +66,9 @@ export type ResearcherMessages = MessagesOf<typeof english, {
       total: (tasks: number) => string
       tasks: (values: { all: number; more: number; names: string | number }) => string
       used: (time: string | number) => string
+      causes: {
+        engine: [string]
+      }
     }
     save: (results: number) => string
     notes: {

@@ -166,7 +166,8 @@ export function summarizeTaskFailure({
   const groups = [...Map.groupBy(own.length > 0 ? own : all, ({ code }) => code).values()]
   const [[{ code, cpuTime }]] = groups.sort((a, b) => b.length - a.length) as [[FailureRecord]]
   const cause = classifyFailure(code) ?? 'engine'
-  const message = cause === 'module' || cause === 'engine' ? `${MESSAGES[cause]} (${code})` : MESSAGES[cause]
+  const text = code === 'fault/start' ? 'the sandbox did not start' : MESSAGES[cause]
+  const message = cause === 'module' || cause === 'engine' ? `${text} (${code})` : text
   const time = cpuTime !== undefined && { cpuTimeMs: cpuTime }
   return { cause, code, message, ...time, volunteers: all.length }
 }

@@ -1,4 +1,3 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from '../state/context.ts'
 import {
   describeMissingEngine,
@@ -13,21 +12,6 @@ import { countMissingReplicas, leasesByStage } from '../state/votes.ts'
 import { isOverdue } from './lateness.ts'
 import { countNodes, isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
-
-/** A shorter lack of eligible nodes is routine, as when a node reconnects. */
-const STRANDED_AFTER: Milliseconds = 10_000
-
-/** Counts the tasks for which nodes are present, but none is eligible. */
-export function countStrandedTasks(state: CoordinatorState, now: Timestamp): number {
-  if (state.phase !== 'running' || state.present.size === 0) return 0
-  const isLasting = (since: Timestamp | null): boolean => since !== null && now - since >= STRANDED_AFTER
-  const begun = Object.keys(state.active)
-    .map((index) => state.tasks[Number(index)])
-    .filter(
-      (task) => task?.status === 'open' && task.replication.kind !== 'single' && isLasting(task.stuckSince),
-    )
-  return begun.length + (isLasting(state.stuckSince) ? state.config.count - state.nextFresh : 0)
-}
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: CoordinatorState): boolean {

@@ -41,6 +41,7 @@ const OVERLOADS: ReadonlySet<string> = new Set([
   'compute/queued',
   'mesh/rate-limited',
   'blocks/full',
+  'blocks/disk-full',
 ])
 const ABSENCES: ReadonlySet<string> = new Set([
   'disconnected',

@@ -1,17 +1,16 @@
-import type { JobWaitsView } from '@askee/client'
-import { formatDuration } from '@askee/core/text'
+/** The wording of the scheduler's wait reasons, for the command line, Python and TypeScript. */
+import type { JobWaitsView, Phrase } from '@askee/client'
+import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
-import { formatCount } from '../../terminal/count.ts'
-import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeTerminalText } from '../../terminal/output.ts'
+import { option, phrase } from '../phrase.ts'
+import { ASK_OWNER, describeProblem } from './problems.ts'
 
 type TaskGroup = JobWaitsView['tasks'][number]
 type MachineGroup = JobWaitsView['machines'][number]
 /** `command` is appended to `advice`, with `JOB` replaced. */
-type Wording = readonly [text: string, advice?: string, command?: string]
+type Wording = readonly [text: string, advice?: string | Phrase, command?: string]
 
 const INVITE = 'askee invite create'
-const ASK_OWNER = 'Its owner sees the cause with: askee why'
 
 const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
   held: ['the end of the hold', 'To continue', 'askee jobs release JOB'],
@@ -27,7 +26,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
   'no-machine': ['a machine that is able to take them', 'See the machines below, or invite more', INVITE],
   'another-machine': [
     'another machine, to confirm an answer',
-    'Invite one more, repeat the command with a lower --f, or let a machine of yours work alone',
+    phrase`Invite one more, repeat the command with a lower ${option('f')}, or let a machine of yours work alone`,
     'askee volunteers own NODE',
   ],
   engine: [
@@ -67,10 +66,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
 const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
   'not-admitted': ['not admitted to this job', 'To admit one', 'askee volunteers approve NODE'],
   excluded: ['excluded, removed or stopped', 'See why, and what to do', 'askee volunteers'],
-  'no-offer': [
-    'connected, but not offering to work on this job',
-    `If that lasts, its consent or its memory probably does not cover the job. ${ASK_OWNER}`,
-  ],
+  'no-offer': ['connected, but not offering to work on this job', `It sends no reason. ${ASK_OWNER}`],
   'consent-too-small': [
     'allowing less memory, time or disk space than a task needs',
     'Make the tasks smaller, or send an invitation with higher limits',
@@ -99,62 +95,51 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
   'no-partner': ['idle until another machine is free to start the same task'],
   'backing-off': ['idle for up to a minute, after losing or refusing a task'],
   'other-jobs': ['busy with your other jobs'],
-  'other-work': [
-    'holding tasks that have not started',
-    `It may be helping another project, or be at a limit. ${ASK_OWNER}`,
-  ],
+  'other-work': ['holding tasks that have not started', ASK_OWNER],
   'next-step': ['about to get a task'],
   transfer: ['sending or receiving data'],
   computing: ['computing'],
 }
 
-/** A job advances by itself while a task waits for one of these. */
-const ADVANCING: ReadonlySet<TaskGroup['reason']> = new Set([
-  'computing',
-  'transfer',
-  'dispute',
-  'checker',
-  'next-step',
-])
-
-/** Tasks of a healthy job also wait for these, for example while a slow computer compiles the program. */
-const ROUTINE: ReadonlySet<TaskGroup['reason']> = new Set(['other-work', 'cpu', 'referee', 'referee-queue'])
-const MAX_ROUTINE_WAIT_MS = 30_000
-
-/** Whether no volunteer works on the job, and more holds it up than its last verifications or a short routine wait. */
-export function isStalled({ tasks }: JobWaitsView, msSinceAnswer: number): boolean {
-  if (msSinceAnswer < MAX_ROUTINE_WAIT_MS && tasks.every(({ reason }) => ROUTINE.has(reason))) return false
-  return (
-    tasks.some(({ reason }) => reason !== 'referee') && !tasks.some(({ reason }) => ADVANCING.has(reason))
-  )
+export interface WaitFormat {
+  /** Appended to each command that is meant for the researcher's agent. */
+  readonly agentOptions?: string
+  /** Tasks are named only with this. */
+  readonly nameOf?: (task: TaskGroup['examples'][number]) => string
 }
 
-/** Formats what a job's tasks wait for, what its machines do, and what would help. Tasks are named only with `nameOf`. */
-export function formatWaits(
+/** Describes why a job's machines fail, what its tasks wait for, what its machines do, and what would help. */
+export function describeWaits(
   job: string,
-  { tasks, machines, needs }: JobWaitsView,
-  nameOf?: (task: TaskGroup['examples'][number]) => string,
-): string {
-  const formatAdvice = ([, advice, command]: Wording): string[] => {
-    const suffix = command ? `: ${command.replace('JOB', job)}${extractAgentOptions(process.argv)}` : ''
-    return advice ? [`      ${withNpxPrefix(advice + suffix)}`] : []
+  { problems = [], tasks, machines, needs }: JobWaitsView,
+  { agentOptions = '', nameOf }: WaitFormat = {},
+): Phrase {
+  const describe = (head: string, [, advice, command]: Wording): Phrase => {
+    const suffix = command ? `: ${command.replace('JOB', job)}${agentOptions}` : ''
+    return advice ? phrase`  ${head}\n      ${advice}${suffix}` : phrase`  ${head}`
   }
-  return [
-    ...tasks.flatMap(({ reason, count, examples }) => [
-      `  ${formatCount(count, 'task')} waiting for ${TASK_WORDING[reason][0]}${nameOf ? formatExamples(examples.map(nameOf), count) : ''}`,
-      ...formatAdvice(TASK_WORDING[reason]),
-    ]),
-    ...machines.flatMap(({ reason, count, examples }) => [
-      `  ${formatCount(count, 'machine')} ${MACHINE_WORDING[reason][0]}${formatExamples(examples.map(formatMachine), count)}`,
-      ...formatAdvice(MACHINE_WORDING[reason]),
-    ]),
-    ...(machines.length === 0
-      ? ['  No machine has answered. Volunteers may be offline, or their consent may not cover the job.']
-      : []),
-    ...(needs && (machines.length === 0 || machines.some(({ reason }) => reason === 'no-offer'))
-      ? [formatNeeds(needs)]
-      : []),
-  ].join('\n')
+  const describeMachines = (
+    { count, examples }: Pick<MachineGroup, 'count' | 'examples'>,
+    wording: Wording,
+  ): Phrase =>
+    describe(
+      `${formatCount(count, 'machine')} ${wording[0]}${formatExamples(examples.map(formatMachine), count)}`,
+      wording,
+    )
+  const lines = [
+    ...problems.map((problem) => describeMachines(problem, describeProblem(problem.code))),
+    ...tasks.map(({ reason, count, examples }) =>
+      describe(
+        `${formatCount(count, 'task')} waiting for ${TASK_WORDING[reason][0]}${nameOf ? formatExamples(examples.map(nameOf), count) : ''}`,
+        TASK_WORDING[reason],
+      ),
+    ),
+    ...machines.map((group) => describeMachines(group, MACHINE_WORDING[group.reason])),
+  ]
+  if (machines.length === 0) lines.push(['  No machine has answered.'])
+  if (needs && (machines.length === 0 || machines.some(({ reason }) => reason === 'no-offer')))
+    lines.push([formatNeeds(needs)])
+  return lines.flatMap((line, i) => (i === 0 ? line : ['\n', ...line]))
 }
 
 function formatMachine({ node, name }: MachineGroup['examples'][number]): string {

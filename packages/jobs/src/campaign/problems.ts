@@ -1,0 +1,60 @@
+/** What a researcher reads about a volunteer that refuses or fails tasks (GOV-10). A volunteer sends only an error code. */
+import { classifyProblem, type Phrase, type ProblemCause } from '@askee/client'
+import { escapeTerminalText } from '@askee/core/text'
+import { option, phrase } from '../phrase.ts'
+
+export const ASK_OWNER = 'Its owner sees the cause with: askee why'
+
+/** Each text continues "2 machines". */
+const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: string | Phrase]>> = {
+  'disk-full': ['with too little free disk space', 'Ask its owner to free some, or make the inputs smaller.'],
+  'storage-limit': [
+    'without storage space for a task',
+    'Ask its owner to raise the --storage-gb of Askee, or to free disk space if the disk is full.',
+  ],
+  'disk-error': ['unable to read or write its disk', 'Ask its owner to check the disk.'],
+  'consent-storage': [
+    'with a consent that allows too little disk space',
+    'Make the inputs smaller, or send an invitation with a higher --storage-gb.',
+  ],
+  'consent-time': [
+    'with a consent that allows too little time for a task',
+    'Make the tasks shorter, or send an invitation with a higher --task-hours.',
+  ],
+  'consent-memory': [
+    'allowing too little memory for a task',
+    'Make the tasks smaller, or send an invitation with a higher --ram-mb.',
+  ],
+  consent: ['with a consent that does not cover the job', 'Send an invitation that covers it.'],
+  sandbox: [
+    'with a sandbox that does not start',
+    'Your program is not at fault. Ask the volunteer to restart Askee, and to run: askee doctor',
+  ],
+  crash: [
+    "on which a task's process crashed or was killed",
+    'The volunteer sees how with askee why. If that happens on several machines, try the program with askee run --local.',
+  ],
+  time: ['on which a task ran out of time', phrase`Allow more with ${option('time')}.`],
+  memory: ['on which a task ran out of memory', phrase`Allow more with ${option('memory-mb')}.`],
+  program: [
+    'unable to load the program',
+    'Check the program with askee wasm check; the volunteers may need a newer version of Askee.',
+  ],
+  'machine-memory': [
+    'with less memory than a task needs',
+    phrase`Lower ${option('memory-mb')}, or invite a larger machine.`,
+  ],
+  browser: ['in a browser that cannot compute a task', 'The task needs a volunteer who has installed Askee.'],
+  proofs: ['unable to prove answers', 'See: askee help researchers/checkers#proofs'],
+  outdated: ['without a feature that the job needs', 'Ask its owner to update Askee.'],
+  clock: ["with a clock that differs from this computer's", 'Check the date and time on both.'],
+  rejected: ['turned away by this job', 'The job has enough machines, or does not trust this one.'],
+  network: ["unable to transfer a task's data", 'If that lasts, check the connection with askee status.'],
+  unknown: ['with an error', 'The volunteer sees its message with: askee why'],
+}
+
+export function describeProblem(code: string): readonly [text: string, advice: string | Phrase] {
+  const cause = classifyProblem(code)
+  const [text, advice] = WORDING[cause]
+  return [cause === 'unknown' ? `with the error ${escapeTerminalText(code)}` : text, advice]
+}
