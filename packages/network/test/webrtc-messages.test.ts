@@ -49,16 +49,23 @@ async function connectPair(): Promise<{ victim: PeerConnection; attacker: PeerCo
   attacker.onLocalDescription((sdp, type) => victim.setRemoteDescription(sdp, type))
   // The transport's own method would drop a candidate on loopback.
   attacker.onLocalCandidate((...found) => PeerConnection.prototype.addRemoteCandidate.apply(victim, found))
-  await new Promise<void>((resolve) => attacker.createDataChannel('init').onOpen(resolve))
+  const first = attacker.createDataChannel('init')
+  // The reference also keeps the garbage collector from closing the channel.
+  onTestFinished(() => first.close())
+  await new Promise<void>((resolve) => first.onOpen(resolve))
   return { victim, attacker }
 }
 
 /** Opens a data channel, and returns its end at `from` and its end at `to`. */
-async function openChannel(from: PeerConnection, to: PeerConnection): Promise<[DataChannel, DataChannel]> {
+async function openChannel(
+  from: PeerConnection,
+  to: PeerConnection,
+  id: number,
+): Promise<[DataChannel, DataChannel]> {
   const accepted = new Promise<DataChannel>((resolve) =>
     to.onDataChannel((channel) => channel.getLabel() === 'test' && resolve(channel)),
   )
-  const opened = from.createDataChannel('test')
+  const opened = from.createDataChannel('test', { id })
   await new Promise<void>((resolve) => opened.onOpen(resolve))
   return [opened, await accepted]
 }
@@ -70,9 +77,12 @@ it.for(['inbound', 'outbound'])('NET-5 an %s WebRTC stream survives any message'
     ...[0, 1, 2, 3].map((flag) => Uint8Array.of(2, 8, flag)),
   )
   const texts = fc.oneof(fc.string(), fc.integer({ min: -9, max: 9 }).map(String))
+  const isInbound = direction === 'inbound'
+  // The offerer's ids are odd. None is used twice, because the other end may still be closing it.
+  let id = isInbound ? 1 : 0
   await expectToSurvive(fc.oneof(frames, texts), chooseCaseCount(40, 400), async (message) => {
-    const isInbound = direction === 'inbound'
-    const ends = await (isInbound ? openChannel(attacker, victim) : openChannel(victim, attacker))
+    id += 2
+    const ends = await (isInbound ? openChannel(attacker, victim, id) : openChannel(victim, attacker, id))
     const [remote, local] = (isInbound ? ends : ends.toReversed()) as typeof ends
     const channel = new RTCDataChannel(local)
     const stream: Stream = createStream({ channel, direction, log: quietLogger().forComponent('test') })
