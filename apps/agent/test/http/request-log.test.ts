@@ -34,7 +34,7 @@ describe('the log of the control API', () => {
       logger,
       random: systemRandom,
       init: {},
-      paths: { directory: folder },
+      paths: { directory: folder, ballast: join(folder, 'ballast') },
       nodeKeys: {},
     } as never
     const server = createControlServer(parts, socket, [keysFeature])
