@@ -159,7 +159,6 @@ describe.skipIf(!isChromiumInstalled)(
         failed(3, 'running', 'volunteer-memory', 'fault/memory'),
         { ...campaign.tasks[0], index: 4, result: { ...campaign.tasks[0]?.result, trap: 'out-of-fuel' } },
       ]
-      const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
       const page = await openDashboardPage(requester, browser, 'campaigns')
       await page.route(`**/v1/campaigns/${id}/compact`, (route) =>
         route.fulfill({
@@ -167,7 +166,7 @@ describe.skipIf(!isChromiumInstalled)(
             ...campaign,
             state: 'running',
             tasks: packTasks(tasks as typeof campaign.tasks),
-            volunteers,
+            stalled: 'volunteers-paused',
           },
         }),
       )

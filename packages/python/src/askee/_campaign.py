@@ -304,7 +304,8 @@ class Campaign(Iterator[Result], Queued):
         except AskeeError:
             # An older agent lacks the route.
             stalled = campaign.get("stalled", "held")
-            return {} if stalled == "held" else {f"waits/{stalled}": f"Job {self.id[:12]} waits ({stalled}). See why: askee jobs why {self.id[:12]}"}
+            text = f"Job {self.id[:12]} waits ({stalled}). See why: askee jobs why {self.id[:12]}"
+            return {} if stalled == "held" else {f"waits/{stalled}": text}
         return {notice["key"]: with_keywords(notice["phrase"]) for notice in notices}
 
     def _status_lines(self, campaign: dict[str, Any], is_waiting: bool) -> Iterator[str]:
