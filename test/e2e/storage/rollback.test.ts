@@ -2,7 +2,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EventView } from '@askee/client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { askee } from '../../fixtures/askee.ts'
+import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -19,7 +19,8 @@ beforeEach(() => {
 afterEach(() => mesh.stop())
 
 const inMesh = (name: string): string => join(mesh.directory, name)
-const audit = (name: string, ...args: string[]) => askee(['audit', ...args, '--data', inMesh(name)])
+const audit = (name: string, ...args: string[]) =>
+  runAskeeInReusedProcess(['audit', ...args, '--data', inMesh(name)])
 const acts = async (agent: RunningAgent, about: string) =>
   (await agent.client.auditLog({ about, limit: 1000 })).entries.filter(({ action }) =>
     action.startsWith('audit.'),
