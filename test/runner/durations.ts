@@ -23,7 +23,8 @@ export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const durations = readDurations()
     const weight = ({ moduleId }: TestSpecification): number => durations[toProjectPath(moduleId)] ?? 2 ** 31
-    // A worker is reused only for consecutive files of one project.
-    return files.toSorted((a, b) => a.project.name.localeCompare(b.project.name) || weight(b) - weight(a))
+    // A worker is reused only for consecutive files of one project. The isolated files start first, because a long one
+    // would otherwise end the group alone.
+    return files.toSorted((a, b) => b.project.name.localeCompare(a.project.name) || weight(b) - weight(a))
   }
 }
