@@ -31,6 +31,7 @@ export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startA
 export * from './deprecated.ts'
 export type { PracticeReport, PracticeSetup } from './features/practice/process.ts'
 export { isOpenedByAnotherUser } from './http/foreign-connection.ts'
+export { shrinkBallast } from './runtime/ballast.ts'
 export { type AgentEnvironment, type ScriptedActivity, systemEnvironment } from './runtime/environment.ts'
 export { type AgentInit, DEFAULT_AGENT_INIT } from './runtime/init.ts'
 export { type PreflightProblem, runPreflightChecks } from './runtime/preflight.ts'

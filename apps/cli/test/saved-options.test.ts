@@ -1,7 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { canMountDisks, mountSmallDisk } from '../../../test/fixtures/small-disk.ts'
 import { warnOfLogout } from '../src/background/process.ts'
 import {
   applySavedOptions,
@@ -13,6 +14,12 @@ import { createAgentCommand } from '../src/commands/agent/agent.ts'
 import { printNote } from '../src/terminal/output.ts'
 
 vi.mock('../src/terminal/output.ts')
+
+function createFolder(): string {
+  const data = mkdtempSync(join(tmpdir(), 'askee-options-'))
+  onTestFinished(() => rmSync(data, { recursive: true }))
+  return data
+}
 
 function parse(line: string) {
   const command = createAgentCommand()
@@ -40,8 +47,7 @@ it.each(['--newer-limit=1', '--slots=0', '--data=/other'])('OPS-9 refuses the sa
 })
 
 it('OPS-9 damaged options come from their second copy, and never give way to the defaults', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'askee-options-'))
-  onTestFinished(() => rmSync(data, { recursive: true }))
+  const data = createFolder()
   const file = join(data, 'agent-options.json')
   await saveOptions(data, ['--storage-gb=1'])
   writeFileSync(file, readFileSync(file, 'utf8').replace('gb=1', 'gb=9'))
@@ -50,6 +56,25 @@ it('OPS-9 damaged options come from their second copy, and never give way to the
   expect(readSavedOptions(data)).toEqual(['--storage-gb=1'])
   writeFileSync(`${file}.copy`, '')
   expect(() => readSavedOptions(data)).toThrow('is damaged')
+})
+
+it.skipIf(process.platform === 'win32')('OPS-9 takes no options through a link', async () => {
+  const data = createFolder()
+  const file = join(data, 'agent-options.json')
+  await saveOptions(data, ['--pkcs11-module=/a.so'])
+  renameSync(`${file}.copy`, join(data, 'other'))
+  rmSync(file)
+  symlinkSync('other', file)
+  expect(() => readSavedOptions(data)).toThrow('is damaged')
+})
+
+it.skipIf(!canMountDisks)('GOV-10 a lower limit is saved on a full disk (needs root on Linux)', async () => {
+  const data = join(createFolder(), 'small')
+  const disk = mountSmallDisk(data, 2 ** 20)
+  writeFileSync(join(data, 'ballast'), Buffer.alloc(2 ** 19))
+  disk.fill()
+  await saveOptions(data, ['--storage-gb=1'])
+  expect(readSavedOptions(data)).toEqual(['--storage-gb=1'])
 })
 
 it('OPS-9 points to the app only on Windows over ssh', () => {

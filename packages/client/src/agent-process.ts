@@ -1,9 +1,10 @@
 /** The record of an agent's process, from which a client learns why the agent does not answer. `_process.py` reads it too. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { findOtherLockHost, orUndefined, shellQuote } from '@askee/core'
 import { z } from 'zod'
 import { AGENT_LOG_FILE } from './agent-log.ts'
+import { readOwnedFile } from './owned-file.ts'
 import { inspectProcess } from './process-info.ts'
 import { REPAIR_NEEDED_FILE } from './repair-markers.ts'
 
@@ -36,13 +37,15 @@ export interface AgentProcess extends AgentProcessRecord {
 
 /** Returns the process of a directory's agent, unless it stopped in order, runs on another computer or left no record. */
 export function findAgentProcess(data: string): AgentProcess | undefined {
-  const record = readRecord(data)
+  const { record, author } = readRecord(data) ?? {}
   if (record === undefined || findOtherLockHost(data) !== undefined) return undefined
   const info = inspectProcess(record.pid)
   if (info === undefined || info.identity !== record.identity)
     return { ...record, state: 'dead', isVerified: false }
   const state = info.isSuspended ? 'suspended' : record.phase
-  return { ...record, state, isVerified: info.identity !== undefined }
+  // Otherwise a user could name any process, and root's `askee stop` would end it.
+  const isAuthorsOwn = author === 0 || author === info.uid
+  return { ...record, state, isVerified: info.identity !== undefined && isAuthorsOwn }
 }
 
 /** Explains why nothing listens on the socket of a data directory, with the remedy. */
@@ -90,7 +93,7 @@ export function explainDeath(agent: AgentProcess, data: string): string {
 
 /** Returns a warning if the data directory or the installation was moved under a running agent. */
 export function explainMove(data: string): string | undefined {
-  const record = readRecord(data)
+  const record = readRecord(data)?.record
   if (record?.phase !== 'running') return undefined
   const program = record.programs.find(isMissing)
   // An agent in a container has other paths, and is not verified.
@@ -109,10 +112,11 @@ function hasMoved({ directory }: AgentProcessRecord): boolean {
   return directory !== undefined && isMissing(join(directory, AGENT_PROCESS_FILE))
 }
 
-function readRecord(data: string): AgentProcessRecord | undefined {
-  return orUndefined(() =>
-    recordSchema.parse(JSON.parse(readFileSync(join(data, AGENT_PROCESS_FILE), 'utf8'))),
-  )
+function readRecord(data: string): { record: AgentProcessRecord; author: number } | undefined {
+  return orUndefined(() => {
+    const { text, uid } = readOwnedFile(join(data, AGENT_PROCESS_FILE))
+    return { record: recordSchema.parse(JSON.parse(text)), author: uid }
+  })
 }
 
 /** Unlike `!existsSync`, this is false for a path that only cannot be reached. */

@@ -24,6 +24,7 @@ export {
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
 export { createSocketTransport } from './http.ts'
+export { readOwnedFile } from './owned-file.ts'
 export { inspectProcess } from './process-info.ts'
 export * from './repair-markers.ts'
 

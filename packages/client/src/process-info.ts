@@ -9,6 +9,8 @@ export interface ProcessInfo {
   readonly isSuspended: boolean
   /** The id of its process group. */
   readonly group?: number
+  /** Its effective user. */
+  readonly uid?: number
 }
 
 /** The last result of `ps`. Callers poll, and starting a program for each poll would be slow. */
@@ -24,7 +26,9 @@ export function inspectProcess(pid: number): ProcessInfo | undefined {
   if (process.platform === 'win32') return { isSuspended: false }
   if (process.platform === 'linux') return readProcFile(pid)
   const at = systemClock.monotonic()
-  if (cached?.pid !== pid || at - cached.at > SECOND) cached = { pid, at, info: runPs(pid) }
+  // An agent checks its own record every few seconds, and what `ps` reports about it does not change.
+  const maxAge = pid === process.pid && cached?.info?.identity ? Number.POSITIVE_INFINITY : SECOND
+  if (cached?.pid !== pid || at - cached.at > maxAge) cached = { pid, at, info: runPs(pid) }
   return cached.info
 }
 
@@ -34,23 +38,26 @@ function readProcFile(pid: number): ProcessInfo | undefined {
   // The fields follow the program's name, which may contain spaces and parentheses (proc_pid_stat(5)).
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   const boot = orUndefined(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())
-  return toProcessInfo(fields[0], fields[2], `${boot} ${fields[19]}`)
+  const status = orUndefined(() => readFileSync(`/proc/${pid}/status`, 'utf8'))
+  const uid = /^Uid:\s+\d+\s+(\d+)/m.exec(status ?? '')?.[1]
+  return toProcessInfo(fields[0], fields[2], uid, `${boot} ${fields[19]}`)
 }
 
 function runPs(pid: number): ProcessInfo | undefined {
-  const args = ['-o', 'stat=', '-o', 'pgid=', '-o', 'lstart=', '-p', String(pid)]
+  const args = ['-o', 'stat=', '-o', 'pgid=', '-o', 'uid=', '-o', 'lstart=', '-p', String(pid)]
   const env = { TZ: 'UTC', LC_ALL: 'C' }
   const line = orUndefined(() => execFileSync('/bin/ps', args, { encoding: 'utf8', env, stdio: 'pipe' }))
   if (line === undefined) return { isSuspended: false }
-  const [state, group, ...started] = line.trim().split(/\s+/)
-  return toProcessInfo(state, group, started.join(' '))
+  const [state, group, uid, ...started] = line.trim().split(/\s+/)
+  return toProcessInfo(state, group, uid, started.join(' '))
 }
 
 function toProcessInfo(
   state: string | undefined,
   group: string | undefined,
+  uid: string | undefined,
   identity: string,
 ): ProcessInfo | undefined {
   if (state?.[0] === 'Z') return undefined
-  return { identity, isSuspended: state?.[0] === 'T', group: Number(group) }
+  return { identity, isSuspended: state?.[0] === 'T', group: Number(group), uid: Number(uid) }
 }

@@ -2,12 +2,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   appendFileSync,
+  chownSync,
   closeSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
   writeSync,
 } from 'node:fs'
@@ -17,6 +19,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   AGENT_PROCESS_FILE,
   createControlClient,
+  findAgentProcess,
   inspectProcess,
   openAgentLog,
   rotateAgentLog,
@@ -110,4 +113,29 @@ it('OPS-9 the log keeps earlier runs, within a bounded size', () => {
   writeSync(log.descriptor, 'next\n')
   expect([read('agent.log.1').slice(-7), read('agent.log')]).toEqual(['newest\n', 'next\n'])
   expect(readdirSync(data).reduce((sum, name) => sum + statSync(join(data, name)).size, 0)).toBeLessThan(3e6)
+})
+
+describe.skipIf(process.geteuid?.() !== 0)('root, in the folder of a user (needs root)', () => {
+  const NOBODY = 65_534
+
+  it('OPS-9 may signal only that user’s processes on the word of that user’s record', () => {
+    const data = createFolder()
+    const own = spawn('sleep', ['600'], { uid: NOBODY })
+    onTestFinished(() => void own.kill())
+    const isVerified = (pid: number): boolean | undefined => {
+      record(data, pid)
+      chownSync(join(data, AGENT_PROCESS_FILE), NOBODY, NOBODY)
+      return findAgentProcess(data)?.isVerified
+    }
+    expect([isVerified(own.pid ?? 0), isVerified(process.pid)]).toEqual([true, false])
+  })
+
+  it('OPS-9 neither copies nor empties a file to which the log is a link', () => {
+    const [data, secret] = [createFolder(), join(createFolder(), 'secret')]
+    chownSync(data, NOBODY, NOBODY)
+    writeFileSync(secret, Buffer.alloc(2e6))
+    symlinkSync(secret, join(data, 'agent.log'))
+    rotateAgentLog(data)
+    expect([statSync(secret).size, readdirSync(data)]).toEqual([2e6, ['agent.log']])
+  })
 })

@@ -1,5 +1,5 @@
 /** Compiles the SQLite driver from the sources in its npm package, for systems that are too old for its prebuilt library. */
-import { copyFile, readFile, rm } from 'node:fs/promises'
+import { chmod, copyFile, readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { renameWithRetry } from '@askee/core'
@@ -31,6 +31,8 @@ export async function rebuildSqliteDriver(driver: string, output: ToolchainOutpu
   // A running process may have mapped the old file, so it is not overwritten.
   const copy = `${library}.${process.pid}`
   await copyFile(join(built, LIBRARY), copy)
+  // Whatever the builder's umask, every user of the installation loads it, and no other may change it.
+  await chmod(copy, 0o755)
   await renameWithRetry(copy, library)
 }
 

@@ -1,5 +1,5 @@
 /** What a running agent maintains in its data directory for commands: the record of its process, and a bounded log. */
-import { fstatSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { closeSync, constants, fstatSync, openSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs'
 import { isAbsolute, join, resolve } from 'node:path'
 import {
   AGENT_LOG_FILE,
@@ -16,6 +16,7 @@ import { EXIT_CODES } from '../exit.ts'
 import { printNote } from '../terminal/output.ts'
 
 const CHECK_PERIOD = 5 * SECOND
+const { O_CREAT, O_NOFOLLOW, O_TRUNC, O_WRONLY } = constants
 
 interface PresenceInit {
   readonly data: string
@@ -50,7 +51,12 @@ export function announcePresence(
   let current: AgentProcessRecord['phase'] = 'starting'
   // Failures are ignored, because the agent must run on a full disk too.
   const write = (): void =>
-    orUndefined(() => writeFileSync(path, JSON.stringify({ ...record, phase: current }), { mode: 0o600 }))
+    orUndefined(() => {
+      // Root's data may be in the folder of a user, who could have put a link here.
+      const descriptor = openSync(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0o600)
+      orUndefined(() => writeSync(descriptor, JSON.stringify({ ...record, phase: current })))
+      closeSync(descriptor)
+    })
   const isOwn = (): boolean => findAgentProcess(data)?.pid === process.pid
   const other = findAgentProcess(data)
   const isTaken = other !== undefined && other.state !== 'dead' && !isOwn()

@@ -1,8 +1,9 @@
 /** The options that `askee start` saves in the data directory, and that apply however its agent is started. */
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { AskeeError, orUndefined, shellQuote } from '@askee/core'
+import { readOwnedFile } from '@askee/client'
+import { AskeeError, isDiskFull, orUndefined, shellQuote } from '@askee/core'
 import { Command, type Option } from 'commander'
 import { z } from 'zod'
 import { optionPlaceholder, pathKindOfPlaceholder } from '../paths.ts'
@@ -75,15 +76,22 @@ export function tryReadSavedOptions(data: string): OptionWords | undefined {
   }
 }
 
-/** Saves options. An unchanged file is not written, so that the agent starts on a full disk too. */
+/** Saves options. The agent must start on a full disk too, so an unchanged file is not written, and a changed one may use the ballast. */
 export async function saveOptions(data: string, options: OptionWords): Promise<void> {
   const paths = pathsIn(data)
   if (options.length === 0 && !paths.some((path) => existsSync(path))) return
   const text = `${JSON.stringify({ options, sha256: digestOf(options) }, null, 2)}\n`
   for (const path of paths) {
-    if (orUndefined(() => readFileSync(path, 'utf8')) === text) continue
+    if (readCopy(path) !== undefined && readFileSync(path, 'utf8') === text) continue
     const { writeDurably } = await import('@askee/store')
-    writeDurably(path, Buffer.from(text))
+    try {
+      writeDurably(path, Buffer.from(text))
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      const { agentPaths, shrinkBallast } = await import('@askee/agent')
+      shrinkBallast(agentPaths(data, 'control.sock').ballast)
+      writeDurably(path, Buffer.from(text))
+    }
   }
 }
 
@@ -119,9 +127,9 @@ function pathsIn(data: string): [main: string, copy: string] {
 function readCopy(path: string): OptionWords | undefined {
   return orUndefined(() => {
     // An option can load a library, so a file that another user has put into an open folder does not count.
-    const owners = [process.geteuid?.() ?? 0, 0]
-    if (!owners.includes(statSync(path).uid)) return undefined
-    const { options, sha256 } = fileSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
+    const { text, uid } = readOwnedFile(path)
+    if (uid !== 0 && uid !== process.geteuid?.()) return undefined
+    const { options, sha256 } = fileSchema.parse(JSON.parse(text))
     return sha256 === digestOf(options) ? options : undefined
   })
 }
