@@ -10,6 +10,8 @@ const ADDRESS =
   /^\s?@\s?((?:[\d\n]{1,5} ?\. ?){3}[\d\n]{1,5}) ?:\s?(\d{1,3}\n\d{1,4}|\d{4}\n\d(?![ .]?\w)|\d{1,5})(?!\w)/
 /** Matches, in a text without gaps, the codes whose characters could be mistaken for a pairing code. */
 const OTHER_CODE = /askee:\/\/|#askee|askee:recovery|askee-fleet-/i
+/** Matches the rest of a web address. A word in it, as in `/~lab2024group`, may have the shape of a code. */
+const WEB_PATH = /(?:\/\/|\.[a-z]{2,24}\/)\S*/gi
 const MAX_MATCHES = 10_000
 
 export interface PairingCode {
@@ -34,7 +36,9 @@ export function listPairingCodes(text: string): PairingCode[] {
     const [, characters, address] = BARE_CODE.exec(compact.replace(/-/g, '')) ?? []
     const bare = characters === undefined ? undefined : toCode(characters, address)
     if (bare !== undefined && bare.warning === undefined) return [bare]
-    const found = OTHER_CODE.test(compact.replace(/=/g, '')) ? [] : findInProse(reading)
+    const found = OTHER_CODE.test(compact.replace(/=/g, ''))
+      ? []
+      : findInProse(reading.replace(WEB_PATH, '/'))
     return found.length > 0 || bare === undefined ? found : [bare]
   })
   return distinctBy(codes, ({ characters }) => characters)

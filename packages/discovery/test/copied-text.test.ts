@@ -154,6 +154,8 @@ it('DIS-4 tells a pairing code from words, names and IDs', () => {
     'this will work well',
     'ab12-cd34-ef56.org',
     'a/ab12-cd34-ef56',
+    'https://example.org/~lab2024group',
+    'example.org/news?id=ab12cd34ef56',
     '123e4567-e89b-12d3-a456-426614174000',
   ])
     expect(listPairingCodes(text), text).toEqual([])
