@@ -66,7 +66,7 @@ describe('askee consent', () => {
 
     const wider = await runAskeeInReusedProcess(['consent', 'grant', '--manifest', file, ...data])
     expect(wider.stderr).toContain('MORE than you allow now: ram_mb_max: 128 → 512')
-    expect(wider.stderr).toContain('What you allow now stays valid alongside these terms')
+    expect(wider.stderr).toContain('These terms replace what you allow this project now.')
     expect(await json('show', id.slice(0, 8))).toMatchObject({
       id,
       limits: { ramMbMax: 128, cpuPercentMax: 10 },

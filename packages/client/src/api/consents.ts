@@ -82,6 +82,8 @@ export const consentPreviewSchema = z.object({
   textDigest: hexDigestSchema,
   /** How these terms differ from the requester's live consent, or null if the requester has no live consent. */
   differences: z.array(termDifferenceSchema).nullable(),
+  /** The consents that end when these terms are agreed to. Older agents omit it. */
+  replaces: z.array(z.string()).optional(),
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
   /** This machine's CPUs, and how many of them these terms and the current rules allow together. Older agents omit it. */

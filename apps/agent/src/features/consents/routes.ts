@@ -91,6 +91,11 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       governorService.governor.resume()
     return entry
   }
+  const replacedBy = (entry: ConsentEntry): ConsentEntry[] => {
+    // A fleet's policy would take the end of its consent for the user's refusal.
+    const isManaged = components.membership.requesters().includes(entry.manifest.requester)
+    return isManaged ? [] : listReplaced(consents.list(), entry, components.clock.now())
+  }
   const agree = async (prefix: string, textDigest: string): Promise<ConsentEntry> => {
     const { id, phase, signed, manifest, restored } = consents.show(prefix)
     // Withdrawing an invitation ends no membership, so it does not keep out a restored member.
@@ -98,9 +103,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       await invitations.assertNotWithdrawn(id, signed, manifest.requester)
     assertMayGrant()
     const entry = grant(id, textDigest)
-    // A fleet's policy would take the end of its consent for the user's refusal.
-    const isManaged = components.membership.requesters().includes(manifest.requester)
-    const replaced = isManaged ? [] : listReplaced(consents.list(), entry, components.clock.now())
+    const replaced = replacedBy(entry)
     const [first, ...others] = replaced.map((one) => one.id)
     for (const old of replaced) invitations.inherit(entry.id, old.id)
     void invitations.meet()
@@ -144,7 +147,10 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     },
     signManifest: ({ body }) => ({ manifest: signOwnManifest(components, body) }),
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
-    review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
+    review: ({ params, body }) => ({
+      ...review(params.id, checkedChoices(params.id, body)),
+      replaces: replacedBy(consents.show(params.id)).map(({ id }) => id),
+    }),
     agree: async ({ params, body }) => toConsentView(await agree(params.id, body.textDigest)),
     startTrial: async ({ params, body }) => {
       if (consents.show(params.id).terms.lifetime > TRIAL_CHOICES.lifetimeMs)

@@ -8,7 +8,7 @@ import { printWrapped } from '../../terminal/wrap.ts'
 import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
-export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differences'> {
+export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differences' | 'replaces'> {
   /** Warnings that are shown below the terms. */
   readonly notes: readonly string[]
   /** The message that is shown if the user declines. */
@@ -21,13 +21,14 @@ export async function buildConsentPrompt(
   id: string,
   choices: VolunteerChoices,
 ): Promise<ConsentPrompt> {
-  const { text, differences, domainConfirmed, processors } = await client.review(id, choices)
+  const { text, differences, replaces, domainConfirmed, processors } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
   const discover = makeCommandsPasteable(`askee discover ${domain}`)
   const unconfirmed = `Nothing confirms that ${domain} is theirs. Ask that domain: ${discover}`
   return {
     text,
     differences,
+    replaces,
     notes: [
       ...(processors === undefined ? [] : [describeProcessors(processors)]),
       ...(domain === null || domainConfirmed ? [] : [unconfirmed]),
@@ -54,7 +55,7 @@ function describeProcessors({ total, away, here }: NonNullable<ConsentPreviewVie
  */
 export async function askForAgreement(question: ConsentPrompt, accepted?: string): Promise<string> {
   const { resolveAcceptedTextDigest, digestOfConsentText } = await import('@askee/consent')
-  const { text, notes, differences, declined } = question
+  const { text, notes, differences, replaces = [], declined } = question
   const hash = digestOfConsentText(text)
   printNote(`${text}\n`)
   printNote(`Hash of these terms: ${hash}\n`)
@@ -66,7 +67,8 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
       `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,
     )
   }
-  if (differences !== null && differences.length > 0) {
+  if (replaces.length > 0) printNote('These terms replace what you allow this project now.')
+  else if (differences !== null && differences.length > 0) {
     printNote(
       `What you allow now stays valid alongside these terms until you end it: ${makeCommandsPasteable('askee consent list')}`,
     )
