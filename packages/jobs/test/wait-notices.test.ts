@@ -59,6 +59,22 @@ it('GOV-10 a stalled job names the cause at its machines first, and their names 
   )
 })
 
+it.for([
+  [1, false],
+  [2, true],
+] as const)(
+  'GOV-10 with one named limit and %i small consents, the general line appears: %s',
+  async ([count, expected]) => {
+    const problems = [{ code: 'consent/storage-never', count: 1, examples: [] }]
+    const machines = [
+      { reason: 'consent-too-small', count, examples: [], rules: [] },
+    ] as JobWaitsView['machines']
+    const text = await textOf(createClient(['no-machine'], { problems, machines }), {})
+    expect(text).toContain('a consent that allows too little disk space')
+    expect(text.includes('allowing less memory, time or disk space')).toBe(expected)
+  },
+)
+
 it('GOV-10 an unknown code is shown as it is, once, even while the job advances', async () => {
   const reporter = new WaitReporter(createClient(['computing']))
   const poll = (code: string) => reporter.poll([createCampaign({ problems: [{ code, count: 2 }] })], 0)

@@ -141,6 +141,9 @@ describe('askee invite and askee join', () => {
     expect(why.stdout).toMatch(
       /^This computer does no work\. Since .*, until .*\nYou paused it\. Continue with: askee resume/,
     )
+    expect((await at('other', 'status')).stdout).toMatch(
+      /^WORK +You paused it\. Continue with: askee resume/m,
+    )
     expect(await volunteer.client.resumeWork()).toMatchObject({ state: 'waiting' })
     await waitForCondition('it works again', async () => (await state()) === 'working')
     expect(await volunteer.client.finish()).toMatchObject({ state: 'finishing', running: [{ consent: id }] })

@@ -4,6 +4,9 @@ import { escapeTerminalText } from '@askee/core/text'
 import { option, phrase } from '../phrase.ts'
 
 export const ASK_OWNER = 'Its owner sees the cause with: askee why'
+/** The limit is the invitation's, or a lower one that the volunteer chose. */
+const raise = (limit: string): string =>
+  `ask its owner to allow more, or send an invitation with a higher ${limit}.`
 
 /** Each text continues "2 machines". */
 const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: string | Phrase]>> = {
@@ -15,16 +18,13 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
   'disk-error': ['unable to read or write its disk', 'Ask its owner to check the disk.'],
   'consent-storage': [
     'with a consent that allows too little disk space',
-    'Make the inputs smaller, or send an invitation with a higher --storage-gb.',
+    `Make the inputs smaller, ${raise('--storage-gb')}`,
   ],
   'consent-time': [
     'with a consent that allows too little time for a task',
-    'Make the tasks shorter, or send an invitation with a higher --task-hours.',
+    `Make the tasks shorter, ${raise('--task-hours')}`,
   ],
-  'consent-memory': [
-    'allowing too little memory for a task',
-    'Make the tasks smaller, or send an invitation with a higher --ram-mb.',
-  ],
+  'consent-memory': ['allowing too little memory for a task', `Make the tasks smaller, ${raise('--ram-mb')}`],
   consent: ['with a consent that does not cover the job', 'Send an invitation that covers it.'],
   sandbox: [
     'with a sandbox that does not start',

@@ -170,7 +170,7 @@ function adviseOnRecruiting(mode: AdmissionModeView, purpose: string, agentOptio
   const approve = `askee volunteers approve NODE${agentOptions}`
   return {
     anyone: `To invite volunteers for this purpose: askee invite create ${terms}`,
-    invited: `This job needs a private invitation. To invite more: askee invite create --private ${terms}`,
+    invited: `To invite volunteers who may work on this private job: askee invite create --private ${terms}`,
     approved: `This job admits only machines that you approve. See who has asked: askee volunteers${agentOptions}. Admit one with: ${approve}`,
     fleet: `This job admits only your fleet. Admit another machine with: ${approve}`,
   }[mode]

@@ -1,5 +1,5 @@
 /** The wording of the scheduler's wait reasons, for the command line, Python and TypeScript. */
-import type { JobWaitsView, Phrase } from '@askee/client'
+import { classifyProblem, type JobWaitsView, type Phrase } from '@askee/client'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import { option, phrase } from '../phrase.ts'
@@ -23,7 +23,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
     'a first answer that the checker accepts',
     'The checker has rejected every answer so far. Is the checker correct?',
   ],
-  'no-machine': ['a machine that is able to take them', 'See the machines below, or invite more', INVITE],
+  'no-machine': ['a suitable machine', 'See the machines below, or invite more', INVITE],
   'another-machine': [
     'another machine, to confirm an answer',
     phrase`Invite one more, repeat the command with a lower ${option('f')}, or let a machine of yours work alone`,
@@ -66,10 +66,13 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
 const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
   'not-admitted': ['not admitted to this job', 'To admit one', 'askee volunteers approve NODE'],
   excluded: ['excluded, removed or stopped', 'See why, and what to do', 'askee volunteers'],
-  'no-offer': ['connected, but not offering to work on this job', `It sends no reason. ${ASK_OWNER}`],
+  'no-offer': [
+    'connected, but not offering to work on this job',
+    `It sends no reason, and may also be suspended. ${ASK_OWNER}`,
+  ],
   'consent-too-small': [
     'allowing less memory, time or disk space than a task needs',
-    'Make the tasks smaller, or send an invitation with higher limits',
+    'Make the tasks smaller, ask its owner to allow more, or send an invitation with higher limits',
     INVITE,
   ],
   'consent-ended': ['with a consent that has ended', 'Its owner can accept an invitation again.'],
@@ -126,6 +129,12 @@ export function describeWaits(
       `${formatCount(count, 'machine')} ${wording[0]}${formatExamples(examples.map(formatMachine), count)}`,
       wording,
     )
+  // A problem names the limit that is too small, so the general line would only repeat it.
+  const named = problems.reduce(
+    (sum, { code, count }) => sum + (classifyProblem(code).startsWith('consent-') ? count : 0),
+    0,
+  )
+  const groups = machines.filter(({ reason, count }) => reason !== 'consent-too-small' || count > named)
   const lines = [
     ...problems.map((problem) => describeMachines(problem, describeProblem(problem.code))),
     ...tasks.map(({ reason, count, examples }) =>
@@ -134,7 +143,7 @@ export function describeWaits(
         TASK_WORDING[reason],
       ),
     ),
-    ...machines.map((group) => describeMachines(group, MACHINE_WORDING[group.reason])),
+    ...groups.map((group) => describeMachines(group, MACHINE_WORDING[group.reason])),
   ]
   if (machines.length === 0) lines.push(['  No machine has answered.'])
   if (needs && (machines.length === 0 || machines.some(({ reason }) => reason === 'no-offer')))

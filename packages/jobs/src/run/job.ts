@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { ControlClient } from '@askee/client'
-import { errorCode } from '@askee/core'
+import { errorCode, toFileError } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { resolveLimits } from '../campaign/defaults.ts'
 import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
@@ -29,7 +29,7 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
     job.invocation,
     job.definitions,
     job.context,
-  )
+  ).catch(nameOutputFolder(job.options))
   await job.destinations?.sync()
   return exitCode || Number(job.destinations?.isComplete === false)
 }
@@ -65,9 +65,20 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     status,
     assertMaySubmit,
   }
-  const isSuccess = await runOnMesh(client, plan, invocation, definitions, context)
+  const isSuccess = await runOnMesh(client, plan, invocation, definitions, context).catch(
+    nameOutputFolder(options),
+  )
   await job.destinations?.sync()
   return isSuccess && job.destinations?.isComplete !== false
+}
+
+/** A write to an open file fails without its path, so the user could not tell which disk is full. */
+function nameOutputFolder({ outputDir }: RunOptions): (error: unknown) => never {
+  return (error) => {
+    const { code, path } = (error ?? {}) as NodeJS.ErrnoException
+    const isUnnamed = (code === 'ENOSPC' || code === 'EDQUOT') && path === undefined
+    throw (isUnnamed && outputDir !== undefined && toFileError(error, outputDir)) || error
+  }
 }
 
 /**

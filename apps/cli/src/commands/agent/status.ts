@@ -11,6 +11,7 @@ import { type ClientOptions, createClient } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
 import { STALL_LABELS } from '../jobs/waiting.ts'
 import { formatVolunteerWarnings } from '../trust/volunteer-warnings.ts'
+import { formatWorkObstacles } from '../volunteer/work-state.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { describeBlockedPeers } from './peer-paths.ts'
 
@@ -33,15 +34,21 @@ export function createStatusCommand(): Command {
       if (options.id === true) return printToStdout(status.node)
       const consents = status.consents.suspended === 0 ? [] : await client.consents()
       const suspended = consents.filter(({ phase }) => phase === 'suspended')
-      printToStdout(
-        makeCommandsPasteable(tailorTo('stdout', statusLines(status, mode, suspended).join('\n'))),
-      )
+      // The oldest agents have no work state.
+      const obstacles = await client.state().then(formatWorkObstacles, () => [])
+      const lines = statusLines(status, mode, suspended, obstacles)
+      printToStdout(makeCommandsPasteable(tailorTo('stdout', lines.join('\n'))))
     })
 }
 
 type Mode = ParanoidModeView['mode']
 
-function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly ConsentView[]): string[] {
+function statusLines(
+  status: NodeStatusView,
+  mode: Mode,
+  suspended: readonly ConsentView[],
+  obstacles: readonly string[],
+): string[] {
   const { worker, executor, storage, deviceKey } = status
   const megabytes = (storage.maxBytes / 1e6).toFixed(0)
   return [
@@ -66,6 +73,7 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...consentLines(status.consents),
     ...formatSuspendedConsents(suspended),
     `tasks     ${worker.completed} completed, ${worker.failed} failed, ${worker.refused} refused since the agent started`,
+    ...obstacles.map((text) => `WORK      ${text}`),
     ...processorLines(worker),
     ...leaseLines(worker.leases),
     ...(status.transfers ?? []).map((transfer) => `transfer  ${formatTransfer(transfer)}`),

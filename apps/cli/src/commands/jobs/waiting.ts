@@ -190,7 +190,7 @@ export function createProgressFormatter(): ProgressFormatter {
       longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,
       stranded > 0 && `${stranded} that no present volunteer can finish`,
       cause
-        ? `waiting: ${STALL_LABELS[cause]}`
+        ? `waiting: ${cause === 'no-volunteers' && ready > 0 ? 'no suitable volunteer' : STALL_LABELS[cause]}`
         : stranded === 0 && formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
     return [parts.filter(Boolean).join(', '), ...transfers.map(formatTransfer)].join('; ')

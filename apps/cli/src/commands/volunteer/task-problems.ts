@@ -1,7 +1,8 @@
 import type { ProblemCause } from '@askee/client'
 
 const NOTHING_TO_DO = 'The project knows that; you need not do anything.'
-const ALLOW_MORE = 'To allow more, ask for an invitation with higher limits, and open it: askee join LINK'
+const ALLOW_MORE =
+  'To allow more, open the invitation again without a lower limit, or ask for one with higher limits: askee join LINK'
 
 /** Why this computer refuses or fails tasks, and the remedy (GOV-10). */
 const PROBLEMS: Readonly<Record<ProblemCause, string>> = {

@@ -136,6 +136,11 @@ export function formatWorkState({
   ]
 }
 
+/** The reasons that `askee status` repeats: a pause, and why tasks fail. */
+export function formatWorkObstacles({ reasons }: WorkStateView): string[] {
+  return reasons.filter(({ code }) => code === 'person/paused' || code.startsWith('task/')).map(reasonLine)
+}
+
 function taskLines(
   tasks: WorkStateView['running'],
   forms: [one: string, many: string],
