@@ -1,7 +1,16 @@
 import { globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { availableDiskBytes, digestOf, measureDisk, systemClock, systemRandom, utf8 } from '@askee/core'
+import {
+  availableDiskBytes,
+  claimDiskSpace,
+  claimingDiskSpace,
+  digestOf,
+  measureDisk,
+  systemClock,
+  systemRandom,
+  utf8,
+} from '@askee/core'
 import { KIB, MIB } from '@askee/core/units'
 import { afterAll, describe, expect, it } from 'vitest'
 import { canMountDisks, mountSmallDisk } from '../../../test/fixtures/small-disk.ts'
@@ -61,6 +70,13 @@ describe.skipIf(!canMountDisks)('the disk’s reserve (needs root on Linux)', ()
     await first
     await store.remove(digestOf(block(6)))
     expect(availableDiskBytes(path)).toBeGreaterThan(9 * MIB)
+  })
+
+  it('GOV-10 still holds after a stream of text, and after a claim that is not a number', async () => {
+    const { path, store } = await setUp()
+    expect(await Array.fromAsync(claimingDiskSpace(path, ['text']))).toEqual(['text'])
+    expect(() => claimDiskSpace(path, Number.NaN)).toThrow(RangeError)
+    await expect(store.put(block(9.75))).rejects.toMatchObject(DISK_FULL)
   })
 
   it('GOV-10 evicts the oldest blocks of a cache, but never results', async () => {

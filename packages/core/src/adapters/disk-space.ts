@@ -65,6 +65,8 @@ export function claimDiskSpace(path: string, bytes: number): DiskClaim {
   const disk = measureDisk(path)
   if (disk === undefined) return { wrote: () => {}, release: () => {} }
   const { device, freeBytes, reserveBytes } = disk
+  // NaN would spoil the sum of all claims for as long as the process runs.
+  if (!Number.isFinite(bytes)) throw new RangeError(`expected a number of bytes, received ${bytes}`)
   if (freeBytes - unavailableBytes(disk) < bytes) throw diskFullError(path, bytes, disk)
   let [left, unchecked] = [0, 0]
   const setLeft = (next: number): void => {
@@ -92,12 +94,12 @@ export function claimDiskSpace(path: string, bytes: number): DiskClaim {
  * Passes on a stream of unknown length, and claims the space of each piece until the next is requested.
  * @throws AskeeError `file/disk-full`
  */
-export async function* claimingDiskSpace(
+export async function* claimingDiskSpace<Piece extends Uint8Array | string>(
   path: string,
-  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
+  pieces: Iterable<Piece> | AsyncIterable<Piece>,
+): AsyncGenerator<Piece> {
   for await (const piece of pieces) {
-    const claim = claimDiskSpace(path, piece.byteLength)
+    const claim = claimDiskSpace(path, Buffer.byteLength(piece))
     try {
       yield piece
     } finally {
