@@ -25,8 +25,9 @@ vi.mock('node:events', async (original) => ({
 
 /** What the manual's section "What is real, and what is scripted?" declares for every agent. */
 const DECLARED = { listen: ['/ip4/127.0.0.1/tcp/0'], localDiscovery: 'off', slots: 1 }
-/** Paths and logging, which do not change what an agent does in the mesh. */
-const INCIDENTAL = /^(dataDirectory|controlSocket|inputWatcher|practiceProgram|simulator|updater|logLevel)$/
+/** Paths, logging and the command line as `askee status` shows it, which do not change what an agent does in the mesh. */
+const INCIDENTAL =
+  /^(dataDirectory|controlSocket|inputWatcher|practiceProgram|simulator|updater|logLevel|options)$/
 
 /** Returns the options of the first agent that `start` starts. That agent never becomes ready. */
 function captureOptions(start: () => Promise<unknown>): Promise<Record<string, unknown>> {

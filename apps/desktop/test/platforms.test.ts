@@ -290,7 +290,8 @@ describe('the app on a stand-in for macOS', () => {
 
   it('DSK-2 points its launch agent at its new place after a move', async () => {
     mkdirSync(join(launchAgent(), '..'), { recursive: true })
-    writeFileSync(launchAgent(), TRANSLOCATED)
+    const command = [TRANSLOCATED, '--data', home, '--hidden'].map((word) => `<string>${word}</string>`)
+    writeFileSync(launchAgent(), `<array>${command.join('')}</array>`)
     await start('darwin')
     expect(readFileSync(launchAgent(), 'utf8')).toContain('<string>/Applications/Askee.app/')
   })

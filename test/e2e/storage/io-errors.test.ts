@@ -2,8 +2,10 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { ASKEE_BIN_PATH, askee } from '../../fixtures/askee.ts'
+import { compileModules } from '../../fixtures/modules.ts'
+import { canMountDisks, mountSmallDisk } from '../../fixtures/small-disk.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-hindered-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -34,6 +36,28 @@ describe('a command that hits an I/O error', () => {
           execFileSync('umount', ['--lazy', disk])
         }
       }
+    },
+  )
+
+  it.skipIf(!canMountDisks)(
+    'GOV-10 names the output folder when its disk is full (needs root on Linux)',
+    async () => {
+      const modules = await compileModules(['hello-wasi'])
+      onTestFinished(() => modules.remove())
+      const disk = join(folder, 'output')
+      mountSmallDisk(disk, 2 ** 16).fill()
+      const args = [
+        'run',
+        '--local',
+        modules.path('hello-wasi'),
+        '--sweep',
+        'n=1..2',
+        '--output-dir',
+        join(disk, 'results'),
+        '--',
+        '{n}',
+      ]
+      expect((await askee(args)).stderr).toContain(`file/disk-full: ${join(disk, 'results')}`)
     },
   )
 
