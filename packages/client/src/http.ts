@@ -150,7 +150,8 @@ async function* readChunks(
     if ((cause as NodeJS.ErrnoException).code !== 'ECONNRESET') throw cause
     throw endpoint.cut(cause)
   } finally {
-    await chunks.return?.()
+    // Not awaited: in the Node of old Electron versions, this never settles once the response was cut off.
+    chunks.return?.().catch(() => undefined)
   }
 }
 
