@@ -71,6 +71,8 @@ export class WorkProblems {
   onOffer(job: WorkerJob, error?: unknown): void {
     if (error === undefined) {
       this.#entries.delete(keyOf('offer', job))
+      // A project that takes an offer no longer excludes this machine, whichever job had turned it away.
+      this.#delete(({ requester, cause }) => requester === job.requester && cause === 'rejected')
       return
     }
     // A refusal carries the other node's code.

@@ -65,7 +65,10 @@ export function addProblem(
   }: { entries: readonly ConsentEntry[]; leases: WorkerStatus['leases']; now: Timestamp },
 ): StateReasonView[] {
   const live = entries.filter(({ live }) => live)
+  const hasStanding = reasons.some(({ code }) => code.startsWith('admission/'))
   const isCurrent = ({ requester, campaign, cause, at }: WorkProblem): boolean => {
+    // The standing says more, and also when the exclusion has ended.
+    if (cause === 'rejected' && hasStanding) return false
     const own = live.filter(({ manifest }) => requester === undefined || manifest.requester === requester)
     if (own.length === 0 || (cause.startsWith('consent') && own.some(({ changed }) => changed > at)))
       return false

@@ -57,6 +57,14 @@ it('GOV-10 a limit of the consent is named until the consent changes', () => {
   expect(codes()).toEqual(['work/none'])
 })
 
+it('GOV-10 an exclusion is not repeated beside the standing, and ends when any job takes an offer', () => {
+  const { problems, codes } = createFixture()
+  problems.onOffer(job, new AskeeError('compute/excluded', 'excluded'))
+  expect([codes(), codes('admission/probation')]).toEqual([['task/rejected'], ['admission/probation']])
+  problems.onOffer({ ...job, campaign: 'b' as CampaignId })
+  expect(codes()).toEqual(['work/none'])
+})
+
 it('GOV-10 a refused offer is named until one is accepted', () => {
   const { problems, codes } = createFixture()
   problems.onOffer(job, new AskeeError('mesh/timeout', 'no response'))
