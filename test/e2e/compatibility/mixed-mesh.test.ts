@@ -25,7 +25,8 @@ it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== un
     const work = { purpose: 'A survey', kind: 'scientific-compute' } as const
     const { link } = await project.client.createInvitation({ purpose: work.purpose, kinds: [work.kind] })
     const volunteers: RunningAgent[] = []
-    for (const [i, command] of [...released, ASKEE].entries()) {
+    // Behind routers, released agents cannot be looked up. They must find the current one, and search most often at their start.
+    for (const [i, command] of [ASKEE, ...released].entries()) {
       volunteers.push(await deployment.agents.launch(`home${i + 1}`, [command, 'agent', '--unattended']))
       await acceptInvitation(volunteers[i] as RunningAgent, link)
     }
@@ -45,11 +46,11 @@ it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== un
 
     const holdersOf = async ({ client }: RunningAgent): Promise<string[]> =>
       (await client.personality()).fragments.own.find(({ kind }) => kind === 'core')?.holders ?? []
-    const [older, old, current] = volunteers as [RunningAgent, RunningAgent, RunningAgent]
+    const [current, older, old] = volunteers as [RunningAgent, RunningAgent, RunningAgent]
     await expect
       .poll(() => holdersOf(current), PATIENCE)
       .toEqual(expect.arrayContaining([project.node, older.node, old.node]))
-    for (const volunteer of [older, old])
-      await expect.poll(() => holdersOf(volunteer), PATIENCE).toContain(project.node)
+    // A released agent's core fragment reaches the project only by chance (docs/reference/compatibility.md).
+    expect((await old.client.recoveryCode()).holders).toContain(project.node)
   },
 )
