@@ -1,5 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
+import { AGENT_PROCESS_FILE } from '@askee/client'
 import { digestOf, systemRandom } from '@askee/core'
 import { createIdentity, publicKeyFromNodeId } from '@askee/keys'
 import { locateNativeBinaries } from '@askee/sandbox'
@@ -105,7 +106,8 @@ describe('the data directory', () => {
               ...secrets
                 .filter((secret) => bytes.includes(secret))
                 .map((secret) => secret.toString('latin1')),
-              ...stringsIn(bytes),
+              // The record of the process is plain text, and must name no secret either.
+              ...(basename(path) === AGENT_PROCESS_FILE ? [] : stringsIn(bytes)),
               ...names.filter((known) => file.includes(known)),
             ].map((clear) => `${file}: ${clear.slice(0, 40)}`)
           }),
