@@ -50,7 +50,7 @@ export function formatPairingCode({ characters, address }: PairingCode): string 
   return characters.replace(/.{4}(?=.)/g, '$&-') + (host === undefined ? '' : `@${host}:${port}`)
 }
 
-/** A pairing code has no checksum, so its shape must tell it from three words. Only the clearest shape in the text counts. */
+/** A pairing code has no checksum, so its shape must distinguish it from three words. Only the clearest shape in the text counts. */
 function findInProse(reading: string): PairingCode[] {
   const byClarity: PairingCode[][] = [[], [], [], []]
   let count = 0

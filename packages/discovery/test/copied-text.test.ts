@@ -142,7 +142,7 @@ it('DIS-4 reads pairing codes and links however they were copied', () => {
   )
 })
 
-it('DIS-4 tells a pairing code from words, names and IDs', () => {
+it('DIS-4 distinguishes a pairing code from words, names and IDs', () => {
   for (const text of [
     '7kq2 m9xd 4htw',
     'the code 7KQ2 M9XD 4HTW will work',

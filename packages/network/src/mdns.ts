@@ -1,6 +1,6 @@
 /**
- * libp2p's mDNS discovery, with a socket for each network. @libp2p/mdns sends only along the default route, tells that network all
- * private addresses, and asks and answers so often that its traffic grows with the square of the nodes.
+ * libp2p's mDNS discovery, with a socket for each network. @libp2p/mdns sends only along the default route, announces there all
+ * private addresses, and queries and responds so often that its traffic grows with the square of the nodes.
  */
 import { createSocket, type Socket } from 'node:dgram'
 import { type Clock, createTokenBucket, orUndefined } from '@askee/core'

@@ -88,7 +88,7 @@ it('NET-1 mDNS asks on each network once, and in a VPN only when the user search
   expect(await take()).toContain('10.8.0.2: query')
 })
 
-it('NET-9 mDNS tells each network only its own addresses, which may be public', async () => {
+it('NET-9 mDNS announces on each network only its own addresses, which may be public', async () => {
   const { take, receive } = await startNode(CROWDED)
   for (const sender of ['10.0.0.9', '10.8.0.1', '20.0.0.1', '172.17.0.2', '169.254.0.9']) receive(sender)
   expect(await take()).toEqual(

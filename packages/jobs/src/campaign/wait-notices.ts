@@ -1,4 +1,4 @@
-/** What every front end tells the user who waits for a job. All of it follows from the scheduler's wait reasons (GOV-10). */
+/** The notices that every front end shows to a user who waits for a job. All of it follows from the scheduler's wait reasons (GOV-10). */
 import {
   type AdmissionModeView,
   type CampaignSummaryView,

@@ -72,7 +72,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
   return isSuccess && job.destinations?.isComplete !== false
 }
 
-/** A write to an open file fails without its path, so the user could not tell which disk is full. */
+/** A write to an open file fails without its path, so the user would not know which disk is full. */
 function nameOutputFolder({ outputDir }: RunOptions): (error: unknown) => never {
   return (error) => {
     const { code, path } = (error ?? {}) as NodeJS.ErrnoException
