@@ -7,7 +7,9 @@ import { createControlClient } from '@askee/client'
 import { silentLogger, systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
+import { VolunteerWarnings } from '@askee/trust'
 import { afterAll, describe, expect, it, vi } from 'vitest'
+import { AdmissionRegistry } from '../../../packages/requester/src/admission/registry.ts'
 import { createControlServer } from '../src/http/server.ts'
 import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
@@ -26,17 +28,20 @@ const TERMS = {
   minReputation: 0,
 }
 
+const start = () =>
+  startAgent({
+    ...DEFAULT_AGENT_INIT,
+    dataDirectory,
+    listen: ['/ip4/127.0.0.1/tcp/0'],
+    network: 'local',
+    localDiscovery: 'off',
+    executor: 'portable',
+    logLevel: 'silent',
+  })
+
 describe('an agent that stops', () => {
   it('AUD-1 signs a final checkpoint that covers every log entry', async () => {
-    const agent = await startAgent({
-      ...DEFAULT_AGENT_INIT,
-      dataDirectory,
-      listen: ['/ip4/127.0.0.1/tcp/0'],
-      network: 'local',
-      localDiscovery: 'off',
-      executor: 'portable',
-      logLevel: 'silent',
-    })
+    const agent = await start()
     const client = createControlClient(agent.socket)
     // Each is appended to the log separately, in sequence.
     for (let i = 0; i < 5; i++) await client.consentText({ ...TERMS, purpose: `${i}`, requester: agent.node })
@@ -51,6 +56,20 @@ describe('an agent that stops', () => {
     expect(count('max(size) FROM audit_checkpoints')).toBe(entries)
     database.close()
     await deviceKey.close()
+  })
+
+  it('TRU-6 runs the warnings about volunteers only while their records are open', async () => {
+    const steps = [
+      vi.spyOn(AdmissionRegistry.prototype, 'open'),
+      vi.spyOn(VolunteerWarnings.prototype, 'start'),
+      vi.spyOn(VolunteerWarnings.prototype, 'stop'),
+      vi.spyOn(AdmissionRegistry.prototype, 'close'),
+    ]
+    await (await start()).stop()
+    const order = steps.flatMap(({ mock }) => mock.invocationCallOrder)
+    vi.restoreAllMocks()
+    expect(order).toHaveLength(steps.length)
+    expect(order).toEqual(order.toSorted((a, b) => a - b))
   })
 
   it.skipIf(process.platform === 'win32')(

@@ -1,23 +1,19 @@
 import { trustRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
-import { fleetFeature } from '../fleet/feature.ts'
 import { volunteersFeature } from '../volunteers/feature.ts'
-import { trustGossipFeature } from './gossip-feature.ts'
 import { createTrustHandlers } from './routes.ts'
 import { createWarningService } from './warnings.ts'
-import { createZoneService } from './zones.ts'
+import { zonesFeature } from './zones-feature.ts'
 
-/** Shares quarantines with other requesters, and shows whom this node trusts. */
+/** Shows whom this node trusts, and warns about its volunteers. The warnings read the requester's records, so it must be running. */
 export const trustFeature = defineFeature({
-  needs: [trustGossipFeature, volunteersFeature],
-  observes: [computeFeature, fleetFeature],
-  create(context, { mesh, trust, reports, requester, membership, consents, invitations, roster }) {
-    const zones = createZoneService(context, { mesh, trust, reports, requester, membership })
+  needs: [zonesFeature, volunteersFeature, computeFeature],
+  create(context, { mesh, trust, requester, consents, invitations, roster, zones }) {
     const parts = { consents, invitations, mesh, requester, roster, trust, zones }
-    return { zones, warnings: createWarningService({ ...context, ...parts }) }
+    return { warnings: createWarningService({ ...context, ...parts }) }
   },
-  services: ({ zones, warnings }) => [zones, warnings],
+  services: ({ warnings }) => [warnings],
   routes: trustRoutes,
   handlers: createTrustHandlers,
 })
