@@ -5,6 +5,8 @@ import {
   newsTextSchema,
   PROJECT_LIMITS,
   profileSchema,
+  ratingSchema,
+  voteSchema,
   websiteSchema,
 } from '@askee/projects/content'
 import { z } from 'zod'
@@ -24,6 +26,14 @@ const ownProjectSchema = z.object({
 })
 export type OwnProjectView = z.output<typeof ownProjectSchema>
 
+/** A task of this computer. */
+const ownTaskSchema = z.object({
+  /** Its position in the job, from 0. */
+  index: z.int(),
+  /** An `answered` task awaits the project's verdict. */
+  state: z.enum(['running', 'answered', 'accepted', 'rejected']),
+})
+
 /** A job that this computer helped. */
 const helpedJobSchema = z.object({
   id: z.string(),
@@ -34,6 +44,8 @@ const helpedJobSchema = z.object({
   progress: jobProgressSchema.nullable(),
   /** When this computer learned that the job had ended: the moment for thanks. */
   ended: z.number().nullable(),
+  /** This computer's latest tasks, a few hundred at most. Agents up to 0.5.0 omit it. */
+  own: z.array(ownTaskSchema).optional(),
 })
 
 /** A project that this computer has a consent for, or has worked for. All of its texts are untrusted. */
@@ -52,6 +64,12 @@ const projectSchema = z.object({
   code: z.string().optional(),
   /** These survive restarts and the end of a consent. `since` is the time of the first task that was counted. */
   totals: z.object({ tasks: z.int(), cpuTimeMs: z.number(), since: z.number().nullable() }),
+  /** How the project rates this computer. Absent until it reports that, and `unsupported` if it runs 0.5.0 or older. */
+  rating: z.union([ratingSchema, z.literal('unsupported')]).optional(),
+  /** This computer's latest answer that has a verdict. `index` is the task's position in its job, and `at` the verdict's time. */
+  lastVote: voteSchema.extend({ index: z.int(), at: z.number() }).optional(),
+  /** Set while its jobs or its rating are about to change, so that a display should keep calling `watchProjects`. */
+  isChanging: z.literal(true).optional(),
 })
 export type ProjectView = z.output<typeof projectSchema>
 
@@ -99,6 +117,12 @@ export const projectRoutes = {
   /** Answers within a few seconds, also if a project does not. */
   refreshProjects: post('/v1/projects/refresh', {
     summary: 'Asks the projects with a live consent for their progress and news now',
+    response: z.array(projectSchema),
+  }),
+  /** Answers at once. Unlike `projects`, it also lists the jobs whose first task is still running here. */
+  watchProjects: post('/v1/projects/watch', {
+    summary:
+      'The projects, for a live display. Asks those with recent work for their progress, every few seconds at most',
     response: z.array(projectSchema),
   }),
   /** @throws AskeeError `project/unknown` */

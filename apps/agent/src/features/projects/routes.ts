@@ -75,6 +75,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
       await projectFollower.refresh()
       return listProjects(components)
     },
+    watchProjects: () => listProjects(components),
     projectPicture({ params }) {
       const dataUrl = findPicture(params.id)
       if (dataUrl === undefined) throw new AskeeError('project/unknown', 'There is no such picture.')
