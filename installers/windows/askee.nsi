@@ -42,11 +42,11 @@ LoadLanguageFile "${NSISDIR}\Contrib\Language files\German.nlf"
 LangString TooOld ${LANG_ENGLISH} "Askee needs Windows 10 or newer."
 LangString TooOld ${LANG_GERMAN} "Askee braucht Windows 10 oder neuer."
 LangString InUse ${LANG_ENGLISH} "Askee is still running. End its commands and windows, then try again."
-LangString InUse ${LANG_GERMAN} "Askee läuft noch. Beende seine Befehle und Fenster und versuche es erneut."
+LangString InUse ${LANG_GERMAN} "Askee läuft noch. Beenden Sie seine Befehle und Fenster und versuchen Sie es erneut."
 LangString Erase ${LANG_ENGLISH} "Delete Askee's data too? Keys and results cannot be restored then."
 LangString Erase ${LANG_GERMAN} "Auch die Daten von Askee löschen? Schlüssel und Ergebnisse sind dann verloren."
 LangString NotEnded ${LANG_ENGLISH} "Your consents could not be ended. Nothing runs under them once Askee is removed."
-LangString NotEnded ${LANG_GERMAN} "Deine Zustimmungen ließen sich nicht beenden. Ohne Askee läuft nichts mehr unter ihnen."
+LangString NotEnded ${LANG_GERMAN} "Ihre Zustimmungen ließen sich nicht beenden. Ohne Askee läuft nichts mehr unter ihnen."
 
 ; The folder is fixed, because uninstalling deletes all of it.
 !define FOLDER "Programs\Askee"
