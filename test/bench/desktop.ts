@@ -185,7 +185,7 @@ async function scanAndRunTask(
   await machine.waitForWindow('code.png')
   await menu.choose(['on the screen'])
   await click('Agree')
-  await click('See it work now')
+  await click('Work now for 30 minutes')
   await waitForCondition(
     'the result',
     async () => (await requester.client.campaign(campaign)).tasks[0]?.state === 'accepted',

@@ -15,7 +15,7 @@ it.each([
   ['rules/traffic-cap', false],
   ['rules/metered', false],
   ['rules/battery-low', false],
-])('DSK-4 offers "See it work now" only if work would start (%s)', (second, isOffered) => {
+])('DSK-4 offers "Work now for 30 minutes" only if work would start (%s)', (second, isOffered) => {
   const reasons = ['rules/user-active', second].map((code) => ({ ...RULE, code }))
   expect(canDemonstrate({ state: 'waiting', reasons })).toBe(isOffered)
 })

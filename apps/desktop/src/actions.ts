@@ -1,11 +1,9 @@
 import type { ControlClient } from '@askee/client'
 import type { DesktopBridge } from '@askee/dashboard/desktop'
+import { DEMONSTRATION } from '@askee/dashboard/work-now'
 import type { AgentMonitor } from './agent/monitor.ts'
 import type { TrayAction } from './tray/model.ts'
 import type { AgentWindow } from './window.ts'
-
-/** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
-const ANYWAY_MS = 30 * 60_000
 
 export interface ActionComponents {
   readonly client: ControlClient
@@ -32,7 +30,7 @@ export async function performAction(components: ActionComponents, act: TrayActio
     case 'resume':
       return client.resumeWork()
     case 'run-anyway':
-      return client.runAnyway({ forMs: ANYWAY_MS })
+      return client.runAnyway(DEMONSTRATION)
     case 'finish':
       return client.finish()
     case 'rules':

@@ -179,7 +179,7 @@ describe('the tray', () => {
       expect.arrayContaining(['Start it again', 'Quit Askee']),
     )
     expect(acts(answers({ state: 'unused' }))).not.toContain('Pause')
-    expect(acts(answers({ reasons: [inUse] }))).toContain('Run anyway for 30 minutes')
+    expect(acts(answers({ reasons: [inUse] }))).toContain('Work now for 30 minutes')
     const anyway = { ...inUse, code: 'person/run-anyway', source: 'person', action: 'work' } as const
     expect(acts(answers({ state: 'working', reasons: [anyway] }))).toContain('Keep to the rules')
   })

@@ -163,9 +163,12 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     machine.screenshot('review')
     expect(await live()).toEqual([])
     await click('Agree')
-    await waitForCondition('the offer', async () => (await page.locate('See it work now')) !== undefined)
+    await waitForCondition(
+      'the offer',
+      async () => (await page.locate('Work now for 30 minutes')) !== undefined,
+    )
     machine.screenshot('agreed')
-    await click('See it work now')
+    await click('Work now for 30 minutes')
     await waitForCondition('a task', async () => (await client().state()).running.length > 0)
     recordFigure('M-29', (performance.now() - scannedAt) / 1000)
     await shows('is helping “Prime School”', 'working')
@@ -192,7 +195,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       await click('Try it for 10 minutes')
       await shows('Time left', 'trial')
       // Another project has a consent, so the trial does not lift the rules by itself.
-      await click('See it work now')
+      await click('Work now for 30 minutes')
       await reaches('working')
       await click('Keep helping until')
       await shows('Thank you', 'continued')

@@ -155,10 +155,10 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
 
     await volunteer.client.resumeWork()
     const endless = await submitTasks(1, 'endless')
-    await page.waitForSelector('button:text-is("See it work now")')
+    await page.waitForSelector('button:text-is("Work now for 30 minutes")')
     expect(await findProblemsInAllLooks(page, 'agreed')).toEqual([])
     const override = page.waitForRequest('**/v1/run-anyway')
-    await press(page, 'See it work now')
+    await press(page, 'Work now for 30 minutes')
     expect((await override).postDataJSON()).toMatchObject({ keepTrafficRules: true })
     await page.waitForSelector('h1:has-text("is helping “Reef Atlas”")')
     await page.waitForSelector('text=Computed for')

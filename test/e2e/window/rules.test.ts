@@ -136,7 +136,7 @@ describe.skipIf(!isChromiumInstalled)(
       const complaints = collectPageErrors(page)
       await page.waitForSelector(`text=/It is outside the hours you allow. Work resumes at .*${begin}:00/`)
       await page.waitForSelector('text=2 h 00 min of work')
-      await page.click('text=Run anyway for 30 minutes')
+      await page.click('text=Work now for 30 minutes')
       await page.waitForSelector('text=You let it run anyway.')
       expect((await volunteer.client.state()).reasons.map(({ code }) => code)).toContain('person/run-anyway')
       await page.click('text=Keep to the rules')

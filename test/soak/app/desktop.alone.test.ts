@@ -83,7 +83,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       )
     await submitLongCampaign(requester, PURPOSE)
     await waitForCondition('the offer to work', async () => {
-      await page.press('See it work now')
+      await page.press('Work now for 30 minutes')
       return (await client.state()).state === 'working'
     })
     await waitForCondition('the sentence', async () => (await page.text()).includes('Prime School'))

@@ -7,8 +7,7 @@ import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
 import { describeStanding } from '../i18n/status-text.ts'
-
-const ANYWAY_MS = 30 * 60_000
+import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
 
 /**
  * Lists why the computer is or is not working, with a remedy for each reason, and shows when work is expected next.
@@ -33,12 +32,12 @@ export function IdleReasons(props: {
         ))}
       </ListSection>
       {start !== null && <p>{messages.why.probably(start)}</p>}
-      {work.reasons[0]?.source === 'rules' && work.state === 'waiting' && (
+      {canDemonstrate(work) && (
         <div class="acts">
           <ActionButton
-            text={messages.why.anyway}
+            text={messages.prompt.workNow}
             actions={actions}
-            act={(agent) => agent.runAnyway({ forMs: ANYWAY_MS }).then(reload)}
+            act={(agent) => agent.runAnyway(DEMONSTRATION).then(reload)}
           />
         </div>
       )}

@@ -9,6 +9,7 @@ import {
   type Messages,
   type StatusText,
 } from '@askee/dashboard/i18n'
+import { canDemonstrate } from '@askee/dashboard/work-now'
 import { type AgentStatus, listDamage, needsRepair } from '../agent/status.ts'
 import type { Question } from './questions.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
@@ -181,7 +182,7 @@ function questionItems(question: Question, { tray, expiry }: Messages, now: numb
 }
 
 /** The one action that starts work in the current state. */
-function resumeItem(status: AgentStatus, { tray, now, why, damage }: Messages): TrayItem {
+function resumeItem(status: AgentStatus, { tray, now, why, damage, prompt }: Messages): TrayItem {
   if (needsRepair(status)) return item(damage.repair, { type: 'repair' })
   if (status.agent === 'starting') return text(now.resume)
   if (status.agent !== 'answers')
@@ -191,8 +192,7 @@ function resumeItem(status: AgentStatus, { tray, now, why, damage }: Messages): 
   if (state === 'paused' || state === 'finishing') return item(now.resume, { type: 'resume' })
   if (reasons.some(({ code }) => code === 'person/run-anyway'))
     return item(why.helps.obey, { type: 'resume' })
-  const isHeldByRules = state === 'waiting' && reasons[0]?.source === 'rules'
-  return isHeldByRules ? item(why.anyway, { type: 'run-anyway' }) : text(now.resume)
+  return canDemonstrate(status.state) ? item(prompt.workNow, { type: 'run-anyway' }) : text(now.resume)
 }
 
 function pauseItems(status: AgentStatus, { now: { pauses }, tray }: Messages): TrayItem[] {
