@@ -92,8 +92,8 @@ describe("the simulation's report", () => {
 
   it("CLI-1 shows each node's behavior, its credit and whether it was caught", () => {
     const text = formatReport({ ...reportOf(), faulty: 1, accused: [CHEAT] })
-    expect(text).toMatch(/^…x{8} {2}honest +12345678901$/m)
-    expect(text).toMatch(/^…y{8} {2}liar, colluder, silent +0 {2}proven wrong$/m)
+    expect(text).toMatch(/^x{8} {2}honest +12345678901$/m)
+    expect(text).toMatch(/^y{8} {2}liar, colluder, silent +0 {2}proven wrong$/m)
     expect(text).not.toContain('outvoted')
     expect(formatReport({ ...reportOf(), honestAccused: 1 })).toContain('✗ 1 honest node outvoted')
   })

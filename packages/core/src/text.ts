@@ -52,6 +52,11 @@ export function formatCount(number: number, one: string, many = `${one}s`): stri
   return `${number} ${number === 1 ? one : many}`
 }
 
+/** The end of a node's ID, by which people compare it on every screen. Commands accept it in place of the whole ID. */
+export function shortNodeId(node: string): string {
+  return node.slice(-8)
+}
+
 /** The invisible characters that ordinary text needs. In a Latin, Greek or Cyrillic word, a joiner would only disguise it. */
 const NEEDED = [
   // Joiners in Persian, in Indic scripts and in emoji.

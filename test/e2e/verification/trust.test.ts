@@ -82,7 +82,7 @@ describe('trust in volunteers', () => {
         await page.waitForSelector(row)
         const section = (title: string) => page.locator(`section:has(h2:text-is("${title}"))`)
         await section('Quarantine notices')
-          .getByText(`Computer ${liar.node.slice(-4)}`)
+          .getByText(`Computer ${liar.node.slice(-8)}`)
           .waitFor()
         await section('Alarms').getByText('None.').waitFor()
         await requester.client.exchangeFragments({ setting: 'on' })

@@ -68,7 +68,7 @@ describe.skipIf(!isChromiumInstalled)('languages of the window (needs Chromium a
       await page.waitForSelector(`.screen[data-screen="${screen.split('/')[0]}"] h1:has-text("⟦")`)
       if (screen === screens.at(-2)) await page.waitForSelector('.essentials')
       for (const text of await page.evaluate<string[]>(READ_TEXTS)) {
-        const rest = text.replace(/⟦.*⟧|Askee|Mbit|…\w{8}/gs, '')
+        const rest = text.replace(/⟦.*⟧|Askee|Mbit/gs, '').replace(agent.node.slice(-8), '')
         if (/[a-z]{4}/i.test(rest)) problems.push(`${screen}: ${rest}`)
       }
       if (await scrollsSideways(page)) problems.push(`${screen} is too wide`)

@@ -1,4 +1,5 @@
 import { omitDetails } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
 import { explainTraps } from '@askee/jobs'
 import { formatCount } from '../terminal/count.ts'
 import { showsDetails } from '../terminal/details.ts'
@@ -56,7 +57,7 @@ export function formatReport(report: SimulationReport, isDetailed = showsDetails
     `${w.seconds.toFixed(1)} s`,
   ])
   const nodeRows = report.workers.map(({ node, faults }) => [
-    `…${node.slice(-8)}`,
+    shortNodeId(node),
     faults.length === 0 ? 'honest' : faults.join(', '),
     report.credit[node] ?? '0',
     report.accused.includes(node) ? 'proven wrong' : '',

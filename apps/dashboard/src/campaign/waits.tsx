@@ -3,7 +3,7 @@ import { MIB } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, ErrorAlert, ListSection } from '../components/basics.tsx'
-import { count, megabytes, messages, span } from '../i18n/index.ts'
+import { computerName, count, megabytes, messages, span } from '../i18n/index.ts'
 
 /** What a running job's tasks wait for, what each volunteer does, and what would help. */
 export function JobWaits({ id }: { id: string }): JSX.Element {
@@ -55,7 +55,7 @@ function withNames(
   label: string,
   { count, examples }: Pick<JobWaitsView['machines'][number], 'count' | 'examples'>,
 ): string {
-  const names = examples.map(({ node, name }) => (name ? messages.quoted(name) : node.slice(-8)))
+  const names = examples.map(({ node, name }) => computerName(node, name && messages.quoted(name)))
   return `${label} (${names.join(', ')}${count > names.length ? ', …' : ''})`
 }
 

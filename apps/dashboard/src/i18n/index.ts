@@ -1,3 +1,4 @@
+import { shortNodeId } from '@askee/core/text'
 import { getPreference, setPreference } from '../preferences.ts'
 import { type Catalog, createMessages } from './catalog.ts'
 import common from './en/common.json' with { type: 'json' }
@@ -18,6 +19,7 @@ import type { TrayMessages } from './types/tray.ts'
 import type { VolunteerMessages } from './types/volunteer.ts'
 
 export { lookUp } from './catalog.ts'
+export { shortNodeId as shortId }
 
 /** The page's language. `setLanguage` changes it. */
 export const language: Language = selectLanguage([getPreference('language'), ...navigator.languages])
@@ -71,7 +73,7 @@ export function requesterName(name: string | null): string {
   return name === null ? messages.somebody : messages.quoted(name)
 }
 
-/** The end of a node's ID, by which people compare it. */
-export function shortId(node: string): string {
-  return `…${node.slice(-8)}`
+/** What the window calls another computer: its name, or else the end of its ID. */
+export function computerName(node: string, name?: string | null): string {
+  return name || messages.node.computer(shortNodeId(node))
 }

@@ -4,7 +4,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ShellCommand } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
-import { messages, requesterName, shortId } from '../i18n/index.ts'
+import { computerName, messages, requesterName } from '../i18n/index.ts'
 import { pairingMessages as text } from '../i18n/pairing.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -18,7 +18,7 @@ export function PairingOffer({
 }): JSX.Element {
   const actions = useActionRunner()
   const { state, computer } = offer
-  const name = messages.quoted(computer?.name ?? shortId(computer?.node ?? ''))
+  const name = computerName(computer?.node ?? '', computer?.name && messages.quoted(computer.name))
   const cancel = (agent: ControlClient) => agent.cancelPairing().then(onChange)
   const runExample = async (agent: ControlClient) =>
     navigateTo('job', (await agent.startExampleJob({ name: text.exampleName })).id)

@@ -1,6 +1,6 @@
 import type { LastingFragmentView } from '@askee/client'
 import type { JSX } from 'preact'
-import { messages } from '../i18n/index.ts'
+import { computerName, messages } from '../i18n/index.ts'
 
 type Placement = Pick<LastingFragmentView, 'holders' | 'shortage'>
 
@@ -12,7 +12,7 @@ export function describeHolders({ holders, shortage }: Placement, nameOf: (node:
 }
 
 export function createNameOf({ names }: LastingFragmentView): (node: string) => string {
-  return (node) => names?.[node] ?? messages.node.computer(node.slice(-4))
+  return (node) => computerName(node, names?.[node])
 }
 
 /** Warns if the recovery code depends on one machine, or a replaced code still works somewhere. */

@@ -7,7 +7,7 @@ import { Headline, ListRow, ListSection, Loading } from '../components/basics.ts
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { formatStanding, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
 import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
-import { lookUp, messages, requesterName } from '../i18n/index.ts'
+import { computerName, lookUp, messages, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { BlockedPeersAlert, PathList } from '../network/paths.tsx'
 import { isExcluded } from '../simulation/story.ts'
@@ -40,8 +40,7 @@ export function NetworkScreen(): JSX.Element {
     consents.map(({ requester, name, purpose }) => [requester, requesterName(name ?? purpose)]),
   )
   const names = new Map([...volunteers.map((one) => [one.node, volunteerName(one)] as const), ...projects])
-  const nameOf: NameOf = (id) =>
-    id === node ? meshMessages.self : (names.get(id) ?? meshMessages.unnamed(id.slice(-4)))
+  const nameOf: NameOf = (id) => (id === node ? meshMessages.self : computerName(id, names.get(id)))
   const core = personality.value?.fragments.own.find(({ kind }) => kind === 'core')
   const holders = core?.holders ?? []
   const records = known.value?.nodes ?? []
@@ -161,7 +160,7 @@ function Volunteers({
           key={node}
           name={<a href={`#volunteer/${node}`}>{nameOf(node)}</a>}
           note={text.results({ right: seen.right, wrong: seen.wrong })}
-          value={text.zones[zone]}
+          value={meshMessages.zone(zone)}
         />
       ))}
       {total > nodes.length && <ListRow name={<a href="#volunteers">{text.more(total - nodes.length)}</a>} />}

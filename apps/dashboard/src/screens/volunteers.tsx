@@ -12,7 +12,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
-import { bytes, count, duration, messages, moment, shortId } from '../i18n/index.ts'
+import { bytes, computerName, count, duration, messages, moment, shortId } from '../i18n/index.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
 import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
@@ -179,7 +179,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
   return (
     <tr>
       <th scope="row">
-        <a href={`#volunteer/${node}`}>{name ?? <code>{shortId(node)}</code>}</a>{' '}
+        <a href={`#volunteer/${node}`}>{computerName(node, name)}</a>{' '}
         {name !== undefined && <code class="quiet">{shortId(node)}</code>}
       </th>
       <td data-state={state}>

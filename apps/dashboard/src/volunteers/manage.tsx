@@ -11,13 +11,18 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { Caption, ErrorAlert, ListSection, Section } from '../components/basics.tsx'
 import { Checkbox, TextField } from '../components/controls.tsx'
-import { lookUp, messages, shortId } from '../i18n/index.ts'
+import { computerName, lookUp, messages, shortId } from '../i18n/index.ts'
 
 const MAX_WAITING_ROWS = 25
 
 /** The researcher's label, or else the volunteer's own name. That is its own claim, so it is in quotation marks. */
 export function volunteerName({ label, name }: VolunteerView): string | undefined {
   return label ?? (name === undefined ? undefined : messages.quoted(name))
+}
+
+/** Two computers can have the same name. One without a name is already called by its ID. */
+function idBesideName(volunteer: VolunteerView): string | undefined {
+  return volunteerName(volunteer) && shortId(volunteer.node)
 }
 
 export function describeFaultyHosts(hosts: readonly string[]): string {
@@ -46,8 +51,8 @@ export function WaitingVolunteers(): JSX.Element | null {
           <li key={volunteer.node}>
             <Caption
               href={`#volunteer/${volunteer.node}`}
-              text={volunteerName(volunteer) ?? text.unnamed}
-              note={shortId(volunteer.node)}
+              text={computerName(volunteer.node, volunteerName(volunteer))}
+              note={idBesideName(volunteer)}
             />
             <Decisions volunteer={volunteer} actions={act} reload={reload} />
           </li>
@@ -73,7 +78,7 @@ export function ManageVolunteer({
   const change = (fields: VolunteerChange) => (agent: ControlClient) =>
     agent.changeVolunteer(volunteer.node, fields).finally(reload)
   return (
-    <Section title={volunteerName(volunteer) ?? text.unnamed} note={shortId(volunteer.node)}>
+    <Section title={computerName(volunteer.node, volunteerName(volunteer))} note={idBesideName(volunteer)}>
       <ul class="tasks">
         <li aria-live="polite">
           <Caption text={state} note={describeStanding(volunteer) ?? note} />

@@ -1,6 +1,6 @@
 /** The wording of the scheduler's wait reasons, for the command line, Python and TypeScript. */
 import { classifyProblem, type JobWaitsView, type Phrase } from '@askee/client'
-import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
+import { escapeTerminalText, formatCount, formatDuration, shortNodeId } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import { option, phrase } from '../phrase.ts'
 import { ASK_OWNER, describeProblem } from './problems.ts'
@@ -152,7 +152,7 @@ export function describeWaits(
 }
 
 function formatMachine({ node, name }: MachineGroup['examples'][number]): string {
-  return name === undefined ? node.slice(-8) : `${name} ${node.slice(-8)}`
+  return name === undefined ? shortNodeId(node) : `${name} ${shortNodeId(node)}`
 }
 
 function formatExamples(names: readonly string[], count: number): string {

@@ -3,7 +3,7 @@ import type { VolunteerWarningsView } from '@askee/client'
 import type { Requester, Standing } from '@askee/compute'
 import { verifyConsentManifest } from '@askee/consent'
 import { type Mesh, type NodeId, orUndefined, type Startable, startAll } from '@askee/core'
-import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { escapeTerminalText, formatCount, shortNodeId } from '@askee/core/text'
 import type { InvitationService } from '@askee/discovery'
 import { createIssuerNames, type TrustStore, VolunteerWarnings } from '@askee/trust'
 import { z } from 'zod'
@@ -115,7 +115,7 @@ function formatWarning({
   count,
   isWorking,
 }: Omit<WarningView, 'message'>): string {
-  const ids = volunteers.map((node) => node.slice(-8)).join(', ')
+  const ids = volunteers.map(shortNodeId).join(', ')
   const more = count > volunteers.length ? ` and ${count - volunteers.length} more` : ''
   const calls =
     name === null ? '' : `, which calls itself ${escapeTerminalText(JSON.stringify(name))} (unchecked)`
@@ -125,7 +125,7 @@ function formatWarning({
   return [
     `${project} reports wrong results from ${formatCount(count, 'volunteer')} of yours`,
     `  volunteer  ${ids}${more} (here: ${effect})`,
-    `  project    ${issuer.slice(-8)}${calls}`,
+    `  project    ${shortNodeId(issuer)}${calls}`,
     ...(source === 'other'
       ? [
           'Anybody can claim this. If you know the project by its id, you can follow it,',

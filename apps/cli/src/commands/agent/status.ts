@@ -1,4 +1,5 @@
 import type { ConsentView, NodeStatusView, ParanoidModeView } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
 import { Command } from 'commander'
 import { formatOptions } from '../../background/saved-options.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -113,7 +114,7 @@ function pathLines(status: NodeStatusView): string[] {
   const more = (connections?.open ?? 0) - paths.length
   const blocked = describeBlockedPeers(status)
   return [
-    ...paths.map(({ node, text }) => `          ${short(node)}  ${escapeTerminalText(text)}`),
+    ...paths.map(({ node, text }) => `          ${shortNodeId(node)}  ${escapeTerminalText(text)}`),
     ...(more > 0 ? [`          and ${more} more: askee status --json`] : []),
     ...stunServers.map((server) => `          STUN server ${escapeTerminalText(server)}`),
     ...(blocked === undefined ? [] : [`NETWORK   ${blocked}`]),
@@ -132,7 +133,7 @@ function consentLines({ live, suspended, open, over }: NodeStatusView['consents'
   return [
     `consents  ${counts.join(', ')}${nobody}`,
     ...listSome(live, 'askee consent list', ({ id, requester, purpose, expires, running, use }) => [
-      `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${short(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
+      `          ${id.slice(0, 8)}  ${running === 0 ? 'nothing runs' : `${formatCount(running, 'task')} running`} for ${shortNodeId(requester)}, "${escapeTerminalText(purpose)}", until ${formatUtcMinute(expires)}`,
       ...(use === undefined ? [] : [`                    ${formatUsage(use)}`]),
     ]),
   ]
@@ -143,7 +144,7 @@ export function formatSuspendedConsents(
   consents: readonly Pick<ConsentView, 'id' | 'requester' | 'purpose'>[],
 ): string[] {
   return listSome(consents, 'askee consent list', ({ id, requester, purpose }) => [
-    `          ${id.slice(0, 8)}  suspended for ${short(requester)}, "${escapeTerminalText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
+    `          ${id.slice(0, 8)}  suspended for ${shortNodeId(requester)}, "${escapeTerminalText(purpose)}": askee consent resume ${id.slice(0, 8)}`,
   ])
 }
 
@@ -189,7 +190,7 @@ function decimal(value: number): string {
 
 function leaseLines(leases: NodeStatusView['worker']['leases']): string[] {
   return listSome(leases, 'askee status --json', ({ state, task, requester }) => [
-    `          ${state.padEnd(9)} ${short(task)} for ${short(requester)}`,
+    `          ${state.padEnd(9)} ${short(task)} for ${shortNodeId(requester)}`,
   ])
 }
 

@@ -1,6 +1,6 @@
 import type { MachineStatus } from '@askee/agent/fleet'
 import { systemClock } from '@askee/core'
-import { formatCount } from '@askee/core/text'
+import { formatCount, shortNodeId } from '@askee/core/text'
 import { Command } from 'commander'
 import {
   escapeTerminalText,
@@ -47,7 +47,7 @@ export function formatMachines(machines: readonly MachineStatus[]): string {
       const present = ['offline', 'removed', 'left', 'cloned'].includes(state) ? null : report
       return [
         nameOf(machine),
-        node.slice(-8),
+        shortNodeId(node),
         seen === null ? 'never' : formatLocalTime(seen),
         report?.version ?? '?',
         state,
@@ -63,7 +63,7 @@ export function formatMachines(machines: readonly MachineStatus[]): string {
 /** Lists each departure once, with its machines, and ends with the number of machines in each state. */
 export function summarizeMachines(machines: readonly MachineStatus[]): string[] {
   const all = machines.flatMap((machine) =>
-    machine.departures.map((text) => ({ text, name: `${nameOf(machine)} (${machine.node.slice(-8)})` })),
+    machine.departures.map((text) => ({ text, name: `${nameOf(machine)} (${shortNodeId(machine.node)})` })),
   )
   const lines = [...Map.groupBy(all, ({ text }) => text)].map(
     ([text, group]) => `${group.map(({ name }) => name).join(', ')}: ${text}`,

@@ -6,7 +6,7 @@ import {
   type TaskStoryView,
 } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import { formatDataSize, formatDuration } from '@askee/core/text'
+import { formatDataSize, formatDuration, shortNodeId } from '@askee/core/text'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { loadTaskNames } from '@askee/jobs'
 import type { Command } from 'commander'
@@ -99,7 +99,7 @@ function formatStory({ events, names, gap }: TaskStoryView): string {
   const rows = events.map((event) =>
     [
       formatTime(event.at),
-      event.node === null ? 'this machine' : `${event.node.slice(-8)} ${names[event.node] ?? ''}`,
+      event.node === null ? 'this machine' : `${shortNodeId(event.node)} ${names[event.node] ?? ''}`,
       formatLength(event),
       `${describe(event)}${'reason' in event && event.reason ? ` (${event.reason})` : ''}`,
     ].map(escapeTerminalText),

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import type { TelemetryView } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
 import { type Command, InvalidArgumentError } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
@@ -72,6 +73,6 @@ function formatSource({ source, node, demotedUntil, report }: TelemetryView['sou
   return [
     ...lines,
     `  node ${node} is DEMOTED until ${formatUtcMinute(demotedUntil)}`,
-    makeCommandsPasteable(`  if this is a false alarm: askee monitor accept ${node.slice(-8)}`),
+    makeCommandsPasteable(`  if this is a false alarm: askee monitor accept ${shortNodeId(node)}`),
   ]
 }

@@ -1,5 +1,7 @@
 /** Describes who holds this agent's fragments, and what a recovery depends on. */
+
 import type { FragmentShortage, LastingFragmentView, PersonalityView } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 
@@ -7,7 +9,7 @@ type Placement = Pick<LastingFragmentView, 'holders' | 'wanted' | 'shortage'>
 type Names = LastingFragmentView['names']
 
 function listNodes(nodes: readonly string[], names: Names): string {
-  return escapeTerminalText(nodes.map((node) => names?.[node] ?? node.slice(-8)).join(', '))
+  return escapeTerminalText(nodes.map((node) => names?.[node] ?? shortNodeId(node)).join(', '))
 }
 
 function explainShortage({ reason, found }: FragmentShortage, holders: number): string {

@@ -1,4 +1,5 @@
 import type { ControlClient, ZoneNoticesView } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -41,7 +42,7 @@ function formatNotices({ following, notices, total }: ZoneNoticesView): string {
   const rows = notices.map(({ node, zone, issuer, source, until, effect }) => [
     node,
     zone,
-    source === 'own' ? 'this node' : `${issuer.slice(-SHORT_ID_LENGTH)} (${source})`,
+    source === 'own' ? 'this node' : `${shortNodeId(issuer)} (${source})`,
     formatUtcMinute(until),
     EFFECTS[effect],
   ])
