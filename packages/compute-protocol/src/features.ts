@@ -52,6 +52,8 @@ export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]
 export const ALLOWS_TRUST_REPORTS_FLAG = 'conduct-told'
 /** A flag that also allows zone notices about the node, and proofs of its wrong results. */
 export const ALLOWS_ZONE_NOTICES_FLAG = 'zone-notices'
+/** A flag that allows the published records of jobs to contain the node's id and receipts. */
+export const ALLOWS_RECORDS_FLAG = 'job-records'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */
 export const MAX_FEATURES = 64

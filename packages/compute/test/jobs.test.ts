@@ -94,7 +94,7 @@ it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
   const columns = ['labels', 'ended', 'fetched'].map((name) => `ALTER TABLE campaigns DROP COLUMN ${name};`)
   withJournal((database) =>
     database.exec(
-      `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; DROP TABLE admission; PRAGMA user_version = 7`,
+      `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; DROP TABLE admission; DROP TABLE attributions; PRAGMA user_version = 7`,
     ),
   )
   withJournal((database) => migrateDatabase(database, JOURNAL, JOURNAL_MIGRATIONS))

@@ -11,11 +11,13 @@ import type { ResolvedRequesterInit } from './init.ts'
 import type { Journal } from './journal/journal.ts'
 import type { OutputStore } from './transfers/outputs.ts'
 import type { TransferMonitor } from './transfers/transfer-monitor.ts'
+import type { AttributionStore } from './volunteers/attributions.ts'
 
 /** What the services of a started requester share. */
 export interface RequesterContext extends RequesterComponents {
   readonly init: ResolvedRequesterInit
   readonly admission: AdmissionRegistry
+  readonly attributions: AttributionStore
   readonly journal: Journal
   readonly outputs: OutputStore
   readonly transfers: TransferMonitor

@@ -13,6 +13,7 @@ import { createRouter, type Router } from '@askee/routing'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
 import type {
+  Attributions,
   CampaignAnnotation,
   CampaignChange,
   CampaignEvent,
@@ -92,6 +93,10 @@ class JournalingRequester implements Requester {
     this.admission = new AdmissionRegistry(components, () =>
       this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign)),
     )
+  }
+
+  get attributions(): Attributions {
+    return this.#started().ctx.attributions
   }
 
   get history(): RequesterHistory {

@@ -19,6 +19,7 @@ import type { CampaignBlockIndex } from './transfers/campaign-blocks.ts'
 import { LegacyCheckpointService } from './transfers/checkpoints.ts'
 import { OutputStore, type ResultQuota } from './transfers/outputs.ts'
 import { TransferMonitor } from './transfers/transfer-monitor.ts'
+import { AttributionStore } from './volunteers/attributions.ts'
 import { WorkerMonitor } from './volunteers/worker-monitor.ts'
 
 export interface Components extends RequesterComponents {
@@ -68,7 +69,8 @@ export function openServices(components: Components, owner: Owner): Services {
   const find = (id: CampaignId): Campaign | undefined => campaigns.current(id)
   const transfers = new TransferMonitor(components.clock, loop, history)
   const shared = { init, admission, journal, outputs, transfers, history, loop, find, isRegistered, run }
-  const ctx = { ...components, ...shared, campaigns }
+  const attributions = new AttributionStore(database, (node) => admission.lineageOf(node).successor)
+  const ctx = { ...components, ...shared, campaigns, attributions }
   const queue = new JobQueue(ctx, campaignBlocks)
   const checkpoints = new LegacyCheckpointService(ctx)
   const agreedCheckpoints = new AgreedCheckpointService(ctx)

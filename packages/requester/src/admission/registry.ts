@@ -263,8 +263,8 @@ export class AdmissionRegistry implements Admission {
     this.#mover.moveOthers = handler
   }
 
-  /** The nodes that had this node's standing before, and their totals. */
-  lineageOf(node: NodeId): Pick<MemberRecord, 'predecessors' | 'inherited'> {
+  /** The nodes that had this node's standing before, their totals, and the node that has it now if this one is retired. */
+  lineageOf(node: NodeId): Pick<MemberRecord, 'predecessors' | 'inherited' | 'successor'> {
     return this.#store?.members.get(node) ?? {}
   }
 

@@ -1,6 +1,7 @@
 import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import type { BlockProgress, CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
 import type { Admission } from './admission.ts'
+import type { Attributions } from './attribution.ts'
 import type {
   CampaignAnnotation,
   CampaignChange,
@@ -45,6 +46,7 @@ export type VolunteerActivity =
 /** The requester's side: publishes campaigns and decides their results. */
 export interface Requester extends Startable {
   readonly admission: Admission
+  readonly attributions: Attributions
   readonly history: RequesterHistory
   /**
    * Validates the module, then signs, journals and announces the campaign.

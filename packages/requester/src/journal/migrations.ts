@@ -121,4 +121,16 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
       ) STRICT, WITHOUT ROWID;
     `,
   },
+  {
+    // How published records may identify each volunteer.
+    version: 10,
+    sql: `
+      CREATE TABLE attributions (
+        node TEXT PRIMARY KEY,
+        shows_id INTEGER NOT NULL,
+        name TEXT,
+        sequence INTEGER NOT NULL
+      ) STRICT, WITHOUT ROWID;
+    `,
+  },
 ]

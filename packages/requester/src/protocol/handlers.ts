@@ -1,6 +1,7 @@
 import { CHALLENGE_BYTES, verifySoftwareClaims } from '@askee/compute-protocol/claims'
 import { type PubliclyVerifiableCommitment, verifyCommitment } from '@askee/compute-protocol/documents'
 import {
+  ALLOWS_RECORDS_FLAG,
   ALLOWS_TRUST_REPORTS_FLAG,
   ALLOWS_ZONE_NOTICES_FLAG,
   knownFeatures,
@@ -175,6 +176,7 @@ async function acceptOffer(
     conduct,
     allowsNotices: features.includes(ALLOWS_ZONE_NOTICES_FLAG),
   })
+  ctx.attributions.setMayShowId(from, features.includes(ALLOWS_RECORDS_FLAG))
   recordContact(campaign.liveness, from, clock.monotonic())
   // In a large pool, even the first heartbeat may be delayed.
   if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
