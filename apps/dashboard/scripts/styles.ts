@@ -12,6 +12,7 @@ const SHARED_SHEETS: readonly string[] = ['tokens', 'text', 'layout', 'controls'
 const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   frame: ['app.tsx'],
   plots: ['components/{bar-chart,day-chart,timeline,week}.tsx'],
+  squares: ['components/squares.tsx'],
   join: ['screens/join.tsx', 'components/qr-scanner.tsx'],
   practice: ['practice/*', 'screens/practice.tsx', 'status/hardware.tsx', 'components/share-bar.tsx'],
   recovery: ['recovery/*'],

@@ -8,14 +8,11 @@ import { Caption } from './basics.tsx'
 const MAX_PERCENT = 99
 const MAX_TASKS = 4
 
-/** List rows for the tasks that run for one project, below the progress of the first one's job. */
+/** List rows for the tasks that run for one project. */
 export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
   const { value = [] } = usePolledQuery((agent) => agent.runningProgress())
-  const [first] = tasks
-  const status = value.find(({ campaign }) => campaign === first?.campaign)?.status
   return (
     <>
-      <JobRow purpose={first?.purpose ?? ''} progress={status ? { ...status, done: status.decided } : null} />
       {tasks.slice(0, MAX_TASKS).map((task) => (
         <RunningTask
           key={task.lease}
@@ -25,27 +22,6 @@ export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): 
       ))}
       {tasks.length > MAX_TASKS && <li class="quiet">{messages.trust.more(tasks.length - MAX_TASKS)}</li>}
     </>
-  )
-}
-
-/** A job's purpose, and its progress as the project reports it. */
-export function JobRow(props: {
-  purpose: string
-  note?: string
-  progress: { done: number; tasks: number } | null
-}): JSX.Element {
-  const { purpose, note, progress } = props
-  const text = messages.now
-  return (
-    <li>
-      <Caption text={messages.quoted(purpose)} note={note} />
-      {progress !== null && (
-        <>
-          <progress max={progress.tasks} value={progress.done} aria-label={text.campaignProgress} />
-          <span class="number quiet">{text.campaignDone({ done: progress.done, all: progress.tasks })}</span>
-        </>
-      )}
-    </li>
   )
 }
 

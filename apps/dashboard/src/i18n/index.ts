@@ -5,6 +5,7 @@ import common from './en/common.json' with { type: 'json' }
 import join from './en/join.json' with { type: 'json' }
 import machine from './en/machine.json' with { type: 'json' }
 import researcher from './en/researcher.json' with { type: 'json' }
+import squares from './en/squares.json' with { type: 'json' }
 import status from './en/status.json' with { type: 'json' }
 import tray from './en/tray.json' with { type: 'json' }
 import volunteer from './en/volunteer.json' with { type: 'json' }
@@ -14,6 +15,7 @@ import type { CommonMessages } from './types/common.ts'
 import type { JoinMessages } from './types/join.ts'
 import type { MachineMessages } from './types/machine.ts'
 import type { ResearcherMessages } from './types/researcher.ts'
+import type { SquaresMessages } from './types/squares.ts'
 import type { StatusMessages } from './types/status.ts'
 import type { TrayMessages } from './types/tray.ts'
 import type { VolunteerMessages } from './types/volunteer.ts'
@@ -58,10 +60,11 @@ export const messages = defineMessages<
     JoinMessages &
     MachineMessages &
     ResearcherMessages &
+    SquaresMessages &
     StatusMessages &
     TrayMessages &
     VolunteerMessages
->({ ...common, ...join, ...machine, ...researcher, ...status, ...tray, ...volunteer })
+>({ ...common, ...join, ...machine, ...researcher, ...squares, ...status, ...tray, ...volunteer })
 
 export function setLanguage(next: Language): void {
   setPreference('language', next)

@@ -3,13 +3,12 @@ import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
-import { Caption } from '../components/basics.tsx'
-import { JobRow, RunningTasks } from '../components/running-tasks.tsx'
+import { RunningTasks } from '../components/running-tasks.tsx'
 import { messages, requesterName, span } from '../i18n/index.ts'
 import { saveContributionCard } from './card.ts'
 import { NewsRow, ProjectText, usePicture } from './content.tsx'
+import { ProjectSquares } from './project-squares.tsx'
 
-const MAX_JOBS = 3
 /** Older news is one click away. */
 const OPEN_NEWS = 2
 
@@ -82,8 +81,9 @@ export function HelpedProject(props: {
           )}
         </div>
       </div>
+      <ProjectSquares jobs={jobs} />
       <ul class="tasks meters">
-        {running?.length ? <RunningTasks tasks={running} /> : <HelpedJobs jobs={jobs} />}
+        {running?.length ? <RunningTasks tasks={running} /> : <Thanks jobs={jobs} />}
       </ul>
       <ul class="news">{rows.slice(0, OPEN_NEWS)}</ul>
       {isBrief && news.length === 0 && profile?.about && <ProjectText text={profile.about} />}
@@ -105,22 +105,9 @@ export function HelpedProject(props: {
 }
 
 /** The jobs that have ended share one row. It has no date, because this computer may learn of an end weeks later. */
-function HelpedJobs({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element {
-  const text = messages.impact
-  const open = jobs.filter(({ ended }) => ended === null).slice(0, MAX_JOBS)
+function Thanks({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element | null {
   const over = jobs.filter(({ ended }) => ended !== null)
+  if (over.length === 0) return null
   const tasks = over.reduce((sum, { contributed }) => sum + contributed, 0)
-  const purposes = [...new Set(over.map(({ purpose }) => messages.quoted(purpose)))].slice(0, MAX_JOBS)
-  return (
-    <>
-      {open.map(({ id, purpose, contributed, progress }) => (
-        <JobRow key={id} purpose={purpose} note={text.yours(contributed)} progress={progress} />
-      ))}
-      {over.length > 0 && (
-        <li class="thanks">
-          <Caption text={text.thanksForJobs({ jobs: over.length, tasks })} note={purposes.join(' ')} />
-        </li>
-      )}
-    </>
-  )
+  return <li class="thanks">{messages.impact.thanksForJobs({ jobs: over.length, tasks })}</li>
 }

@@ -8,10 +8,10 @@ import {
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { formatPriority } from '../campaign/queue-controls.tsx'
-import { TaskBar } from '../campaign/task-bar.tsx'
 import { Caption, Headline, ListSection, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { count, messages, moment, roughSpan } from '../i18n/index.ts'
+import { JobSquares } from '../job/job-squares.tsx'
 import { WaitingVolunteers } from '../volunteers/manage.tsx'
 
 interface Entry {
@@ -50,7 +50,7 @@ export function CampaignsScreen(): JSX.Element {
                 text={messages.quoted(name)}
                 note={[moment(since), text.state[state], ...details].join(', ')}
               />
-              <TaskBar done={done} failed={failed} all={tasks} />
+              <JobSquares job={{ tasks, succeeded: done, failed }} isSmall />
               <span class="number">
                 {count(done)} / {count(tasks)}
               </span>
