@@ -17,6 +17,7 @@ export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from '.
 export { createTableAuditSink } from './life/table-audit-sink.ts'
 export {
   digestOfConsentText,
+  digestWithoutRecords,
   digestWithoutRecovery,
   renderConsentText,
   resolveAcceptedTextDigest,

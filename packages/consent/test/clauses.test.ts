@@ -15,7 +15,8 @@ const REPORTS: ConsentClause[] = ['reliability-reports']
 const SAVED_TASKS: ConsentClause[] = [...REPORTS, 'saved-states', 'shared-data']
 const NOTICES: ConsentClause[] = [...SAVED_TASKS, 'zone-notices']
 const IN_TAB: ConsentClause[] = [...NOTICES, 'program']
-const ALL: ConsentClause[] = [...IN_TAB, 'recovery-fragments']
+const RECOVERY: ConsentClause[] = [...IN_TAB, 'recovery-fragments']
+const ALL: ConsentClause[] = [...RECOVERY, 'job-records']
 
 // The code of each release computed these digests for `TERMS`.
 const untold = '62d26c617c02091701283e08e1916e6517978bb7c001b7f6bf006a5ee7525b53'
@@ -35,7 +36,7 @@ const RELEASES: [string, string, object, ConsentClause[]][] = [
     { untold, withoutNotices },
     NOTICES,
   ],
-  ['0.5.0', '3f8d5ef0f02df2683f118e759b44890460cc22e550eb8cf3e737f2f7734781ce', OF_0_5, ALL],
+  ['0.5.0', '3f8d5ef0f02df2683f118e759b44890460cc22e550eb8cf3e737f2f7734781ce', OF_0_5, RECOVERY],
   ['0.5.0 for the hash of 0.4.0', withoutRecovery, OF_0_5, NOTICES],
   ['0.5.0 for the hash of 0.2.0', withoutNotices, OF_0_5, SAVED_TASKS],
   ['0.5.0 for the hash of a6873c7', untold, OF_0_5, []],

@@ -15,7 +15,7 @@ const question: WorkRequest = {
 
 describe('a requester’s reports on a volunteer’s reliability', () => {
   it('CON-1 CON-3 are allowed only if the owner agreed to a text that mentions them', () => {
-    const conducts = [0, 2, 4].map((index) => {
+    const conducts = [0, 3, 5].map((index) => {
       const { registry } = testRegistry(nodeIdentity.id)
       const { id } = registry.propose(requester.id, TEST_TERMS)
       const { text } = registry.review(id, {}, 'contained')

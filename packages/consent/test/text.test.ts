@@ -179,9 +179,9 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
-  it('CON-2 grants the same for the hash of 0.4.0, except for recovery fragments on disk', () => {
+  it('CON-2 grants the same for the hash of 0.4.0, except for recovery fragments on disk and for records', () => {
     const text = textOf(SAMPLE_CONSENT_TERMS)
-    const granted = text.replace(/^Recovery: .* on disk.*\n/m, '')
+    const granted = text.replace(/^Recovery: .* on disk.*\n/m, '').replace(/\n.*records of its jobs.*/, '')
     const released = digestOfConsentText(granted.replace('(programs and shared', '(shared'))
     expect(granted).not.toBe(text)
     expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(granted))
@@ -196,6 +196,7 @@ describe('the consent text', () => {
     const released = digestOfConsentText(
       half
         .replace(/\n.*reports on reliability.*/, '')
+        .replace(/\n.*records of its jobs.*/, '')
         .replace(/^Recovery: .*\n/m, '')
         .replace('(programs and shared', '(shared')
         .replaceAll('50 %', '100 %'),

@@ -13,21 +13,26 @@ export const WORDING = {
   savedTasks: 3,
   /** 0.3.0 and 0.4.0. */
   notices: 4,
-  /** Since 0.5.0. */
+  /** 0.5.0. */
   recovery: 5,
+  records: 6,
 } as const
 export type Wording = (typeof WORDING)[keyof typeof WORDING]
 
+/** Removes the line that lets published records identify this machine. */
+const WITHOUT_RECORDS: Rewording = [[/^ +\(records of its jobs .*\n/m, '']]
+
 /** Turns the current consent text into its sixth version, which gave the requester the same quota as a volunteer. */
 const TO_SIXTH: Rewording = [
+  ...WITHOUT_RECORDS,
   [
     /^(Recovery: +).*$/m,
     "$1this computer and the requester each keep up to 1 MiB of volunteers' encrypted recovery fragments on disk, and pass them on",
   ],
 ]
 
-/** Removes the line that lets this machine store others' recovery fragments on disk. */
-const WITHOUT_RECOVERY: Rewording = [[/^Recovery: .*\n/m, '']]
+/** Also removes the line that lets this machine store others' recovery fragments on disk. */
+const WITHOUT_RECOVERY: Rewording = [...WITHOUT_RECORDS, [/^Recovery: .*\n/m, '']]
 
 /**
  * Turns the current consent text into its fifth version, which named neither the relay nor programs among the files that are
@@ -107,6 +112,10 @@ const TO_FIRST: Rewording = [
   ],
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
+
+export function omitRecordsLine(text: string): string {
+  return reword(text, WITHOUT_RECORDS)
+}
 
 export function omitRecoveryLine(text: string): string {
   return reword(text, WITHOUT_RECOVERY)

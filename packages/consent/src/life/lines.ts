@@ -19,6 +19,8 @@ export type ConsentClause =
   | 'program'
   /** This node stores others' recovery fragments on disk. */
   | 'recovery-fragments'
+  /** The published records of the requester's jobs contain this node's id and receipts. */
+  | 'job-records'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
   'ml-training': 'training of machine-learning models',
@@ -188,6 +190,12 @@ const LINES: readonly Line[] = [
   {
     text: '                (reports on reliability are public: counts of tasks, and for up to four weeks a wrong result and its proof)',
     allows: { 'zone-notices': WORDING.notices },
+  },
+  {
+    text: ({ containment }) =>
+      containment !== 'browser' &&
+      "                (records of its jobs may list this computer's id and signed results; a published record cannot be recalled)",
+    allows: { 'job-records': WORDING.records },
   },
   // The invitation store contacts these two only while the consent lasts.
   {

@@ -2,6 +2,7 @@ import type { ConsentTerms } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
 import {
   listRecentWordings,
+  omitRecordsLine,
   omitRecoveryLine,
   toFifthConsentText,
   toOldestConsentText,
@@ -44,7 +45,12 @@ export function digestOfConsentText(text: string): string {
   return digestOfText(text)
 }
 
-/** Returns the digest of a consent text without the line on recovery fragments. It stands for the wording of 0.4.0. */
+/** Returns the digest of a consent text without the line on records. It stands for the wording of 0.5.0. */
+export function digestWithoutRecords(text: string): string {
+  return digestOfConsentText(omitRecordsLine(text))
+}
+
+/** Returns the digest of a consent text without the lines on records and recovery fragments. It stands for the wording of 0.4.0. */
 export function digestWithoutRecovery(text: string): string {
   return digestOfConsentText(omitRecoveryLine(text))
 }
@@ -62,7 +68,8 @@ export function listWordings(text: string): AcceptedWording[] {
   const [fourth, third, second] = listRecentWordings(text)
   const withoutReports = toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n'))
   const versions: [Wording, string[]][] = [
-    [WORDING.recovery, [text, toSixthConsentText(text)]],
+    [WORDING.records, [text]],
+    [WORDING.recovery, [omitRecordsLine(text), toSixthConsentText(text)]],
     // A tab's text has no line on recovery to omit.
     [WORDING.notices, [omitRecoveryLine(text), toFifthConsentText(text)].filter((one) => one !== text)],
     [WORDING.savedTasks, [fourth, third]],

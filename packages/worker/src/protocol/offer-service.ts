@@ -2,6 +2,7 @@ import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { isBeacon } from '@askee/compute-protocol/admission'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
 import {
+  ALLOWS_RECORDS_FLAG,
   ALLOWS_TRUST_REPORTS_FLAG,
   ALLOWS_ZONE_NOTICES_FLAG,
   PROTOCOL_FEATURES,
@@ -40,6 +41,7 @@ import type { WorkerContext } from '../context.ts'
 import { toWorkRequest } from '../execution/gated-work.ts'
 import { countUsableSlots } from '../execution/scheduler.ts'
 import { hasWorkBuffer } from '../init.ts'
+import { isAllowed } from '../limits/clauses.ts'
 import { findCoveringConsent } from '../limits/consent-admission.ts'
 import { ANNOUNCEMENT_TTL, MAX_OFFER_REFRESH, MIN_OFFER_REFRESH } from '../timing.ts'
 import { retryWhileBusy } from './retry.ts'
@@ -263,7 +265,7 @@ export class OfferService {
 
   /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
   async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<'done' | 'retry'> {
-    const { mesh, executor, prover, bandwidth, leases, init, isPaused } = this.#context
+    const { mesh, consents, executor, prover, bandwidth, leases, init, isPaused } = this.#context
     const { id: campaign, manifest } = signed
     const { requester } = manifest
     const { memoryBytes } = init
@@ -300,6 +302,8 @@ export class OfferService {
       const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
       if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
       if (covering.allowsNotices) features.push(ALLOWS_ZONE_NOTICES_FLAG)
+      if (isAllowed(consents, { consent: covering.claims.id }, 'job-records'))
+        features.push(ALLOWS_RECORDS_FLAG)
       const body = await request('featuredOffer', { ...offer, v: 2, features })
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
       this.#features.set(

@@ -3,6 +3,8 @@ import {
   type ConsentChoices,
   type ConsentEntry,
   type ConsentRegistry,
+  digestOfConsentText,
+  digestWithoutRecords,
   digestWithoutRecovery,
   resolveAcceptedTextDigest,
   verifyConsentManifest,
@@ -28,11 +30,7 @@ export interface ExpiryComponents {
   /** The newest token of each consent that the user has chosen to let expire. */
   readonly dismissed: { read(): string[] | undefined; write(tokens: string[]): void }
   /** @param wasConfirmed whether the text calls the project's domain confirmed; default: as of the last lookup */
-  review(
-    id: string,
-    choices: ConsentChoices,
-    wasConfirmed?: boolean,
-  ): { readonly text: string; readonly textDigest: string }
+  review(id: string, choices: ConsentChoices, wasConfirmed?: boolean): { readonly text: string }
   agree(id: string, textDigest: string): Promise<ConsentEntry>
   /** Uses a renewal of a live or an expired consent. */
   renew(id: string): ConsentEntry
@@ -120,15 +118,17 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   const matchAgreedText = (entry: ConsentEntry, invitation: string): string | undefined => {
     const { lifetime, maxRenewals, ...limits } = toChoices(entry)
     for (const wasConfirmed of [true, false]) {
-      const { text, textDigest } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
+      const { text } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
       const agreed = resolveAcceptedTextDigest(text, entry.claims?.textDigest ?? '')
-      if (agreed !== textDigest && agreed !== digestWithoutRecovery(text)) continue
+      const digestOf = [digestOfConsentText, digestWithoutRecords, digestWithoutRecovery].find(
+        (digest) => digest(text) === agreed,
+      )
+      if (digestOf === undefined) continue
       if (!isTrialConsent(entry)) return agreed
       // The user saw the full duration and the renewals on the screen that started the trial.
       const shown = entry.manifest.terms
       const full = { ...limits, lifetime: shown.lifetime, maxRenewals: shown.maxRenewals }
-      const longer = review(invitation, full, wasConfirmed)
-      return agreed === textDigest ? longer.textDigest : digestWithoutRecovery(longer.text)
+      return digestOf(review(invitation, full, wasConfirmed).text)
     }
     return undefined
   }

@@ -108,7 +108,7 @@ describe('the terms of consents and invitations', () => {
   it('CON-2 a volunteer can accept an invitation with the hash that 0.4.0 showed', async () => {
     const id = await open()
     const { text } = await volunteer.review(id, {})
-    const granted = text.replace(/^Recovery: .*\n/m, '')
+    const granted = text.replace(/^Recovery: .*\n/m, '').replace(/\n.*records of its jobs.*/, '')
     const textDigest = digestOfConsentText(granted)
     const released = digestOfConsentText(granted.replace('(programs and shared', '(shared'))
     expect(await volunteer.agree(id, released)).toMatchObject({ live: true, textDigest })
@@ -119,6 +119,7 @@ describe('the terms of consents and invitations', () => {
     const { text } = await volunteer.review(id, {})
     const withoutNotices = text
       .replace(/^Recovery: .*\n/m, '')
+      .replace(/\n.*records of its jobs.*/, '')
       .replace(/\n.*reports on reliability.*/, '')
       .replace('(programs and shared', '(shared')
     const previous = withoutNotices
