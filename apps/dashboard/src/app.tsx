@@ -10,15 +10,14 @@ import { LANGUAGES } from './i18n/languages.ts'
 import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
 import { Prompt } from './prompt/prompt.tsx'
 import { type Route, useRoute } from './routes.ts'
+import { isScreenName, MENU_ENTRY_OF, type ScreenName } from './screen-table.ts'
 import { AuditScreen } from './screens/audit.tsx'
 import { CampaignScreen } from './screens/campaign.tsx'
 import { CampaignsScreen } from './screens/campaigns.tsx'
 import { ConsentScreen } from './screens/consent.tsx'
-import { ConsentsScreen } from './screens/consents.tsx'
 import { DiagnosticsScreen } from './screens/diagnostics.tsx'
 import { DisconnectedScreen, LoggedOutScreen, StoppedScreen } from './screens/disconnected.tsx'
 import { HelpScreen } from './screens/help.tsx'
-import { ImpactScreen } from './screens/impact.tsx'
 import { InviteScreen } from './screens/invite.tsx'
 import { JobScreen } from './screens/job.tsx'
 import { JoinScreen } from './screens/join.tsx'
@@ -33,28 +32,21 @@ import { SimulationScreen } from './screens/simulation.tsx'
 import { StatusScreen } from './screens/status.tsx'
 import { VolunteerScreen } from './screens/volunteer.tsx'
 import { VolunteersScreen } from './screens/volunteers.tsx'
-import { IdleReasonsScreen } from './screens/why.tsx'
 
 /** The menu of a volunteer. */
 const MENU = ['now', 'join', 'rules', 'simulation', 'diagnostics', 'settings', 'help'] as const
 const RESEARCHER_MENU = ['new-job', 'campaigns', 'volunteers', 'invite', 'project'] as const
-/** Screens that share a menu entry, which is the first of them. */
-const TABS = [
-  ['now', 'why', 'consents', 'impact'],
-  ['diagnostics', 'network', 'audit'],
-] as const
-type ListedScreen = (typeof MENU | typeof RESEARCHER_MENU | (typeof TABS)[number])[number]
+/** The screens that share the menu entry Diagnostics. */
+const TABS = ['diagnostics', 'network', 'audit'] as const
+type ListedScreen = (typeof MENU | typeof RESEARCHER_MENU | typeof TABS)[number]
 
-const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
+const SCREENS: Readonly<Record<ScreenName, (props: { id: string }) => JSX.Element>> = {
   now: StatusScreen,
-  why: IdleReasonsScreen,
   practice: PracticeScreen,
   rules: RulesScreen,
   join: JoinScreen,
   pair: PairScreen,
-  consents: ConsentsScreen,
   consent: ConsentScreen,
-  impact: ImpactScreen,
   campaigns: CampaignsScreen,
   campaign: CampaignScreen,
   'new-job': NewJobScreen,
@@ -70,22 +62,15 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   settings: SettingsScreen,
   help: HelpScreen,
 }
-/** The navigation entry that each detail screen belongs to. */
-const PARENT_SCREENS: Readonly<Record<string, string>> = {
-  consent: 'now',
-  campaign: 'campaigns',
-  job: 'campaigns',
-  pair: 'join',
-  practice: 'now',
-  volunteer: 'volunteers',
-}
 
 export function App(): JSX.Element {
-  const route = useRoute()
-  return route.screen === 'prompt' ? <Prompt id={route.id} /> : <Frame route={route} />
+  const { screen, id } = useRoute()
+  if (screen === 'prompt') return <Prompt id={id} />
+  // The former screens `why`, `consents` and `impact` are parts of Now.
+  return <Frame route={isScreenName(screen) ? { screen, id } : { screen: 'now', id: screen }} />
 }
 
-function Frame({ route }: { route: Route }): JSX.Element {
+function Frame({ route }: { route: Route<ScreenName> }): JSX.Element {
   const shape = useShape()
   return (
     <div class={shape === 'working' ? 'frame is-working' : 'frame'}>
@@ -98,7 +83,7 @@ function Frame({ route }: { route: Route }): JSX.Element {
   )
 }
 
-function Screen({ route }: { route: Route }): JSX.Element {
+function Screen({ route }: { route: Route<ScreenName> }): JSX.Element {
   const connection = useConnection()
   // The manual needs no login, and stays readable when the agent stops.
   if (route.screen !== 'help') {
@@ -108,7 +93,7 @@ function Screen({ route }: { route: Route }): JSX.Element {
     if (connection.kind === 'logged-out') return <LoggedOutScreen />
     if (connection.kind === 'connecting') return <p role="status">{messages.loading}</p>
   }
-  const Shown = SCREENS[route.screen] ?? StatusScreen
+  const Shown = SCREENS[route.screen]
   return (
     <div class="screen" data-screen={route.screen} key={`${route.screen}/${route.id}`}>
       <Shown id={route.id} />
@@ -116,18 +101,11 @@ function Screen({ route }: { route: Route }): JSX.Element {
   )
 }
 
-function findTabs(screen: string): readonly ListedScreen[] | undefined {
-  return TABS.find((tabs) => tabs.some((tab) => tab === screen))
-}
-
 function Tabs({ screen }: { screen: string }): JSX.Element | null {
-  const hasConsents = useAgentQuery(async (agent) => (await agent.consents('all')).length > 0).value
-  const tabs = findTabs(screen)
-  // A newcomer would find the other tabs empty.
-  if (tabs?.[0] === undefined || (screen === 'now' && !hasConsents)) return null
+  if (!TABS.some((tab) => tab === screen)) return null
   return (
-    <nav class="tabs" aria-label={messages.nav[tabs[0]]}>
-      <Links screens={tabs} current={screen} />
+    <nav class="tabs" aria-label={messages.nav.diagnostics}>
+      <Links screens={TABS} current={screen} />
     </nav>
   )
 }
@@ -144,9 +122,9 @@ function Links({ screens, current }: { screens: readonly ListedScreen[]; current
   )
 }
 
-function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element {
+function Side({ route, shape }: { route: Route<ScreenName>; shape: IconName }): JSX.Element {
   const [open, setOpen] = useState(false)
-  const current = PARENT_SCREENS[route.screen] ?? findTabs(route.screen)?.[0] ?? route.screen
+  const current = MENU_ENTRY_OF[route.screen]
   const isAsking = useResearcherMenu(current) || RESEARCHER_MENU.some((screen) => screen === current)
   useEffect(() => {
     setOpen(false)

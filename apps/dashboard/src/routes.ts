@@ -2,8 +2,8 @@ import { useEffect, useState } from 'preact/hooks'
 import { useWindowEvent } from './hooks.ts'
 
 /** A screen and its argument, parsed from the URL fragment: `#consent/ID` shows the consent with that ID. */
-export interface Route {
-  readonly screen: string
+export interface Route<Screen extends string = string> {
+  readonly screen: Screen
   readonly id: string
 }
 

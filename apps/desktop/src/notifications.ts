@@ -104,7 +104,7 @@ export function createNotifier(
       const [story] = recent
       if (story === undefined) return
       // The window shows the others, so they get no notification of their own.
-      const act = { type: 'open', screen: 'impact' } as const
+      const act = { type: 'open', screen: 'now' } as const
       announce({ title: story.title, body: story.body, act }, recent, { lastStoryAt: now })
     },
   }

@@ -14,6 +14,8 @@ import type { NodeContext } from './context.ts'
 import { STATE_FILES, type StateFileName } from './file-classes.ts'
 
 const MAX_BYTES = 4 * 1024 * 1024
+/** A write to these does not show that the owner has set a lost setting again. */
+const WRITTEN_UNASKED: readonly StateFileName[] = ['invitations', 'standby']
 /** The digest that a repair records for a lost file. It then still reads as damaged, but is not reported again. */
 export const LOST_STATE_DIGEST: Digest = digestOf(new Uint8Array(0))
 
@@ -100,7 +102,10 @@ export function openStateFile<S extends z.ZodType>(
           orUndefined(() => writeFileSync(temporary, '', { mode: 0o600, flag: 'wx' }))
           generations.recordStateDigest(name, digestOf(bytes))
         }
+        const isSetAgain = isLost && !WRITTEN_UNASKED.includes(name)
         replaceFile(bytes)
+        if (isSetAgain)
+          damage.remove(({ file, outcome }) => file === damage.fileOf(path) && outcome === 'turned-off')
       } catch (cause) {
         const text = `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`
         throw new AskeeError('agent/not-written', text, { path }, { cause })

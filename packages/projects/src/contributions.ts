@@ -78,7 +78,7 @@ export class Contributions {
     this.#isDirty = true
   }
 
-  /** Adds the inherited CPU time and credit to this computer's own. */
+  /** Adds the inherited credit to this computer's own. The inherited time includes pauses, so it is not CPU time. */
   addInherited<Id extends string>(own: {
     readonly worked: ReadonlyMap<Id, number>
     readonly credit: ReadonlyMap<Id, bigint>
@@ -86,7 +86,6 @@ export class Contributions {
     const [worked, credit] = [new Map(own.worked), new Map(own.credit)]
     for (const [project, { inherited }] of this.#projects as Iterable<[Id, Contribution]>) {
       if (inherited === undefined) continue
-      worked.set(project, (worked.get(project) ?? 0) + inherited.taskTime)
       credit.set(project, (credit.get(project) ?? 0n) + BigInt(inherited.credit))
     }
     return { worked, credit }

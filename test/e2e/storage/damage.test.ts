@@ -97,8 +97,12 @@ describe('a damaged data directory', { timeout: 300_000 }, () => {
       const browser = await openChromium()
       onTestFinished(() => browser.close())
       const page = await openDashboardPage(agent, browser, 'consents')
+      await page.waitForSelector('.notice >> text=Askee has repaired its data.')
       await page.click('button[aria-label^="Resume:"]')
-      await page.waitForSelector('text=Allowed now')
+      await page.waitForSelector('text=Allowed until')
+      await page.waitForSelector('text=Your consents were suspended', { state: 'detached' })
+      await page.click('button:text-is("Resume")')
+      await page.waitForSelector('text=Work was paused', { state: 'detached' })
       expect((await agent.client.consents()).filter(({ live }) => live)).toHaveLength(1)
     },
   )

@@ -137,9 +137,9 @@ describe.skipIf(!isChromiumInstalled)(
       ])
 
       const other = await openDashboardPage(volunteer, browser, 'impact')
-      expect(await heading(other)).toMatch(/^Your computer has finished 2 tasks for others\.$/)
+      await other.waitForSelector('text=Your computer has finished 2 tasks for others.')
       await other.waitForSelector('h2:has-text("Whale <i>Watch</i>")')
-      expect(await other.textContent('main')).toMatch(/Less than 1 Wh\..*5 W .* to 15 W/)
+      await other.waitForSelector('text=/Less than 1 Wh\\..*5 W .* to 15 W/')
       expect(await findAccessibilityViolations(other)).toEqual([])
       await saveScreenshot(other, 'impact-worked')
       expect(complaints).toEqual([])

@@ -20,6 +20,7 @@ import { compileModules } from '../../fixtures/modules.ts'
 
 const WINDOW_SIZES = [
   { width: 390, height: 800 },
+  { width: 800, height: 600 },
   { width: 1100, height: 720 },
 ]
 const TRAY_SIZES = [{ width: 440, height: 660 }]
@@ -59,6 +60,8 @@ async function runJob({ client }: InProcessAgent): Promise<string[]> {
 async function expectAllTextVisible(page: Page, name: string, sizes = WINDOW_SIZES): Promise<void> {
   await page.evaluate('untilLoaded()')
   await page.evaluate("for (const one of document.querySelectorAll('details')) one.open = true")
+  // A fold loads its content when it opens.
+  await page.evaluate('untilLoaded()')
   for (const size of sizes) {
     await page.setViewportSize(size)
     expect.soft(await findHiddenText(page), `${name} at ${size.width} px`).toEqual([])
@@ -90,7 +93,7 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
         ['now', `consent/${asked}`, `prompt/${asked}`, 'prompt/no-code', 'prompt/no-screen'],
       ],
       ['volunteer', volunteer, [...ofVolunteer, 'help', `consent/${granted}`, `prompt/${granted}`]],
-      ['project', project, [...ofProject, ...(await runJob(project)), `volunteer/${volunteer.node}`]],
+      ['project', project, ['now', ...ofProject, ...(await runJob(project)), `volunteer/${volunteer.node}`]],
     ]
   })
   afterEach(() => releaseBrowserWindows(browser))
@@ -136,10 +139,8 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     const page = await openDashboardPage(volunteer, browser)
     const linksIn = (selector: string): Promise<string[]> =>
       page.evaluate(`[...document.querySelectorAll('${selector} a')].map(({ hash }) => hash.slice(1))`)
-    await page.waitForSelector('.tabs')
     const reached = await linksIn('#screens')
     expect(reached).toHaveLength(7)
-    reached.push(...(await linksIn('.tabs')))
     await page.evaluate("location.hash = 'audit'")
     await page.waitForSelector('.log td:has-text("Reef Atlas")')
     expect(await page.textContent('#screens [aria-current]')).toBe('Diagnostics')

@@ -219,12 +219,11 @@ describe.skipIf(!isChromiumInstalled)(
               ]
         for (const [screen, texts] of [
           ['why', why],
-          ['now', sums],
+          ['impact', sums],
         ] as const) {
           await page.evaluate(`location.hash = '${screen}'`)
-          await page.waitForSelector(`.screen[data-screen="${screen}"] .tape`)
-          const text = await page.textContent('main')
-          for (const one of texts) expect(text).toContain(one)
+          for (const one of texts) await expect.poll(() => page.textContent('main')).toContain(one)
+          await page.waitForSelector('details[open] .tape')
           expect(await findAccessibilityViolations(page)).toEqual([])
           await saveScreenshot(page, `${screen}-${language}`)
         }

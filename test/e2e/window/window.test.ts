@@ -131,7 +131,6 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     expect(await heading(page)).toContain(NAME)
     await saveScreenshot(page, 'working')
 
-    await page.click('nav >> text=Consents')
     await page.click('main button:text-is("End")')
     await page.waitForSelector('main h1:has-text("You ended the consent")')
     expect(await page.textContent('main')).toMatch(
@@ -278,8 +277,8 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
   it('CON-5 revokes a consent even while another revocation is in progress', async () => {
     const ants = await agreeTo({ purpose: 'Count ants.', kinds: ['scientific-compute'] })
     const both = [ants, await grantTestConsent(volunteer, volunteer, { purpose: 'Count bees.' })]
-    const page = await openDashboardPage(volunteer, browser, 'consents')
-    await page.waitForSelector('text=Count bees.')
+    const page = await openDashboardPage(volunteer, browser)
+    await page.locator('main button[aria-label^="End"]').nth(1).waitFor()
     // As on a busy machine.
     const answered = Promise.withResolvers<void>()
     await page.route('**/revoke', async (route) => {

@@ -1,8 +1,9 @@
-import type { ControlClient } from '@askee/client'
+import type { ControlClient, NodeStatusView } from '@askee/client'
 import { useEffect, useState } from 'preact/hooks'
 import { type AgentQuery, getControlClient, PAUSE_FACTOR, sleep, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
+const STATUS_PAUSE_MS = 10_000
 
 /** Polls the agent while the window is visible, one request at a time. It is for data that changes without an event. */
 export function usePolledQuery<T>(
@@ -36,4 +37,9 @@ export function usePolledQuery<T>(
     }
   }, [key, isUp, reloads])
   return { value: loaded.value, error: loaded.error, reload: () => setReloads((count) => count + 1) }
+}
+
+/** The agent's status without the list of peers. Its alarms begin and end without an event. */
+export function usePolledStatus(): AgentQuery<NodeStatusView> {
+  return usePolledQuery((agent) => agent.status(undefined, 0), '', undefined, STATUS_PAUSE_MS)
 }

@@ -64,7 +64,7 @@ export function InvitationConsentForm(props: {
   }
   const decline = async (agent: ControlClient): Promise<void> => {
     await agent.refuseConsent(id, DECLINED)
-    navigateTo(isPractice ? 'practice' : 'consents')
+    navigateTo(isPractice ? 'practice' : 'now')
   }
   const hasTerms = review !== undefined && tier !== undefined
   const agreeing = { actions: act, disabled: !isClickable || !hasTerms || act.busy }

@@ -1,12 +1,9 @@
-import type { PeerPathView } from '@askee/client'
+import type { NodeStatusView, PeerPathView } from '@askee/client'
 import type { JSX } from 'preact'
-import { usePolledQuery } from '../agent/polling.ts'
+import { usePolledStatus } from '../agent/polling.ts'
 import { Icon, ListRow, ListSection } from '../components/basics.tsx'
 import type { NameOf } from '../components/node-security.tsx'
 import { lookUp, messages } from '../i18n/index.ts'
-
-/** The interval for polling, because the agent emits no event when a direct connection fails. */
-const POLL_MS = 10_000
 
 /** Lists whether each peer is direct or relayed, and why. @param props.total the number of connected peers */
 export function PathList(props: {
@@ -31,13 +28,16 @@ export function PathList(props: {
   )
 }
 
+export function BlockedPeersAlert(): JSX.Element {
+  return <BlockedPeersNotice status={usePolledStatus().value} />
+}
+
 /** Warns that a limited relay is the only path to a project or to volunteers, and gives the remedy. */
-export function BlockedPeersAlert(): JSX.Element | null {
-  const { value } = usePolledQuery((agent) => agent.status(undefined, 0), '', undefined, POLL_MS)
-  if (value?.blockedPeers === undefined) return null
-  const { count, example } = value.blockedPeers
+export function BlockedPeersNotice({ status }: { status: NodeStatusView | undefined }): JSX.Element | null {
+  if (status?.blockedPeers === undefined) return null
+  const { count, example } = status.blockedPeers
   const text = messages.network.paths
-  const isVolunteer = value.consents.live.some(({ requester }) => requester === example.node)
+  const isVolunteer = status.consents.live.some(({ requester }) => requester === example.node)
   return (
     <div class="clash" role="status">
       <Icon name="problem" size={22} />

@@ -34,7 +34,7 @@ export async function saveContributionCard(
   const title = requesterName(name).replace(/^.{1,24}$/, (all) => all.replace(/ /g, '\u00a0'))
   write(text.card.helped(title), '600 52px', 110, 66, 2)
   if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 330)
-  if (totals.cpuTimeMs >= 1000) write(text.time(span(totals.cpuTimeMs)), '28px', 380)
+  if (totals.cpuTimeMs >= 1000) write(describeTime(totals), '28px', 380)
   if (totals.since !== null)
     write(
       text.card.since(new Date(totals.since).toLocaleDateString(language, { dateStyle: 'long' })),
@@ -78,4 +78,9 @@ function wrapText(text: string, maxLines: number, fits: (line: string) => boolea
     line += character
   }
   return [...lines, line.trimStart()]
+}
+
+/** A restored computer's totals include the tasks of earlier computers, but not their time. */
+export function describeTime({ cpuTimeMs, inheritedTasks }: ProjectView['totals']): string {
+  return messages.impact[inheritedTasks ? 'timeHere' : 'time'](span(cpuTimeMs))
 }

@@ -1,21 +1,22 @@
 import type { ProjectView, RunningTaskView } from '@askee/client'
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
-import { messages, requesterName, span } from '../i18n/index.ts'
-import { saveContributionCard } from './card.ts'
+import { messages, requesterName } from '../i18n/index.ts'
+import { describeTime, saveContributionCard } from './card.ts'
 import { NewsRow, ProjectText, usePicture } from './content.tsx'
 import { ProjectSquares } from './project-squares.tsx'
 
 /** Older news is one click away. */
-const OPEN_NEWS = 2
+const OPEN_NEWS = 1
 
 /** The projects with a live consent, each with its running tasks and its latest news. @param only one project's node ID */
 export function ProjectHomes(props: {
   running: readonly RunningTaskView[]
   only?: string
+  controls?(node: string): ComponentChildren
   actions: ActionRunner
 }): JSX.Element {
   const { running, only, actions } = props
@@ -38,29 +39,45 @@ export function ProjectHomes(props: {
           isLinked={only === undefined}
           running={running.filter(({ requester }) => requester === project.node)}
           actions={actions}
+          controls={props.controls?.(project.node)}
         />
       ))}
     </>
   )
 }
 
-/** One project: what this computer gave, how far its jobs are, and its news. With `running`, only the latest is shown. */
-export function HelpedProject(props: {
+/** The projects that this computer worked for and no longer helps. */
+export function FormerProjects({ actions }: { actions: ActionRunner }): JSX.Element {
+  const { value = [] } = useAgentQuery((agent) => agent.projects())
+  return (
+    <>
+      {value
+        .filter(({ live, totals }) => !live && totals.tasks + totals.cpuTimeMs > 0)
+        .map((project) => (
+          <HelpedProject key={project.node} project={project} actions={actions} />
+        ))}
+    </>
+  )
+}
+
+/** One project: what this computer gave, how far its jobs are, and its news. */
+function HelpedProject(props: {
   project: ProjectView
   running?: readonly RunningTaskView[]
   /** False in the prompt, which is too small for other screens. */
   isLinked?: boolean
+  controls?: ComponentChildren
   actions: ActionRunner
 }): JSX.Element {
   const { project, running, isLinked = true, actions } = props
   const { name, consent, profile, totals, jobs, news } = project
   const text = messages.impact
-  const isBrief = running !== undefined
+  const isBrief = !isLinked
   const picture = usePicture(profile?.picture)
   const title = requesterName(name)
   const given = [
     ...(totals.tasks > 0 ? [text.tasks(totals.tasks)] : []),
-    ...(totals.cpuTimeMs >= 1000 ? [text.time(span(totals.cpuTimeMs))] : []),
+    ...(totals.cpuTimeMs >= 1000 ? [describeTime(totals)] : []),
   ]
   const rows = news.slice(0, isBrief ? 1 : undefined).map((item) => <NewsRow key={item.id} item={item} />)
   return (
@@ -80,6 +97,7 @@ export function HelpedProject(props: {
             />
           )}
         </div>
+        {props.controls}
       </div>
       <ProjectSquares jobs={jobs} />
       <ul class="tasks meters">

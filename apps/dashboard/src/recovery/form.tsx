@@ -17,7 +17,7 @@ import { readCodeFile } from '../invitation/read-code.ts'
 /** The first screen's offer to restore a lost computer. */
 export function RestoreOffer({ onRestored }: { onRestored: () => void }): JSX.Element {
   return (
-    <details class="part recovery">
+    <details class="recovery">
       <summary>{messages.recoveryCode.restoreTitle}</summary>
       <RecoveryCodeForm onRestored={onRestored} />
     </details>

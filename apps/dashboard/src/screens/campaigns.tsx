@@ -14,7 +14,7 @@ import { count, messages, moment, roughSpan } from '../i18n/index.ts'
 import { JobSquares } from '../job/job-squares.tsx'
 import { WaitingVolunteers } from '../volunteers/manage.tsx'
 
-interface Entry {
+export interface JobEntry {
   readonly link: string
   readonly name: string
   readonly state: keyof typeof messages.campaigns.state
@@ -23,12 +23,16 @@ interface Entry {
   readonly failed: number
   readonly tasks: number
   readonly details: readonly string[]
+  /** Why a running job cannot advance. */
+  readonly stall?: string
+  /** Whether more volunteers would end the stall. */
+  readonly needsComputers?: boolean
 }
 
 /** Lists this node's jobs. */
 export function CampaignsScreen(): JSX.Element {
   const { value, error } = usePolledQuery(async (agent) =>
-    entriesOf(await agent.jobs(), await agent.campaigns()),
+    listJobs(await agent.jobs(), await agent.campaigns()),
   )
   if (value === undefined) return <Loading error={error} />
   const text = messages.campaigns
@@ -43,18 +47,8 @@ export function CampaignsScreen(): JSX.Element {
       <WaitingVolunteers />
       {value.length > 0 && (
         <ListSection title={messages.nav.campaigns} class="tasks meters">
-          {value.map(({ link, name, state, since, done, failed, tasks, details }) => (
-            <li key={link}>
-              <Caption
-                href={link}
-                text={messages.quoted(name)}
-                note={[moment(since), text.state[state], ...details].join(', ')}
-              />
-              <JobSquares job={{ tasks, succeeded: done, failed }} isSmall />
-              <span class="number">
-                {count(done)} / {count(tasks)}
-              </span>
-            </li>
+          {value.map((job) => (
+            <JobListRow key={job.link} job={job} />
           ))}
         </ListSection>
       )}
@@ -62,13 +56,35 @@ export function CampaignsScreen(): JSX.Element {
   )
 }
 
+export function JobListRow({ job }: { job: JobEntry }): JSX.Element {
+  const { link, name, state, since, done, failed, tasks, details, stall } = job
+  const text = messages.campaigns
+  const notes = [
+    moment(since),
+    stall === undefined ? text.state[state] : text.waitsBecause(stall),
+    ...details,
+  ]
+  return (
+    <li>
+      <Caption href={link} text={messages.quoted(name)} note={notes.join(', ')} />
+      <JobSquares job={{ tasks, succeeded: done, failed }} isSmall />
+      <span class="number">
+        {count(done)} / {count(tasks)}
+      </span>
+    </li>
+  )
+}
+
 /** Merges the window's jobs and those of other clients into one list, newest first. */
-function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly CampaignSummaryView[]): Entry[] {
+export function listJobs(
+  jobs: readonly JobSummaryView[],
+  campaigns: readonly CampaignSummaryView[],
+): JobEntry[] {
   const queued = groupJobs(campaigns)
   const byCampaign = new Map(queued.flatMap((job) => job.campaigns.map(({ id }) => [id, job] as const)))
   const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))
   const jobEntries = jobs.map(
-    ({ id, program, name, state, created, collected, failed, tasks, campaigns: own }): Entry => {
+    ({ id, program, name, state, created, collected, failed, tasks, campaigns: own }): JobEntry => {
       const job = byCampaign.get(own[own.length - 1] ?? '')
       return {
         link: `#job/${id}`,
@@ -78,6 +94,7 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
         done: collected - failed,
         failed: job?.failed ?? failed,
         details: job === undefined ? [] : describeJob(job),
+        ...(job && describeStall(job)),
         tasks,
       }
     },
@@ -85,7 +102,7 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
   const others = queued
     .filter(({ id }) => !ofJobs.has(id))
     .map(
-      (job): Entry => ({
+      (job): JobEntry => ({
         link: `#campaign/${job.campaigns[0]?.id}`,
         name: job.title,
         state: job.state,
@@ -94,19 +111,26 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
         failed: job.failed,
         tasks: job.tasks,
         details: describeJob(job).concat(job.labels.program ?? [], job.labels.owner ?? []),
+        ...describeStall(job),
       }),
     )
   return [...jobEntries, ...others].sort((a, b) => b.since - a.since)
 }
 
-/** A job's failures, priority, and its time left or why it waits, where they are worth showing. */
-function describeJob({ running, failed, priority, stalled, timeLeftMs }: QueuedJob): string[] {
+function describeStall({ running, stalled }: QueuedJob): Pick<JobEntry, 'stall' | 'needsComputers'> {
+  const text = messages.campaigns
+  if (stalled === 'held') return {}
+  if (stalled !== undefined)
+    return { stall: text.stalled[stalled], needsComputers: /volunteers/.test(stalled) }
+  return running.some(({ stranded }) => stranded) ? { stall: text.needsAnother, needsComputers: true } : {}
+}
+
+/** A job's failures, priority, transfer and time left, where they are worth showing. */
+function describeJob({ running, failed, priority, timeLeftMs }: QueuedJob): string[] {
   const text = messages.campaigns
   return [
     failed > 0 && text.failedCount(failed),
     running.length > 0 && priority !== 0 && text.queue.withPriority(formatPriority(priority)),
-    stalled !== undefined && stalled !== 'held' && text.stalled[stalled],
-    running.some(({ stranded }) => stranded) && text.needsAnother,
     ...mergeTransfers(running)
       .slice(0, 1)
       .map(({ direction, kind }) => messages.transfers[direction][kind]),

@@ -39,7 +39,7 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   )
 }
 
-export function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
+function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {
   return phase === 'invited' || phase === 'reviewed'
 }
 

@@ -1,90 +1,185 @@
-import { isWaitingInvitation } from '@askee/client'
+import { type ConsentView, type ControlClient, isWaitingInvitation, type WorkStateView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useAgentQuery, useStatus } from '../agent/connection.ts'
-import { useActionRunner } from '../components/actions.tsx'
-import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
+import { useEffect, useState } from 'preact/hooks'
+import { useAgentQuery } from '../agent/connection.ts'
+import { usePolledStatus } from '../agent/polling.ts'
+import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
-import { Timeline } from '../components/timeline.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
-import { messages, requesterName } from '../i18n/index.ts'
-import { pairingMessages } from '../i18n/pairing.ts'
-import { describeActivity } from '../i18n/status-text.ts'
-import { ProjectHomes } from '../project/helped.tsx'
+import { messages } from '../i18n/index.ts'
+import { describeActivity, type StatusText } from '../i18n/status-text.ts'
+import { FormerProjects, ProjectHomes } from '../project/helped.tsx'
 import { RecoveryCodeSection } from '../recovery/code.tsx'
 import { RestoreOffer } from '../recovery/form.tsx'
 import { AdmissionNotices } from '../status/admission.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
+import { ConsentControls, EndedConsents, SuspendedConsents, WaitingInvitations } from '../status/consents.tsx'
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
 import { DamageAlert } from '../status/damage.tsx'
 import { ExpiryNotices } from '../status/expiry.tsx'
-import { HardwareShare } from '../status/hardware.tsx'
+import { Fold } from '../status/fold.tsx'
+import { IdleReasons } from '../status/idle-reasons.tsx'
+import {
+  describeOwnProject,
+  loadOwnProject,
+  type OwnProject,
+  OwnProjectActions,
+  OwnProjectLists,
+} from '../status/own-project.tsx'
+import { findSituation, type Situation } from '../status/situation.ts'
+import { Usage } from '../status/usage.tsx'
+import { Welcome } from '../status/welcome.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
-export function StatusScreen(): JSX.Element {
-  const state = useAgentQuery((agent) => agent.state())
-  const status = useStatus()
-  const activity = useAgentQuery((agent) => agent.activity())
-  const { value: consents, error, reload } = useAgentQuery((agent) => agent.consents('all'))
-  const act = useActionRunner()
-  if (state.value === undefined || consents === undefined) return <Loading error={state.error ?? error} />
+/** Loads the state together with the consents, so that the two never disagree about the situation. */
+async function loadComputer(agent: ControlClient) {
+  const [work, consents] = await Promise.all([agent.state(), agent.consents('all')])
   const isNew = consents.every(({ textDigest }) => textDigest === null)
+  return { work, consents, isNew, isRestored: isNew && (await agent.personality()).recovery !== null }
+}
+
+/** Now, the home screen. @param props.id the fold to open: `why`, `impact` or `consents` */
+export function StatusScreen({ id }: { id: string }): JSX.Element {
+  const { value, error, reload } = useAgentQuery(loadComputer)
+  const own = useAgentQuery(loadOwnProject)
+  const status = usePolledStatus()
+  const actions = useActionRunner()
+  const [hasJustRestored, setJustRestored] = useState(false)
+  const project = own.value
+  // A job that begins or stalls, and a volunteer that leaves, cause no event.
+  const tick = project ? status.value : status.value?.campaigns.running.length || undefined
+  useEffect(() => {
+    if (tick !== undefined) own.reload()
+  }, [tick])
+  if (value === undefined || (project === undefined && own.error === undefined))
+    return <Loading error={error} />
+
+  const { work, consents, isNew } = value
+  const situation = findSituation({ ...value, hasProject: Boolean(project) })
+  const live = consents.filter((consent) => consent.live)
   const waiting = consents.filter((consent) => isWaitingInvitation(consent, Date.now()))
-  const isUnused = state.value.state === 'unused'
-  const text = messages.now
-  const { say, because } = describeActivity(state.value, messages, messages.quoted)
+  const suspended = consents.filter(({ phase }) => phase === 'suspended')
+  const helped = new Set([...live, ...suspended].map(({ requester }) => requester))
+  const ended = consents.filter((consent) => !helped.has(consent.requester) && !waiting.includes(consent))
+  const isVolunteer = situation === 'volunteer'
+  const needsConsent = ['newcomer', 'restored', 'inactive'].includes(situation)
+  const { say, because } = describe(situation, work, project, waiting.length > 0)
+  const lists = project && <OwnProjectLists project={project} />
+  const hasRunningJob = project?.jobs[0]?.state === 'running'
+  const mayRestore =
+    situation === 'newcomer' || (situation === 'researcher' && isNew && !project?.jobs.length)
+  const controls = { work, actions, reload }
   return (
     <>
-      {isNew && isUnused ? (
-        <Headline say={text.hello} because={text.welcome} />
-      ) : (
-        <Headline say={say} because={because} />
+      <Headline say={say} because={because || undefined} />
+      {work.damage && <DamageAlert damage={work.damage} actions={actions} reload={reload} />}
+      {status.value && <StatusAlerts status={status.value} actions={actions} reload={status.reload} />}
+      {situation !== 'retired' && <AdmissionNotices reasons={work.reasons} />}
+      {situation !== 'retired' && <ExpiryNotices actions={actions} />}
+
+      {isVolunteer && <WorkControls {...controls} />}
+      {situation === 'retired' && <Return consents={live} actions={actions} reload={reload} />}
+      {situation === 'researcher' && project && <OwnProjectActions project={project} />}
+      {needsConsent && situation !== 'newcomer' && waiting.length + suspended.length === 0 && (
+        <OpenInvitation />
       )}
-      {state.value.damage && <DamageAlert damage={state.value.damage} actions={act} reload={state.reload} />}
-      {status.value !== undefined && (
-        <StatusAlerts status={status.value} actions={act} reload={status.reload} />
-      )}
-      <ExpiryNotices actions={act} />
-      <WorkControls work={state.value} actions={act} reload={state.reload} />
-      <ErrorAlert error={act.error} />
+      <ErrorAlert error={actions.error ?? own.error} />
       <NewVersionNotice />
-      <AdmissionNotices reasons={state.value.reasons} />
-      {waiting.length > 0 && (
-        <ListSection title={messages.consents.open} class="tasks">
-          {waiting.map(({ id, name, purpose }) => (
-            <li key={id}>
-              <Caption text={requesterName(name)} note={messages.quoted(purpose)} />
-              <LinkButton text={messages.consents.read} href={`#consent/${id}`} />
-            </li>
-          ))}
-        </ListSection>
+      <SuspendedConsents consents={suspended} isNextStep={needsConsent} actions={actions} reload={reload} />
+      <WaitingInvitations consents={waiting} isNextStep={needsConsent && suspended.length === 0} />
+      {situation === 'newcomer' && <Welcome isInvited={waiting.length > 0} />}
+
+      {hasRunningJob && lists}
+      {work.transfers !== undefined && <OwnTransfers />}
+      {live.length > 0 && (
+        <ProjectHomes
+          key={live.length}
+          running={work.running}
+          actions={actions}
+          controls={(node) => (
+            <ConsentControls
+              consents={live.filter(({ requester }) => requester === node)}
+              actions={actions}
+            />
+          )}
+        />
       )}
-      {state.value.transfers !== undefined && <OwnTransfers />}
-      <ProjectHomes running={state.value.running} actions={act} />
-      {isNew && <HardwareShare />}
-      {isUnused && waiting.length === 0 && (
-        <ListSection title={text.uninvited} class="tasks offers">
-          <li>
-            <span>{text.watchNote}</span>
-            <LinkButton text={text.watch} href="#simulation" />
-          </li>
-          <li>
-            <span>{pairingMessages.teaser}</span>
-            <LinkButton text={pairingMessages.title} href="#pair" />
-          </li>
-          <li>
-            <span>{messages.campaigns.because}</span>
-            <LinkButton text={text.ask} href="#campaigns" />
-          </li>
-        </ListSection>
-      )}
-      {isNew && <RestoreOffer onRestored={reload} />}
-      {!isNew && activity.value !== undefined && (
-        <Section title={messages.timeline.title}>
-          <Timeline quarters={activity.value.quarters} />
-        </Section>
-      )}
-      {!isUnused && <RuleSwitches actions={act} />}
-      {!isUnused && <RecoveryCodeSection isReminder />}
+      {!hasRunningJob && lists}
+      {isVolunteer && <RecoveryCodeSection isReminder />}
+
+      <div class="folds">
+        {isVolunteer && (
+          <Fold title={messages.now.folds.why} isTarget={id === 'why'}>
+            <IdleReasons {...controls} />
+          </Fold>
+        )}
+        {!isNew && (
+          <Fold title={messages.now.folds.usage} isTarget={id === 'impact'}>
+            <Usage traffic={status.value?.traffic} />
+          </Fold>
+        )}
+        {ended.length > 0 && (
+          <Fold title={messages.consents.over} isTarget={id === 'consents' && helped.size === 0}>
+            <EndedConsents consents={ended} />
+            <FormerProjects actions={actions} />
+          </Fold>
+        )}
+        {(mayRestore || hasJustRestored) && (
+          <RestoreOffer
+            onRestored={() => {
+              setJustRestored(true)
+              reload()
+            }}
+          />
+        )}
+      </div>
+      {isVolunteer && <RuleSwitches actions={actions} />}
     </>
+  )
+}
+
+function describe(
+  situation: Situation,
+  work: WorkStateView,
+  project: OwnProject | null | undefined,
+  isInvited: boolean,
+): StatusText {
+  const text = messages.now
+  if (situation === 'newcomer') return { say: text.hello, because: text.welcome }
+  if (situation === 'retired') return { say: text.retired, because: text.retiredWhy }
+  if (situation === 'restored')
+    return { say: text.restored, because: isInvited ? text.restoredWhy : text.restoredAlone }
+  if (situation === 'researcher' && project) return describeOwnProject(project)
+  const { say, because } = describeActivity(work, messages, messages.quoted)
+  // The button for that is right below.
+  return { say, because: because === text.working ? '' : because }
+}
+
+function OpenInvitation(): JSX.Element {
+  return (
+    <div class="acts">
+      <LinkButton text={messages.now.open} class="button" href="#join" />
+    </div>
+  )
+}
+
+/** Takes a retired computer's standing back, which a renewal or a new consent does. */
+function Return(props: {
+  consents: readonly ConsentView[]
+  actions: ActionRunner
+  reload(): void
+}): JSX.Element {
+  const renewable = props.consents.filter(({ renewalsLeft }) => renewalsLeft > 0)
+  if (renewable.length === 0) return <OpenInvitation />
+  return (
+    <div class="acts">
+      <ActionButton
+        text={messages.now.comeBack}
+        class="button"
+        actions={props.actions}
+        act={(agent) => Promise.all(renewable.map(({ id }) => agent.renew(id, {}))).finally(props.reload)}
+      />
+    </div>
   )
 }

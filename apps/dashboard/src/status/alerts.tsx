@@ -1,11 +1,15 @@
 import type { NodeStatusView } from '@askee/client'
+import { HOUR } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Icon, ShellCommand } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { messages } from '../i18n/index.ts'
-import { BlockedPeersAlert } from '../network/paths.tsx'
+import { BlockedPeersNotice } from '../network/paths.tsx'
 import { VolunteerWarnings } from '../volunteers/warnings.tsx'
+
+/** Peers that were turned away try again, so a limit that still matters keeps refusing. */
+const REFUSAL_NOTICE_MS = HOUR
 
 /** The problems of this computer that its owner must act on. */
 export function StatusAlerts(props: {
@@ -15,8 +19,7 @@ export function StatusAlerts(props: {
 }): JSX.Element {
   const { status, actions, reload } = props
   const { upgradedTo, keyAlarms = [], backups, connections, firstPeers, certificateProblem } = status
-  const { running, over } = status.campaigns
-  const isProject = running.length + over > 0 || status.volunteerWarnings !== undefined
+  const isTurningAway = Date.now() - (connections?.lastRefusedAt ?? 0) < REFUSAL_NOTICE_MS
   return (
     <>
       {upgradedTo !== undefined && (
@@ -64,9 +67,9 @@ export function StatusAlerts(props: {
           <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
-      {isProject && <VolunteerWarnings />}
-      <BlockedPeersAlert />
-      <ConnectionLimitAlert connections={connections} />
+      {status.volunteerWarnings !== undefined && <VolunteerWarnings />}
+      <BlockedPeersNotice status={status} />
+      {isTurningAway && <ConnectionLimitAlert connections={connections} />}
       {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
         <p class="error" role="status">
           {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.

@@ -6,7 +6,6 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { FirstActions } from '../practice/offer.tsx'
 import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
 
 const PAUSES = {
@@ -26,7 +25,6 @@ export function WorkControls(props: {
   const { work, actions, reload } = props
   const [pause, setPause] = useState<keyof typeof PAUSES>('hour')
   const text = messages.now
-  if (work.state === 'unused') return <FirstActions />
   const button = (
     name: string,
     act: (agent: ControlClient) => Promise<unknown>,

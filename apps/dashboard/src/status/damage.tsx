@@ -6,11 +6,12 @@ import { LinkButton } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** The screen on which the user undoes a fallback. */
-const SCREENS: Partial<Record<DamageView['outcome'], 'rules' | 'consents' | 'volunteers'>> = {
+const SCREENS: Partial<Record<DamageView['outcome'], 'rules' | 'volunteers'>> = {
   paused: 'rules',
-  'consents-suspended': 'consents',
   'admission-closed': 'volunteers',
 }
+
+const UNREPAIRED: readonly DamageView['outcome'][] = ['work-stopped', 'turned-off']
 
 /** The damaged files, grouped by what the agent did about them. */
 export function DamageAlert(props: {
@@ -21,11 +22,12 @@ export function DamageAlert(props: {
   const { damage, actions, reload } = props
   const text = messages.damage
   const outcomes = [...new Set(damage.map(({ outcome }) => outcome))]
+  const isRepaired = !outcomes.some((outcome) => UNREPAIRED.includes(outcome))
   return (
-    <div role="alert" class="notice alarm">
+    <div role="alert" class={isRepaired ? 'notice' : 'notice alarm'}>
       <p class="clash">
-        <Icon name="problem" size={22} />
-        <b>{text.title}</b>
+        <Icon name={isRepaired ? 'confirmed' : 'problem'} size={22} />
+        <b>{isRepaired ? text.repaired : text.title}</b>
       </p>
       {outcomes.map((outcome) => {
         const files = damage.filter((one) => one.outcome === outcome)

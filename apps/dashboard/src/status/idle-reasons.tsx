@@ -87,7 +87,6 @@ const SCREENS = {
   'consent/expired': 'join',
   'work/reputation': 'join',
   'work/requester-isolated': 'consents',
-  'consent/suspended': 'consents',
   'safety/log-held': 'audit',
   'work/none': 'join',
   'work/uncovered': 'join',

@@ -63,7 +63,13 @@ const projectSchema = z.object({
   /** The text of a QR code with which others can join. A private project, and an older one, has none. */
   code: z.string().optional(),
   /** These survive restarts and the end of a consent. `since` is the time of the first task that was counted. */
-  totals: z.object({ tasks: z.int(), cpuTimeMs: z.number(), since: z.number().nullable() }),
+  totals: z.object({
+    tasks: z.int(),
+    cpuTimeMs: z.number(),
+    since: z.number().nullable(),
+    /** How many of `tasks` this personality's earlier computers did. `cpuTimeMs` is this computer's alone. Omitted if 0. */
+    inheritedTasks: z.int().optional(),
+  }),
   /** How the project rates this computer. Absent until it reports that, and `unsupported` if it runs 0.5.0 or older. */
   rating: z.union([ratingSchema, z.literal('unsupported')]).optional(),
   /** This computer's latest answer that has a verdict. `index` is the task's position in its job, and `at` the verdict's time. */

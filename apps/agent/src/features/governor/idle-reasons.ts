@@ -1,4 +1,4 @@
-import type { StateReasonView } from '@askee/client'
+import type { DamageView, StateReasonView } from '@askee/client'
 import type { Standing, WorkerStatus } from '@askee/compute'
 import { assertConsentCoversWork, type ConsentEntry, type WorkRequest } from '@askee/consent'
 import type { AskeeError, Milliseconds, NodeId, Timestamp } from '@askee/core'
@@ -26,6 +26,20 @@ export function explainMissingConsent(entries: readonly ConsentEntry[], now: num
   return [createIdleReason(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 
+/** Whether the owner has dealt with the restriction that a repair applied, so that its notice can go. */
+export function isRepairSettled(
+  { outcome, at }: DamageView,
+  entries: readonly ConsentEntry[],
+  isPaused: boolean,
+): boolean {
+  if (outcome === 'paused') return !isPaused
+  return (
+    outcome === 'consents-suspended' &&
+    entries.every(({ phase }) => phase !== 'suspended') &&
+    entries.some(({ tokens, changed }) => tokens.length > 0 && changed > at)
+  )
+}
+
 /**
  * Adds this machine's standing with each project that restricts it. Unlike other reasons for having no task, a standing is shown
  * in every state, because users look at their computer only while they use it.
@@ -48,7 +62,12 @@ export function addStandings(
   const refusals = standings.filter(({ action }) => action === 'wait')
   // A project that refuses this machine may well have work.
   const others = reasons.filter(({ code }) => code !== 'work/none' || refusals.length === 0)
-  return [...others, ...refusals, ...standings.filter(({ action }) => action === 'work')]
+  // If every project refuses it, the rules are not what keeps it from working.
+  const firstRule = refusals.length === names.size ? others.findIndex(({ source }) => source === 'rules') : -1
+  return [
+    ...others.toSpliced(firstRule < 0 ? others.length : firstRule, 0, ...refusals),
+    ...standings.filter(({ action }) => action === 'work'),
+  ]
 }
 
 /**

@@ -33,6 +33,7 @@ import {
   createIdleReason,
   explainMissingConsent,
   explainWhyNoTasks,
+  isRepairSettled,
 } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 import { createRecentWorkDetector } from './stay-awake.ts'
@@ -198,6 +199,7 @@ export function createGovernorService(
       .status()
       .leases.filter((lease) => lease.state === 'running' || lease.state === 'fetching')
     const entries = consents.list()
+    base.secrets.damage.remove((one) => isRepairSettled(one, entries, governor.override()?.type === 'pause'))
     governor.report('consent', explainMissingConsent(entries, clock.now()))
     governor.report('stop', [
       ...(mode() === 'paranoid' ? [createIdleReason('stop/paranoid')] : []),
@@ -222,7 +224,10 @@ export function createGovernorService(
       ...verdict,
       ...toTransfersField(transfers),
       damage: base.secrets.damage.view(),
-      next: next === null ? null : rulesService.nextAllowedTime(next),
+      next:
+        next === null || explained[0]?.code.startsWith('admission/')
+          ? null
+          : rulesService.nextAllowedTime(next),
       reasons: addProblem(explained, workProblems.list(), { entries, leases, now: clock.now() }),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
         const entry = entries.find(({ tokens }) => tokens.includes(consent))

@@ -90,7 +90,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
 
 /** Projects with a live consent come first, then those that got the most CPU time. */
 function listProjects({ consents, worker, contributions, projectReader }: ProjectComponents): ProjectView[] {
-  const { worked } = contributions.addInherited(worker.status())
+  const { worked } = worker.status()
   // A later entry replaces an earlier one, so a live consent wins, and then the latest.
   const granted = consents.list().filter(({ tokens }) => tokens.length > 0)
   const sorted = granted.toSorted((a, b) => Number(a.live) - Number(b.live) || a.changed - b.changed)
@@ -106,7 +106,12 @@ function listProjects({ consents, worker, contributions, projectReader }: Projec
       live: consent?.live ?? false,
       ...projectReader.get(node),
       jobs: jobs.map(({ campaign: _, ...job }) => job),
-      totals: { tasks: tasks + (inherited?.tasks ?? 0), since, cpuTimeMs: worked.get(node) ?? 0 },
+      totals: {
+        tasks: tasks + (inherited?.tasks ?? 0),
+        since,
+        cpuTimeMs: worked.get(node) ?? 0,
+        ...(inherited?.tasks && { inheritedTasks: inherited.tasks }),
+      },
     }
   })
   return projects.sort((a, b) => Number(b.live) - Number(a.live) || b.totals.cpuTimeMs - a.totals.cpuTimeMs)

@@ -11,10 +11,12 @@ import { parseFleetRoot } from '@askee/fleet/member-certificate'
 import { isNodeId } from '@askee/keys'
 import type { TrustStore } from '@askee/trust'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { AgentContext } from '../../runtime/context.ts'
 import type { MachineCredentials } from '../compute/credentials.ts'
 import type { VolunteerRoster } from './roster.ts'
 
 export interface AdmissionComponents {
+  readonly secrets: Pick<AgentContext['secrets'], 'damage'>
   readonly roster: Pick<VolunteerRoster, 'list'>
   readonly requester: Pick<Requester, 'admission'>
   readonly worker: Pick<Worker, 'admissionOf' | 'standingWith'>
@@ -53,6 +55,7 @@ export function createAdmissionHandlers(
         fleet: fleetRoot === null ? null : parseFleetRoot(fleetRoot).pem,
       }
       requester.admission.setPolicy({ ...(mode && { mode }), ...fleet })
+      if (mode) components.secrets.damage.remove(({ outcome }) => outcome === 'admission-closed')
       return view()
     },
     changeVolunteer: ({ params, body: { own, readmit, ...rest } }) => {

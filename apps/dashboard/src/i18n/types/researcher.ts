@@ -7,6 +7,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
   campaigns: {
     say: (running: number) => string
     failedCount: (tasks: number) => string
+    waitsBecause: (cause: string | number) => string
     waitsForSpace: (cause: string | number) => string
     queue: {
       withPriority: (level: string | number) => string

@@ -21,6 +21,7 @@ export type StatusMessages = MessagesOf<typeof english, {
     used: (time: string | number) => string
     estimate: (percent: string | number) => string
     campaignDone: (values: { all: number; done: string | number }) => string
+    stalled: (values: { cause: string | number; name: string | number }) => string
   }
   why: {
     next: (at: number) => string
@@ -35,7 +36,6 @@ export type StatusMessages = MessagesOf<typeof english, {
     excludedUntil: (at: number) => string
   }
   consents: {
-    say: (live: number) => string
     until: (at: number) => string
     ended: (name: string | number) => string
     endedWhy: (tasks: number) => string

@@ -19,9 +19,9 @@ export type VolunteerMessages = MessagesOf<typeof english, {
     ofCap: (values: { cap: string | number; used: string | number }) => string
     range: (values: { least: string | number; most: string | number }) => string
     assumed: (values: { least: string | number; most: string | number }) => string
-    sayTime: (time: string | number) => string
     tasks: (tasks: number) => string
     time: (time: string | number) => string
+    timeHere: (time: string | number) => string
     yours: (tasks: number) => string
     card: {
       helped: (name: string | number) => string
