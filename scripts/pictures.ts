@@ -31,7 +31,6 @@ const SOURCES: readonly Source[] = [
       consent: ['consent-desktop-light'],
       review: ['prompt-review'],
       working: ['working-desktop-light', '-crop x700+0+0'],
-      impact: ['impact-desktop-light', '-crop x700+0+0'],
       volunteers: ['approval-desktop-light', '-crop x650+0+0'],
     },
   },

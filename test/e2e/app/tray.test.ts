@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import { createControlClient, type InvitationRequest } from '@askee/client'
 import { readLinkFromFile, renderQrPng } from '@askee/discovery/pictures'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import text from '../../../apps/dashboard/src/i18n/en/common.json' with { type: 'json' }
+import { MENU_ENTRY_OF } from '../../../apps/dashboard/src/screen-table.ts'
 import { createPng } from '../../../packages/projects/test/pictures.ts'
 import { ROOT } from '../../../scripts/installer/build.ts'
 import { recordFigure } from '../../bench/record-figure.ts'
@@ -14,6 +16,7 @@ import { TrayMenuDriver } from '../../fixtures/desktop/menu.ts'
 import { copyBuiltApp } from '../../fixtures/desktop/packages.ts'
 import { AppPageDriver } from '../../fixtures/desktop/page.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../fixtures/mesh.ts'
+import { runWindowJob } from '../../fixtures/window-job.ts'
 
 const PORT = 20_000 + (process.pid % 10_000)
 const PURPOSE = 'Finding prime numbers for a school'
@@ -23,6 +26,24 @@ const FAST_TIMERS = `{
   global.setInterval = (callback, period) => setInterval(callback, period === 1000 ? period / 6 : period)
 }
 `
+const COLLECT_ERRORS = `{
+  window.errors = []
+  addEventListener('error', ({ message }) => errors.push(message))
+  addEventListener('unhandledrejection', ({ reason }) => errors.push(String(reason)))
+  const original = fetch
+  window.pendingRequests = 0
+  window.fetch = (...args) => (pendingRequests++, original(...args).finally(() => pendingRequests--))
+}`
+/** Opens the screen's folds, and waits for three frames without a request. Yields `content`, or else the screen's text. */
+const readScreen = (screen: string): string => `(async () => {
+  for (let quiet = 0; quiet < 3; quiet = pendingRequests > 0 ? 0 : quiet + 1) {
+    for (const fold of document.querySelectorAll('details')) fold.open = true
+    await new Promise(requestAnimationFrame)
+  }
+  const { innerText } = document.querySelector('main')
+  const hasHeading = document.querySelector('[data-screen="${screen}"] h1') !== null
+  return hasHeading && !/^(${text.loading}|${text.failed})/m.test(innerText) ? 'content' : innerText
+})()`
 const missing = desktopTestSkipReason()
 
 describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `: ${missing}`}`, () => {
@@ -254,23 +275,32 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
 
     it('DSK-4 announces an expiry, and continues from the notification', async () => {
       machine.run('dunstctl', 'close-all')
-      const { link } = await invite('Star Count', { lifetimeMs: 30_000, maxRenewals: 0 })
+      const { link } = await invite('Star Count', { lifetimeMs: 15_000, maxRenewals: 0 })
       start(path('app/askee-desktop'), link)
       await shows('“Star Count” asks', 'review-link')
       await click('Agree')
-      await closePrompt()
-      const counting = async () => (await live()).filter(({ name }) => name === 'Star Count')
-      await waitForCondition('the expiry', async () => (await counting()).length === 0)
+      const counting = async () =>
+        (await client().consents('all')).filter(
+          ({ name, tokens }) => name === 'Star Count' && tokens.length > 0,
+        )
+      /** Closes the prompt without the pointer, because the warning of the expiry may cover its button. */
+      const close = async (): Promise<void> => {
+        await page.evaluate('close()')
+        await waitForCondition('no window', async () => (await page.evaluate('1')) === undefined)
+      }
+      await waitForCondition('the consent', async () => (await counting()).length === 1)
+      await close()
+      await waitForCondition('the expiry', async () => !(await counting()).some((one) => one.live))
       await notified('expired-notification')
       machine.run('dunstctl', 'action')
       await shows('has expired', 'expired')
       // With the earlier warning, two notifications may be open, and the lower one would take the click.
       machine.run('dunstctl', 'close-all')
       await click('Keep helping until')
-      await waitForCondition('the new consent', async () => (await counting()).length === 1)
-      await closePrompt()
+      await waitForCondition('the new consent', async () => (await counting()).length === 2)
       // Its expiry would otherwise change the menu, or cover a button with a notification, during a later step.
-      for (const { id } of await counting()) await client().revoke(id, 'a test')
+      for (const { id } of (await counting()).filter((one) => one.live)) await client().revoke(id, 'a test')
+      await close()
       machine.run('dunstctl', 'close-all')
     })
 
@@ -305,6 +335,23 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       await shows('Moth Watch', 'all-terms')
     })
 
+    it('DSH-1 shows content on every screen, with every fold open', async () => {
+      const { link } = await client().createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
+      const { id } = await requester.client.join(link)
+      await requester.client.agree(id, (await requester.client.review(id, {})).textDigest)
+      const ids: Record<string, string | undefined> = {
+        ...(await runWindowJob(client(), PURPOSE)),
+        consent: (await live())[0]?.id,
+        volunteer: requester.node,
+      }
+      await page.evaluate(COLLECT_ERRORS)
+      for (const screen of Object.keys(MENU_ENTRY_OF)) {
+        await page.evaluate(`location.hash = '${screen}/${ids[screen] ?? ''}'`)
+        await expect.poll(() => page.evaluate(readScreen(screen)), { message: screen }).toBe('content')
+      }
+      expect(await page.evaluate('errors')).toEqual([])
+    })
+
     it('DSK-4 stays off after the signal of a log-out', async () => {
       await signalApp('TERM')
       await appEnds()
@@ -319,6 +366,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       await notified('repair-needed')
       await click('Repair')
       await shows('Your consents were suspended', 'repaired')
+      expect(await page.text()).toContain('Askee has repaired its data.')
       await click('Got it')
       await waitForCondition('no notice', async () => (await client().state()).damage === undefined)
 

@@ -50,6 +50,7 @@ describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks'
   it('PER-8 gets its rules and both projects back from the code alone', async () => {
     const { page, client } = await restoreInBrowser(true, { ...LOST_RULES, traffic: 1 })
     await page.getByText('Restored.').waitFor()
+    await page.getByText('Agree to each project again').waitFor()
     expect(await findProblemsInAllLooks(page, 'restored')).toEqual([])
     expect((await client.rules()).rules.traffic).toBe(1)
     await click(page, 'Use the saved rules')
@@ -94,7 +95,7 @@ describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks'
     await saveScreenshot(page, 'not-restored')
     expect((await client.personality()).recovery).toBeNull()
     await click(page, 'Restore without them')
-    await page.getByText('Restored.').waitFor()
+    await page.locator('.say', { hasText: 'Open an invitation of each project' }).waitFor()
     expect([await client.consents('all'), (await client.rules()).origin]).toEqual([[], 'default'])
   })
 })

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CORE_STEP_COUNT, DESIGN_STEPS } from '@askee/client'
 import { chooseCaseCount } from '@askee/core/testing'
@@ -6,7 +5,11 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { LANGUAGES } from '../../../apps/dashboard/src/i18n/languages.ts'
 import { runAskeeInReusedProcess } from '../../fixtures/askee.ts'
-import { isChromiumInstalled, openChromium } from '../../fixtures/browser/chromium.ts'
+import {
+  findAccessibilityViolations,
+  isChromiumInstalled,
+  openChromium,
+} from '../../fixtures/browser/chromium.ts'
 import { findHiddenText } from '../../fixtures/browser/hidden-text.ts'
 import { openScriptedSimulation, showFinding } from '../../fixtures/browser/scripted-simulation.ts'
 import {
@@ -15,8 +18,9 @@ import {
   releaseBrowserWindows,
   saveScreenshot,
 } from '../../fixtures/browser/window.ts'
-import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../fixtures/mesh.ts'
-import { compileModules } from '../../fixtures/modules.ts'
+import { submitLongCampaign } from '../../fixtures/desktop/campaign.ts'
+import { AgentMeshFixture, type InProcessAgent } from '../../fixtures/mesh.ts'
+import { runWindowJob } from '../../fixtures/window-job.ts'
 
 const WINDOW_SIZES = [
   { width: 390, height: 800 },
@@ -42,20 +46,6 @@ const site = join(mesh.directory, 'site')
 let browser: Browser
 let project: InProcessAgent
 let tours: readonly (readonly [role: string, agent: InProcessAgent, screens: readonly string[]])[]
-
-/** Runs a job with one result and one failure. @returns its screens */
-async function runJob({ client }: InProcessAgent): Promise<string[]> {
-  const modules = await compileModules(['prefix'])
-  const { id } = await client.createJob()
-  await client.addJobFile(id, 'program', 'prefix.wasm', new Blob([readFileSync(modules.path('prefix'))]))
-  await modules.remove()
-  await client.addJobFile(id, 'shared', 'head.txt', new Blob(['> ']))
-  await client.addJobFile(id, 'inputs', 'north.txt', new Blob(['12 corals']))
-  await client.addJobFile(id, 'inputs', 'torn.txt', new Blob(['!the photograph cannot be read']))
-  await client.startJob(id, { args: ['head.txt'], purpose: PURPOSE, kind: 'scientific-compute', f: 0 })
-  await waitForCondition('the job', async () => (await client.job(id)).state !== 'running')
-  return [`job/${id}`, `campaign/${(await client.job(id)).campaigns[0]}`]
-}
 
 async function expectAllTextVisible(page: Page, name: string, sizes = WINDOW_SIZES): Promise<void> {
   await page.evaluate('untilLoaded()')
@@ -84,6 +74,7 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
       newcomer.client.join(link),
     ])
     await volunteer.client.agree(granted, (await volunteer.client.review(granted, {})).textDigest)
+    const { job, campaign } = await runWindowJob(project.client, PURPOSE)
     const ofProject = ['new-job', 'campaigns', 'volunteers', 'invite', 'project']
     const ofVolunteer = DASHBOARD_SCREENS.filter((screen) => !ofProject.includes(screen))
     tours = [
@@ -93,7 +84,11 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
         ['now', `consent/${asked}`, `prompt/${asked}`, 'prompt/no-code', 'prompt/no-screen'],
       ],
       ['volunteer', volunteer, [...ofVolunteer, 'help', `consent/${granted}`, `prompt/${granted}`]],
-      ['project', project, ['now', ...ofProject, ...(await runJob(project)), `volunteer/${volunteer.node}`]],
+      [
+        'project',
+        project,
+        ['now', ...ofProject, `job/${job}`, `campaign/${campaign}`, `volunteer/${volunteer.node}`],
+      ],
     ]
   })
   afterEach(() => releaseBrowserWindows(browser))
@@ -146,6 +141,21 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     expect(await page.textContent('#screens [aria-current]')).toBe('Diagnostics')
     reached.push(...(await linksIn('.tabs')))
     expect(reached).toEqual(expect.arrayContaining(screens.filter((one) => !/\/|pair|practice/.test(one))))
+  })
+
+  it('DSH-1 shows a researcher its jobs and its computers by name, and says when a job has stalled', async () => {
+    const [, volunteer] = tours[1]!
+    await project.client.changeVolunteer(volunteer.node, { label: 'Lab PC' })
+    const page = await openDashboardPage(project, browser)
+    await page.waitForSelector('.computers >> text=Lab PC')
+    await page.waitForSelector('.tasks >> text=prefix.wasm')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await volunteer.client.pause({ until: 'resumed' })
+    const id = await submitLongCampaign(project, PURPOSE, 1)
+    await page.reload()
+    await page.waitForSelector(`h1:has-text("“${PURPOSE}” is waiting:")`)
+    await project.client.cancelCampaign(id, 'a test')
+    await page.waitForSelector('h1:has-text("1 computer has offered")')
   })
 
   it('SIM-4 shows a missing launcher as not checked, and how to get one', async () => {
