@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { classifyFile, eraseData } from '@askee/data-directory'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -134,6 +134,19 @@ describe('a damaged data directory', { timeout: 300_000 }, () => {
       { code: 'person/paused' },
     ])
     expect((await client.admission()).mode).toBe('approved')
+    const outcomes = async () => (await client.state()).damage?.map(({ outcome }) => outcome)
+    expect(await outcomes()).toContain('admission-closed')
+    await client.setAdmission({ mode: 'invited' })
+    expect(await outcomes()).not.toContain('admission-closed')
+  })
+
+  it('STO-3 reports a lost setting until it is set again', async () => {
+    await fixture.reset('stop')
+    for (const end of ['', '.copy']) writeFileSync(fileOf(`remembered/relay.sealed${end}`), 'damaged')
+    const { client } = await fixture.start('volunteer')
+    expect((await client.state()).damage).toMatchObject([{ outcome: 'turned-off' }])
+    await client.setRelaySettings({ relay: null, stun: null })
+    expect((await client.state()).damage).toBeUndefined()
   })
 
   it('STO-3 never replaces an identity that is lost with its copy', async () => {

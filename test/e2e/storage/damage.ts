@@ -170,6 +170,8 @@ export class DamageFixture {
     })
     expect(agent.node).toBe(this.#nodes.get(role))
     await this.#checkRights(role, agent.client)
+    // Lifting a restriction clears its notice.
+    const { damage: reported = [] } = await agent.client.state()
     // A key or a copy is restored byte for byte, so no task is needed to show that the agent works.
     // The lists of rotating keys are the exception, because each start encrypts them again.
     const isKey = file.startsWith('keys/') && !file.includes('/chain.')
@@ -183,7 +185,7 @@ export class DamageFixture {
               .equals(readFileSync(path.replace(/\.copy$/, ''))),
           )
           .toBe(true)
-      return (await agent.client.state()).damage ?? []
+      return reported
     }
     const other = await this.start(role === 'volunteer' ? 'researcher' : 'volunteer', agent.addresses)
     const work = () => (role === 'volunteer' ? this.#work(agent, other) : this.#work(other, agent))
@@ -195,7 +197,7 @@ export class DamageFixture {
       await this.#checkRevoked(agent.client)
       expect(await work()).toBe(true)
     }
-    return (await agent.client.state()).damage ?? []
+    return reported
   }
 
   #copy(state: Ending | 'earlier'): void {

@@ -177,6 +177,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await prompt.context().close()
     expect(await findProblemsInAllLooks(page, 'working')).toEqual([])
     await project.client.cancelled(endless, 'a test')
+    await page.click('summary:text-is("Why it works or waits")')
     for (const id of ['#quiet', '#plugged-in']) await page.click(id)
     await expect.poll(() => volunteer.client.rules()).toMatchObject({ quiet: true, pluggedInOnly: true })
     await page.press('button:text-is("Pause")', 'Enter')

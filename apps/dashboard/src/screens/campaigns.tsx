@@ -46,7 +46,7 @@ export function CampaignsScreen(): JSX.Element {
       </div>
       <WaitingVolunteers />
       {value.length > 0 && (
-        <ListSection title={messages.nav.campaigns} class="tasks meters">
+        <ListSection title={messages.nav.campaigns} class="tasks job-list">
           {value.map((job) => (
             <JobListRow key={job.link} job={job} />
           ))}
@@ -56,7 +56,8 @@ export function CampaignsScreen(): JSX.Element {
   )
 }
 
-export function JobListRow({ job }: { job: JobEntry }): JSX.Element {
+/** @param props.isLarge draws the squares at full size, below the name */
+export function JobListRow({ job, isLarge = false }: { job: JobEntry; isLarge?: boolean }): JSX.Element {
   const { link, name, state, since, done, failed, tasks, details, stall } = job
   const text = messages.campaigns
   const notes = [
@@ -64,13 +65,15 @@ export function JobListRow({ job }: { job: JobEntry }): JSX.Element {
     stall === undefined ? text.state[state] : text.waitsBecause(stall),
     ...details,
   ]
+  const squares = <JobSquares job={{ tasks, succeeded: done, failed }} isSmall={!isLarge} />
   return (
     <li>
       <Caption href={link} text={messages.quoted(name)} note={notes.join(', ')} />
-      <JobSquares job={{ tasks, succeeded: done, failed }} isSmall />
+      {!isLarge && squares}
       <span class="number">
         {count(done)} / {count(tasks)}
       </span>
+      {isLarge && <div class="job-list-picture">{squares}</div>}
     </li>
   )
 }

@@ -67,8 +67,8 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   const { say, because } = describe(situation, work, project, waiting.length > 0)
   const lists = project && <OwnProjectLists project={project} />
   const hasRunningJob = project?.jobs[0]?.state === 'running'
-  const mayRestore =
-    situation === 'newcomer' || (situation === 'researcher' && isNew && !project?.jobs.length)
+  const hasBegun = project && project.jobs.length + project.computers.matches > 0
+  const mayRestore = situation === 'newcomer' || (situation === 'researcher' && isNew && !hasBegun)
   const controls = { work, actions, reload }
   return (
     <>
@@ -112,6 +112,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
         {isVolunteer && (
           <Fold title={messages.now.folds.why} isTarget={id === 'why'}>
             <IdleReasons {...controls} />
+            <RuleSwitches actions={actions} />
           </Fold>
         )}
         {!isNew && (
@@ -130,11 +131,11 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
             onRestored={() => {
               setJustRestored(true)
               reload()
+              scrollTo(0, 0)
             }}
           />
         )}
       </div>
-      {isVolunteer && <RuleSwitches actions={actions} />}
     </>
   )
 }

@@ -65,10 +65,10 @@ export function OwnProjectLists({ project: { jobs, computers } }: { project: Own
         <ListSection
           title={messages.nav.campaigns}
           note={more(jobs.length - MAX_JOBS, '#campaigns')}
-          class="tasks meters"
+          class="tasks job-list"
         >
-          {jobs.slice(0, MAX_JOBS).map((job) => (
-            <JobListRow key={job.link} job={job} />
+          {jobs.slice(0, MAX_JOBS).map((job, index) => (
+            <JobListRow key={job.link} job={job} isLarge={index === 0 && job.state === 'running'} />
           ))}
         </ListSection>
       )}
