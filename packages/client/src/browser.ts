@@ -41,6 +41,7 @@ export { AGENT_FEATURES, type AgentFeature, hasAgentFeature } from './features.t
 export { createBrowserClient } from './fetch.ts'
 export * from './job-groups.ts'
 export { classifyProblem, type ProblemCause } from './problems.ts'
+export { formatRecoverySheet, type RecoverySheet } from './recovery-sheet.ts'
 export { isDueForRenewal } from './renewal.ts'
 export { get, type PathParams, paramNames, post, type Route } from './route.ts'
 export { ROUTES, ROUTES_BY_FEATURE, type Routes } from './routes.ts'

@@ -1,6 +1,6 @@
 /** A recovery code: a personality's seed, and addresses at which a new computer enters the mesh, which has no central server. */
 import { AskeeError, bytesEqual, concat, orUndefined, sha256 } from '@askee/core'
-import { type CopyWarning, distinctBy, searchCopiedText } from '@askee/core/copied-text'
+import { type CopyWarning, distinctBy, foldBase32, searchCopiedText } from '@askee/core/copied-text'
 import { type Base32Word, extractShares, readBase32Run, splitBase32Words, toBase32 } from '@askee/keys'
 import { multiaddr } from '@multiformats/multiaddr'
 import { getHost, getRelayId, sortByAddressScope, sortForCode } from './addresses.ts'
@@ -51,15 +51,17 @@ export function buildRecoveryCode(seed: Uint8Array, peers: readonly (readonly st
  * @throws AskeeError `personality/code`, `personality/several-codes`
  */
 export function parseRecoveryCode(text: string): RecoveryCode {
-  const copies = searchCopiedText(text, (reading) => {
+  const found = searchCopiedText(text, (reading) => {
     const words = splitBase32Words(reading)
     const size = SEED_BYTES + CHECK_BYTES
     return words.flatMap((word, start) => {
       if (words.length > MAX_WORDS_WITHOUT_PREFIX && !beginsPart(word)) return []
       const run = readBase32Run(words, start, [size, size], isIntact)
-      return run === undefined ? [] : { ...run, words }
+      return run === undefined ? [] : { ...run, words, hasPrefix: followsPrefix(words, start) }
     })
   })
+  // The names of projects on a recovery sheet must not count as a second code.
+  const copies = found.some(({ hasPrefix }) => hasPrefix) ? found.filter(({ hasPrefix }) => hasPrefix) : found
   const [first, other] = distinctBy(copies, ({ bytes }) => String(bytes))
   if (first === undefined) throw new AskeeError('personality/code', explainMissingSeed(text))
   if (other !== undefined)
@@ -72,7 +74,7 @@ export function parseRecoveryCode(text: string): RecoveryCode {
   const linked = listLinkAddresses(text)
   const warnings = [
     ...([...parts, ...linked].includes(undefined) ? [DAMAGED_ADDRESS] : []),
-    ...(countPrefixes(text) > copies.length ? [DAMAGED_CODE] : []),
+    ...(countPrefixes(text) > found.length ? [DAMAGED_CODE] : []),
   ]
   return {
     seed: first.bytes.slice(0, SEED_BYTES),
@@ -91,6 +93,10 @@ export function findSoleEntry(addresses: readonly string[]): { node: string; hos
 
 function beginsPart({ gap }: Base32Word): boolean {
   return /[:;]/.test(gap)
+}
+
+function followsPrefix(words: readonly Base32Word[], start: number): boolean {
+  return beginsPart(words[start] as Base32Word) && words[start - 1]?.text === foldBase32('RECOVERY1')
 }
 
 function isIntact(part: Uint8Array): boolean {

@@ -68,12 +68,14 @@ describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks'
 
     await page.evaluate("location.hash = 'settings'")
     await click(page, 'Show my code')
+    await page.getByRole('heading', { name: 'Askee recovery sheet' }).waitFor()
     const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'Save as a file')])
-    expect(await client.checkRecovery({ code: readFileSync(await download.path(), 'utf8') })).toMatchObject({
-      own: true,
-    })
+    const saved = readFileSync(await download.path(), 'utf8')
+    for (const name of LOST_PROJECTS) expect(saved).toContain(`“${name}”`)
+    const checked = await client.checkRecovery({ code: saved })
+    expect([checked.own, checked.warnings]).toEqual([true, undefined])
     await page.getByText('Check a code').click()
-    const buffer = await page.locator('.recovery-sheet svg').screenshot()
+    const buffer = await page.locator('.recovery-sheet').screenshot()
     await page
       .locator('.recovery input[type=file]')
       .setInputFiles({ name: 'code.png', mimeType: 'image/png', buffer })
@@ -86,7 +88,9 @@ describe.skipIf(!isChromiumInstalled)('a computer that was lost for three weeks'
     await click(page, 'Print')
     await page.emulateMedia({ media: 'print' })
     await saveScreenshot(page, 'recovery-print')
-    expect(await page.locator('body').innerText()).toMatch(/^ASKEE:RECOVERY1:\S+\s+[^\n]+\s*$/)
+    expect(await page.locator('body').innerText()).toMatch(
+      /^Askee recovery sheet\s+For .*ASKEE:RECOVERY1:\S+\s*$/s,
+    )
   })
 
   it('PER-8 gets neither without the fragments', async () => {
@@ -109,6 +113,9 @@ it('PER-8 the commands save, check and restore a code, and leave --erase withdra
   await computers.join(await computers.start('old'), 'project')
   expect((await on('old', 'personality', 'code', file)).stderr).toMatch(
     /on 1 other computer: project\..*depends on one machine: project at 127/s,
+  )
+  expect(readFileSync(file, 'utf8')).toMatch(
+    /^Askee recovery sheet\nFor .+, made on .+\n\nIts projects\n- "project"\n/,
   )
   await computers.stop(['old'])
   await computers.start('new')

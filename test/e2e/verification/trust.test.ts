@@ -79,19 +79,21 @@ describe('trust in volunteers', () => {
         const page = await openDashboardPage(requester, browser, 'network')
         const complaints = collectPageErrors(page)
         const row = `a[href="#volunteer/${liar.node}"]`
+        await page.click('summary:has-text("Who computed for you")')
         await page.waitForSelector(row)
         const section = (title: string) => page.locator(`section:has(h2:text-is("${title}"))`)
         await section('Quarantine notices')
           .getByText(`Computer ${liar.node.slice(-8)}`)
           .waitFor()
-        await section('Alarms').getByText('None.').waitFor()
+        expect(await section('Alarms').count()).toBe(0)
         await requester.client.exchangeFragments({ setting: 'on' })
-        await section('Who holds its fragments').getByText('2 of 5').waitFor()
+        await page.click('summary:has-text("Backup fragments")')
+        await page.locator('.fold').getByText('2 of 5').waitFor()
         await expect.poll(() => page.locator('.plane .fragment').count()).toBe(2)
         expect(await page.innerText('main')).not.toContain(liar.node)
         await page.click('.plane [data-shape="quarantined"] button')
         expect(await page.textContent('.selected code')).toBe(liar.node)
-        expect(await page.textContent('details.part')).toContain((await requester.client.personality()).id)
+        expect(await page.textContent('main')).toContain((await requester.client.personality()).id)
         // A real alarm needs a day's partnership, which the design scenario covers.
         const alarm = {
           peer: liar.node,

@@ -212,6 +212,7 @@ describe.skipIf(!isChromiumInstalled)(
     it('SIM-1 starts a simulation with the number of faulty nodes that it shows', async () => {
       const page = await openDashboardPage(requester, browser, 'simulation')
       await page.route('**/v1/simulations', (route) => route.abort())
+      await page.click('text=Or choose the cheats yourself')
       await page.selectOption('#faulty', { label: '2' })
       await page.selectOption('#nodes', { label: '3' })
       expect(await page.textContent('#faulty option:checked')).toBe('1')

@@ -351,7 +351,9 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await page.textContent('nav')).not.toContain('Jobs')
     await page.selectOption('#asking', { label: 'Always' })
     await page.waitForSelector('nav >> text=Jobs')
+    await page.waitForSelector('summary:has-text("Relay")')
     await page.selectOption('#asking', { label: 'Once I use it' })
+    await page.waitForSelector('#relay', { state: 'detached' })
     await page.waitForSelector('nav >> text=Jobs', { state: 'detached' })
   })
 

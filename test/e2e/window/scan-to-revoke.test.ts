@@ -64,6 +64,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
   it('SIM-1 runs a simulation that shows results live and identifies the cheating node', async () => {
     // Use a real `askee agent` process, because only that command provides the simulator.
     const page = await openDashboardPage(await mesh.start('simulating'), browser, 'simulation')
+    await page.click('text=Or choose the cheats yourself')
     await page.click('button:text-is("Start")')
     await page.waitForSelector('.ballots tbody tr', { timeout: 300_000 })
     await page.waitForSelector('h1:has-text("1 computer lied and was caught.")', { timeout: 300_000 })

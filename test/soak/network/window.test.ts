@@ -87,6 +87,7 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
       await measureTaskRoundTrip(researcher, readFileSync(await compileEcho()), PURPOSE, 120)
       await volunteerPage.click('nav >> text=Diagnostics')
       await volunteerPage.click('nav >> text=Network')
+      await volunteerPage.click('summary:has-text("Connections")')
       await volunteerPage.locator('li', { hasText: /Reef Atlas.*Both routers.*Direct/ }).waitFor()
       expect(await findProblemsInAllLooks(volunteerPage, 'relay-paths')).toEqual([])
     })

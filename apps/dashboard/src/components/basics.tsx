@@ -71,6 +71,18 @@ export function ListSection(props: SectionProps & { class?: string }): JSX.Eleme
   )
 }
 
+/** A section that is closed until the user opens it. */
+export function Fold(props: SectionProps & { isOpen?: boolean }): JSX.Element {
+  return (
+    <details class="fold" open={props.isOpen}>
+      <summary>
+        <span>{props.title}</span> <span class="quiet small">{props.note}</span>
+      </summary>
+      <div>{props.children}</div>
+    </details>
+  )
+}
+
 /** A text with a note below it, for the first cell of a list row. The text is a link if `href` is set. */
 export function Caption(props: { text: string; href?: string; note: string | undefined }): JSX.Element {
   return (

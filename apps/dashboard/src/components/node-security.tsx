@@ -3,9 +3,9 @@ import type { JSX } from 'preact'
 import { type AgentQuery, getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
-import { CodeWarnings, describeHolders } from '../recovery/holders.tsx'
+import { describeHolders } from '../recovery/holders.tsx'
 import { useActionRunner } from './actions.tsx'
-import { ErrorAlert, ListRow, ListSection, Section } from './basics.tsx'
+import { ErrorAlert, Fold, ListRow, ListSection } from './basics.tsx'
 import { Button } from './controls.tsx'
 
 /** Maximum rows of a list. The rest are only counted. */
@@ -36,44 +36,50 @@ export function Personality({
     ...(active ? own : []),
     ...(lasting && (active || lasting.enabled) ? [{ ...lasting, kind: 'lasting' }] : []),
   ]
+  const held = others.count + (lasting?.others.count ?? 0)
   return (
     <>
-      <Section title={text.personality} note={text.recognized}>
-        <details>
-          <summary>{text.traits}</summary>
-          <p>{traits.join(', ')}</p>
-          <p>
-            {text.quirks}: {quirks.join(', ')}
-          </p>
-        </details>
-      </Section>
-      <ListSection title={text.fragments} note={text.stored(others.count + (lasting?.others.count ?? 0))}>
-        {placements.map((placement) => (
-          <ListRow
-            key={placement.kind}
-            name={translate(placement.kind)}
-            note={describeHolders(placement, nameOf)}
-            value={text.copies({
-              holders: placement.holders.length,
-              wanted: Math.max(placement.wanted, placement.holders.length),
-            })}
-          />
-        ))}
-        {placements.length === 0 && <ListRow name={text.inactive} />}
-      </ListSection>
-      {lasting && <CodeWarnings fragment={lasting} />}
+      <Fold title={text.fragments} note={held > 0 ? text.stored(held) : undefined}>
+        <ul class="rows">
+          {placements.map(({ kind, ...placement }) => {
+            const holders = placement.holders.length
+            return (
+              <ListRow
+                key={kind}
+                name={translate(kind)}
+                note={describeHolders(placement, nameOf)}
+                value={holders > 0 && text.copies({ holders, wanted: Math.max(placement.wanted, holders) })}
+              />
+            )
+          })}
+          {placements.length === 0 && <ListRow name={text.inactive} />}
+        </ul>
+      </Fold>
+      <Fold title={text.personality}>
+        <p class="quiet">{text.recognized}</p>
+        <p>
+          {text.traits}: {traits.join(', ')}
+        </p>
+        <p>
+          {text.quirks}: {quirks.join(', ')}
+        </p>
+      </Fold>
     </>
   )
 }
 
 /** The zone notices that this node issued or received, with their effect here. */
-export function Notices({ nameOf }: { nameOf: NameOf }): JSX.Element {
+export function Notices({ nameOf }: { nameOf: NameOf }): JSX.Element | null {
   const { value, error } = usePolledQuery((agent) => agent.zoneNotices(MAX_ROWS))
   if (value === undefined) return <ErrorAlert error={error} />
   const text = messages.node
   const { notices, following, total } = value
+  if (total === 0) return null
   return (
-    <ListSection title={text.notices} note={text.following(following.length)}>
+    <ListSection
+      title={text.notices}
+      note={following.length > 0 ? text.following(following.length) : undefined}
+    >
       {notices.map(({ issuer, source, node, until, effect }) => (
         <ListRow
           key={issuer + node}
@@ -85,14 +91,13 @@ export function Notices({ nameOf }: { nameOf: NameOf }): JSX.Element {
           value={text.effects[effect]}
         />
       ))}
-      {total === 0 && <ListRow name={text.none} />}
       {total > notices.length && <ListRow name={messages.trust.more(total - notices.length)} />}
     </ListSection>
   )
 }
 
 /** Alarms about this node and its partners. The user can dismiss those about a partner. */
-export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: NameOf }): JSX.Element {
+export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: NameOf }): JSX.Element | null {
   const { value, error, reload } = usePolledQuery((agent) =>
     Promise.all([agent.behavior(), agent.mode(), agent.telemetry()]),
   )
@@ -113,6 +118,7 @@ export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: Nam
     ...(status.audit.alarms.length > 0 ? [text.audit] : []),
     ...(status.keyAlarms ?? []),
   ]
+  if (own.length + suspects.length === 0) return null
   const dismiss = (peer: string) => act.run(() => getControlClient().acceptBehavior(peer).then(reload))
   return (
     <>
@@ -134,7 +140,6 @@ export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: Nam
             }
           />
         ))}
-        {own.length + suspects.length === 0 && <ListRow name={text.none} />}
         {suspects.length > MAX_ROWS && <ListRow name={messages.trust.more(suspects.length - MAX_ROWS)} />}
       </ListSection>
       <ErrorAlert error={act.error} />

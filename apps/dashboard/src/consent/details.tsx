@@ -60,7 +60,7 @@ function describeRevocation({ stoppedTasks, killMs }: RevocationResultView): str
 function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
   const { limits, storage } = consent
   const used =
-    storage === null ? undefined : `${messages.settings.storage}: ${count(storage.usedBytes / 1e9)} GB`
+    storage === null ? undefined : `${messages.diagnostics.storage}: ${count(storage.usedBytes / 1e9)} GB`
   return (
     <ListSection title={messages.review.atMost}>
       {visibleLimitNames(limits).map((limit) => (

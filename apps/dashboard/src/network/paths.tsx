@@ -1,9 +1,9 @@
 import type { NodeStatusView, PeerPathView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledStatus } from '../agent/polling.ts'
-import { Icon, ListRow, ListSection } from '../components/basics.tsx'
+import { Fold, Icon, ListRow } from '../components/basics.tsx'
 import type { NameOf } from '../components/node-security.tsx'
-import { lookUp, messages } from '../i18n/index.ts'
+import { count, lookUp, messages } from '../i18n/index.ts'
 
 /** Lists whether each peer is direct or relayed, and why. @param props.total the number of connected peers */
 export function PathList(props: {
@@ -13,18 +13,25 @@ export function PathList(props: {
 }): JSX.Element {
   const { paths, total, nameOf } = props
   const text = messages.network.paths
+  const kinds = [...new Set(paths.map(({ kind }) => kind))].map(
+    (kind) => `${text.kinds[kind]}\u00a0${count(paths.filter((path) => path.kind === kind).length)}`,
+  )
+  // Counts of the list's beginning would pass for those of all peers.
+  const note = total > paths.length ? count(total) : kinds.join(' · ')
   return (
-    <ListSection title={text.title}>
-      {paths.map((path) => (
-        <ListRow
-          key={path.node}
-          name={nameOf(path.node)}
-          note={describeReason(path)}
-          value={text.kinds[path.kind]}
-        />
-      ))}
-      {total > paths.length && <ListRow name={messages.trust.more(total - paths.length)} />}
-    </ListSection>
+    <Fold title={text.title} note={note}>
+      <ul class="rows">
+        {paths.map((path) => (
+          <ListRow
+            key={path.node}
+            name={nameOf(path.node)}
+            note={describeReason(path)}
+            value={text.kinds[path.kind]}
+          />
+        ))}
+        {total > paths.length && <ListRow name={messages.trust.more(total - paths.length)} />}
+      </ul>
+    </Fold>
   )
 }
 
@@ -35,14 +42,14 @@ export function BlockedPeersAlert(): JSX.Element {
 /** Warns that a limited relay is the only path to a project or to volunteers, and gives the remedy. */
 export function BlockedPeersNotice({ status }: { status: NodeStatusView | undefined }): JSX.Element | null {
   if (status?.blockedPeers === undefined) return null
-  const { count, example } = status.blockedPeers
+  const { count: blocked, example } = status.blockedPeers
   const text = messages.network.paths
   const isVolunteer = status.consents.live.some(({ requester }) => requester === example.node)
   return (
     <div class="clash" role="status">
       <Icon name="problem" size={22} />
       <p>
-        {text.blocked(count)} {describeReason(example)}{' '}
+        {text.blocked(blocked)} {describeReason(example)}{' '}
         {isVolunteer ? (
           text.askProject
         ) : (

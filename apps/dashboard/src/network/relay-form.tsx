@@ -8,7 +8,7 @@ import { AskeeError, stunServerSchema } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionForm } from '../components/actions.tsx'
-import { Icon, Section, ShellCommand } from '../components/basics.tsx'
+import { Fold, Icon, ShellCommand } from '../components/basics.tsx'
 import { TextField } from '../components/controls.tsx'
 import { lookUp, messages } from '../i18n/index.ts'
 
@@ -45,7 +45,7 @@ export function RelayForm({
     setTest(undefined)
   }
   return (
-    <Section title={text.title}>
+    <Fold title={text.title} isOpen={isFocused}>
       <p class="quiet">{text.intro}</p>
       <ShellCommand>askee agent --relay --listen /ip4/0.0.0.0/tcp/4001</ShellCommand>
       <ActionForm
@@ -72,7 +72,7 @@ export function RelayForm({
         />
         <div role="status">{test !== undefined && <TestResult test={test} />}</div>
       </ActionForm>
-    </Section>
+    </Fold>
   )
 }
 

@@ -3,12 +3,11 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Section, saveFile } from '../components/basics.tsx'
-import { Button } from '../components/controls.tsx'
-import { QrCode } from '../components/qr-code.tsx'
+import { ErrorAlert, Section } from '../components/basics.tsx'
 import { messages, moment } from '../i18n/index.ts'
 import { RecoveryCodeForm } from './form.tsx'
 import { CodeWarnings, createNameOf, describeHolders } from './holders.tsx'
+import { CodeSheet } from './sheet.tsx'
 
 /** Shows the recovery code to print or save. @param props.isReminder hides the section once an earlier visit has made a code */
 export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boolean }): JSX.Element | null {
@@ -26,21 +25,22 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
   return (
     <div class="recovery">
       <Section title={text.title}>
-        <p>{text.purpose}</p>
-        {enabled && (
+        {code === undefined && <p>{text.purpose}</p>}
+        {enabled && (code !== undefined || at === null) && (
           <p class="quiet" role="status">
             {at === null ? text.notStored : text.stored({ holders: holders.length, when: moment(at) })}
             <br />
             {describeHolders(fragment, createNameOf(fragment))}
           </p>
         )}
-        <CodeWarnings fragment={fragment} />
+        {/* The sheet itself names the machine that the code depends on. */}
+        <CodeWarnings fragment={code === undefined ? fragment : { ...fragment, dependsOn: null }} />
         {code === undefined ? (
           <div class="acts">
             <ActionButton text={text.show} actions={actions} act={show('recoveryCode')} />
           </div>
         ) : (
-          <CodeSheet code={code} />
+          <CodeSheet code={code} fragment={fragment} />
         )}
         <ErrorAlert error={actions.error} />
         {!isReminder && (
@@ -61,36 +61,4 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
       </Section>
     </div>
   )
-}
-
-function CodeSheet({ code }: { code: string }): JSX.Element {
-  const text = messages.recoveryCode
-  const save = (): void =>
-    saveFile(
-      'askee-recovery-code.txt',
-      [text.title, code, text.instructions, ''].join('\r\n\r\n'),
-      'text/plain',
-    )
-  return (
-    <>
-      <div class="recovery-sheet">
-        <QrCode text={code} label={text.title} />
-        <code>{code}</code>
-        <p>{text.instructions}</p>
-      </div>
-      <div class="acts">
-        <Button text={text.print} onClick={printSheet} />
-        <Button text={text.save} onClick={save} />
-      </div>
-    </>
-  )
-}
-
-/** Prints a copy of the sheet. At the start of the body, it hides the rest of the page from the printer. */
-function printSheet(): void {
-  document.querySelector('body > .recovery-sheet')?.remove()
-  const copy = document.querySelector('.recovery-sheet')?.cloneNode(true) as Element
-  document.body.prepend(copy)
-  addEventListener('afterprint', () => copy.remove(), { once: true })
-  print()
 }

@@ -12,7 +12,7 @@ export function describeHolders({ holders, shortage }: Placement, nameOf: (node:
 }
 
 export function createNameOf({ names }: LastingFragmentView): (node: string) => string {
-  return (node) => computerName(node, names?.[node])
+  return (node) => computerName(node, names?.[node] && messages.quoted(names[node]))
 }
 
 /** Warns if the recovery code depends on one machine, or a replaced code still works somewhere. */

@@ -62,6 +62,11 @@ export function InviteScreen(): JSX.Element {
       )}
       {invitations.length > 0 && <h2 class="part">{text.another}</h2>}
       <InvitationForm version={String(invitations.length)} onCreated={showNewest} />
+      {invitations.length === 0 && (
+        <p class="part">
+          <a href="#settings/relay">{text.addRelay}</a>
+        </p>
+      )}
     </>
   )
 }

@@ -3,11 +3,11 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
+import { Fold, Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { formatStanding, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
 import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
-import { computerName, lookUp, messages, requesterName } from '../i18n/index.ts'
+import { computerName, count, lookUp, messages, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { BlockedPeersAlert, PathList } from '../network/paths.tsx'
 import { isExcluded } from '../simulation/story.ts'
@@ -90,29 +90,30 @@ export function NetworkScreen(): JSX.Element {
       </p>
       <Alarms status={value} nameOf={nameOf} />
       {firstPeers.some(({ state }) => state !== 'connected') && <FirstPeers peers={firstPeers} />}
-      {paths.length > 0 && <PathList paths={paths} total={open} nameOf={nameOf} />}
-      {known.value !== undefined && records.length > 0 && (
-        <Volunteers summary={known.value} nameOf={nameOf} />
-      )}
       <Notices nameOf={nameOf} />
-      <Personality query={personality} nameOf={nameOf} />
-      <details class="part">
-        <summary>{meshMessages.ids}</summary>
-        <Texts title={text.id} texts={[node]} />
-        <Texts title={messages.node.personality} texts={[personality.value?.id ?? '']} />
-        <Texts title={text.addresses} texts={addresses} />
-        {peers.length > 0 && (
-          <Texts
-            title={text.peers}
-            note={connections && text.limit({ open, limit: connections.limit })}
-            texts={peers}
-            total={open}
-          />
+      <div class="part">
+        {paths.length > 0 && <PathList paths={paths} total={open} nameOf={nameOf} />}
+        {known.value !== undefined && records.length > 0 && (
+          <Volunteers summary={known.value} nameOf={nameOf} />
         )}
-        {firstPeers.length > 0 && firstPeers.every(({ state }) => state === 'connected') && (
-          <FirstPeers peers={firstPeers} />
-        )}
-      </details>
+        <Personality query={personality} nameOf={nameOf} />
+        <Fold title={meshMessages.ids}>
+          <Texts title={text.id} texts={[node]} />
+          <Texts title={messages.node.personality} texts={[personality.value?.id ?? '']} />
+          <Texts title={text.addresses} texts={addresses} />
+          {peers.length > 0 && (
+            <Texts
+              title={text.peers}
+              note={connections && text.limit({ open, limit: connections.limit })}
+              texts={peers}
+              total={open}
+            />
+          )}
+          {firstPeers.length > 0 && firstPeers.every(({ state }) => state === 'connected') && (
+            <FirstPeers peers={firstPeers} />
+          )}
+        </Fold>
+      </div>
     </>
   )
 }
@@ -154,17 +155,22 @@ function Volunteers({
   const text = messages.trust
   const total = Object.values(zones).reduce((sum, count) => sum + count, 0)
   return (
-    <ListSection title={text.title} note={text.note}>
-      {nodes.map(({ node, zone, seen }) => (
-        <ListRow
-          key={node}
-          name={<a href={`#volunteer/${node}`}>{nameOf(node)}</a>}
-          note={text.results({ right: seen.right, wrong: seen.wrong })}
-          value={meshMessages.zone(zone)}
-        />
-      ))}
-      {total > nodes.length && <ListRow name={<a href="#volunteers">{text.more(total - nodes.length)}</a>} />}
-    </ListSection>
+    <Fold title={text.title} note={count(total)}>
+      <p class="quiet">{text.note}</p>
+      <ul class="rows">
+        {nodes.map(({ node, zone, seen }) => (
+          <ListRow
+            key={node}
+            name={<a href={`#volunteer/${node}`}>{nameOf(node)}</a>}
+            note={text.results({ right: seen.right, wrong: seen.wrong })}
+            value={meshMessages.zone(zone)}
+          />
+        ))}
+        {total > nodes.length && (
+          <ListRow name={<a href="#volunteers">{text.more(total - nodes.length)}</a>} />
+        )}
+      </ul>
+    </Fold>
   )
 }
 

@@ -1,8 +1,8 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { stopAgent, useAgentQuery, useStatus } from '../agent/connection.ts'
+import { stopAgent, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
+import { ErrorAlert, Fold, Headline } from '../components/basics.tsx'
 import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { count, language, messages, setLanguage } from '../i18n/index.ts'
 import { LANGUAGES } from '../i18n/languages.ts'
@@ -15,11 +15,12 @@ import { MachineNameForm } from '../status/admission.tsx'
 type Look = keyof typeof messages.settings.looks
 type Asking = keyof typeof messages.settings.askingChoices
 
-/** @param props.id `relay` moves the focus to the relay's address */
+/** @param props.id `relay` opens the relay's form for anybody, and moves the focus to it */
 export function SettingsScreen({ id }: { id: string }): JSX.Element {
   const [look, setLook] = useState<Look>((getPreference('look') as Look | null) ?? 'system')
   const [asking, setAsking] = useState<Asking>((getPreference('asking') as Asking | null) ?? 'used')
-  const { value } = useStatus()
+  const hasAsked = useAgentQuery(async (agent) => (await agent.invitations()).length > 0).value === true
+  const isResearcher = asking === 'used' ? hasAsked : asking === 'always'
   const personality = useAgentQuery((agent) => agent.personality())
   const updates = useAgentQuery((agent) => agent.updates())
   const relay = useAgentQuery((agent) => agent.relaySettings()).value
@@ -37,7 +38,7 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
   }
   return (
     <>
-      <Headline say={text.say} because={text.because} />
+      <Headline say={text.say} />
       <ul class="part rows">
         <Choice
           id="language"
@@ -64,45 +65,41 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
           options={optionsOf(text.askingChoices)}
           onChange={chooseAsking}
         />
-        {personality.value !== undefined && (
-          <Choice
-            id="fragments"
-            label={text.fragments({
-              most: `${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`,
-              disk: `${count((personality.value.fragments.lasting?.others.maxBytes ?? 2 ** 20) / 2 ** 20)} MiB`,
-            })}
-            value={personality.value.fragments.setting}
-            options={optionsOf(text.keeping)}
-            onChange={(setting) =>
-              act.run((agent) => agent.exchangeFragments({ setting }).then(personality.reload))
-            }
-          />
-        )}
-        {updates.value !== undefined && updates.value.look !== null && (
-          <Choice
-            id="updates"
-            label={text.updates}
-            value={updates.value.look}
-            options={optionsOf(text.looking)}
-            onChange={(next) => act.run((agent) => agent.lookForUpdates(next).then(updates.reload))}
-          />
-        )}
-        {value !== undefined && (
-          <>
-            <ListRow name={text.slots} value={count(value.worker.slots)} />
-            <ListRow
-              name={text.storage}
-              value={text.of({
-                used: `${count(value.storage.bytes / 1e9)} GB`,
-                all: `${count(value.storage.maxBytes / 1e9)} GB`,
-              })}
-            />
-          </>
-        )}
       </ul>
       <MachineNameForm />
       <RecoveryCodeSection />
-      {relay !== undefined && <RelayForm stored={relay} isFocused={id === 'relay'} />}
+      <div class="part">
+        {relay !== undefined && (isResearcher || id === 'relay' || (relay.relay ?? relay.stun) !== null) && (
+          <RelayForm stored={relay} isFocused={id === 'relay'} />
+        )}
+        <Fold title={text.more}>
+          <ul class="rows">
+            {personality.value !== undefined && (
+              <Choice
+                id="fragments"
+                label={text.fragments({
+                  most: `${count(personality.value.fragments.others.maxBytes / 2 ** 20)} MiB`,
+                  disk: `${count((personality.value.fragments.lasting?.others.maxBytes ?? 2 ** 20) / 2 ** 20)} MiB`,
+                })}
+                value={personality.value.fragments.setting}
+                options={optionsOf(text.keeping)}
+                onChange={(setting) =>
+                  act.run((agent) => agent.exchangeFragments({ setting }).then(personality.reload))
+                }
+              />
+            )}
+            {updates.value !== undefined && updates.value.look !== null && (
+              <Choice
+                id="updates"
+                label={text.updates}
+                value={updates.value.look}
+                options={optionsOf(text.looking)}
+                onChange={(next) => act.run((agent) => agent.lookForUpdates(next).then(updates.reload))}
+              />
+            )}
+          </ul>
+        </Fold>
+      </div>
       <div class="part acts">
         <ActionButton text={messages.tray.quit} actions={act} act={stopAgent} />
       </div>

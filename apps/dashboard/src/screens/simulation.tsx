@@ -2,12 +2,12 @@ import type { ControlClient } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useActionRunner } from '../components/actions.tsx'
-import { Headline, RawError, Section, saveJson } from '../components/basics.tsx'
+import { Fold, Headline, RawError, saveJson } from '../components/basics.tsx'
 import { Button, Choice } from '../components/controls.tsx'
 import { count, messages } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
+import { Overview } from '../simulation/overview.tsx'
 import { Player } from '../simulation/player.tsx'
-import { StepList } from '../simulation/step-list.tsx'
 import { Story } from '../simulation/story.ts'
 import { Votes } from '../simulation/votes.tsx'
 
@@ -89,15 +89,7 @@ export function SimulationScreen(): JSX.Element {
         {act.busy && !isDesign && <Button class="button" text={text.stop} onClick={stop} />}
         {report && <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />}
       </div>
-      {story === undefined && (
-        <StepList
-          render={(step) => (
-            <>
-              {meshMessages.titles[step]} <span class="quiet small">{meshMessages.explanations[step]}</span>
-            </>
-          )}
-        />
-      )}
+      {story === undefined && <Overview />}
       {story && !isDesign && (
         <Votes
           tasks={story.now.tasks}
@@ -106,43 +98,45 @@ export function SimulationScreen(): JSX.Element {
           labelOf={(node) => story.labels.get(node) ?? ''}
         />
       )}
-      <Section title={meshMessages.custom}>
-        <div class="acts choices">
-          <Choice
-            inline
-            id="nodes"
-            label={text.nodes}
-            value={nodes}
-            options={numbers(3, 5, 7, 9)}
-            onChange={setNodes}
-          />
-          <Choice
-            inline
-            id="faulty"
-            label={text.faulty}
-            value={faulty}
-            options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
-            onChange={setFaulty}
-          />
-          <Choice
-            inline
-            id="fault"
-            label={text.fault}
-            value={fault}
-            options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
-            onChange={setFault}
-          />
-          <Choice
-            inline
-            id="workload"
-            label={text.workload}
-            value={workload}
-            options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
-            onChange={setWorkload}
-          />
-          {!act.busy && <Button text={text.run} onClick={() => act.run((agent) => follow(agent, false))} />}
-        </div>
-      </Section>
+      <div class="part">
+        <Fold title={meshMessages.custom}>
+          <div class="acts choices">
+            <Choice
+              inline
+              id="nodes"
+              label={text.nodes}
+              value={nodes}
+              options={numbers(3, 5, 7, 9)}
+              onChange={setNodes}
+            />
+            <Choice
+              inline
+              id="faulty"
+              label={text.faulty}
+              value={faulty}
+              options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
+              onChange={setFaulty}
+            />
+            <Choice
+              inline
+              id="fault"
+              label={text.fault}
+              value={fault}
+              options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
+              onChange={setFault}
+            />
+            <Choice
+              inline
+              id="workload"
+              label={text.workload}
+              value={workload}
+              options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
+              onChange={setWorkload}
+            />
+            {!act.busy && <Button text={text.run} onClick={() => act.run((agent) => follow(agent, false))} />}
+          </div>
+        </Fold>
+      </div>
     </>
   )
 }

@@ -9,7 +9,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useStatus } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { Caption, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
+import { Caption, Fold, Headline, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { bytes, computerName, count, duration, messages, moment, shortId } from '../i18n/index.ts'
@@ -21,6 +21,8 @@ import { volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
 import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 
 const PAGE_SIZE = 25
+/** A shorter list is read at a glance, and needs neither totals nor a search. */
+const CROWD_SIZE = 10
 
 interface Filter {
   readonly search: string
@@ -42,6 +44,7 @@ export function VolunteersScreen(): JSX.Element {
     setFilter({ ...filter, ...part })
     setOffset(0)
   }
+  const isCrowd = totals.volunteers >= CROWD_SIZE || filter.search !== '' || filter.state !== null
   if (totals.volunteers === 0) {
     return (
       <>
@@ -60,19 +63,19 @@ export function VolunteersScreen(): JSX.Element {
       <VolunteerWarnings />
       <BlockedPeersAlert />
       <ConnectionLimitAlert connections={status.value?.connections} />
-      <AdmissionSetting />
-      <div class="acts">
-        <LinkButton text={pairingMessages.title} href="#pair" />
-      </div>
       <WaitingVolunteers />
-      <Totals totals={totals} />
-      <Section title={text.list}>
-        <Filters filter={filter} onChange={change} />
+      <div class="part">
+        {isCrowd && <Totals totals={totals} />}
+        {isCrowd && <Filters filter={filter} onChange={change} />}
         {volunteers.length === 0 ? <p class="quiet">{text.noMatch}</p> : <Table volunteers={volunteers} />}
         {(offset > 0 || matches > PAGE_SIZE) && (
           <Pager offset={offset} total={matches} onChange={setOffset} />
         )}
-      </Section>
+      </div>
+      <AdmissionSetting />
+      <div class="acts">
+        <LinkButton text={pairingMessages.title} href="#pair" />
+      </div>
     </>
   )
 }
@@ -85,19 +88,18 @@ function Totals({ totals }: { totals: VolunteerTotalsView }): JSX.Element {
       <span class="number">{value}</span>
     </li>
   )
+  const states = VOLUNTEER_STATES.flatMap((state) => {
+    const number = totals.states[state] ?? 0
+    return number > 0 ? [row(text.states[state], count(number))] : []
+  })
   return (
-    <>
-      <ListSection title={text.together} class="tasks totals">
-        {row(text.cpus, text.busy({ busy: totals.busyCpus, all: totals.cpus }))}
+    <Fold title={text.together} note={`${text.time[0]}: ${duration(totals.taskTimeMs)}`}>
+      <ul class="tasks totals">
+        {totals.cpus > 0 && row(text.cpus, text.busy({ busy: totals.busyCpus, all: totals.cpus }))}
         {row(text.time, duration(totals.taskTimeMs))}
-      </ListSection>
-      <ListSection title={text.now} class="tasks totals">
-        {VOLUNTEER_STATES.map((state) => {
-          const number = totals.states[state]
-          return number !== undefined && row(text.states[state], count(number))
-        })}
-      </ListSection>
-    </>
+        {states}
+      </ul>
+    </Fold>
   )
 }
 
@@ -195,7 +197,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         {cpus > 0 ? count(cpus) : '–'}
       </td>
       <td class="number" data-label={columns.time}>
-        {duration(taskTimeMs)}
+        {taskTimeMs > 0 ? duration(taskTimeMs) : '–'}
       </td>
       <td class="number" data-label={columns.seen}>
         {moment(lastSeen)}

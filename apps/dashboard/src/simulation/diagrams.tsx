@@ -43,7 +43,7 @@ export const DIAGRAMS: Partial<Record<string, (props: DiagramProps) => JSX.Eleme
   audit: Audit,
 }
 
-function Glyph(props: { name: keyof typeof GLYPHS; label?: string; tone?: Tone }): JSX.Element {
+export function Glyph(props: { name: keyof typeof GLYPHS; label?: string; tone?: Tone }): JSX.Element {
   return (
     <div class="glyph" data-tone={props.tone}>
       <svg viewBox="0 0 48 48" aria-hidden="true">

@@ -12,6 +12,7 @@ import { hideExcessArguments, printCopyWarnings, readSecretFile } from '../copie
 import { readShareFile, writeNewPrivateFile } from '../keys/shares.ts'
 import { collectOptionValues } from '../options.ts'
 import { describeStorage, listCodeWarnings } from './holders.ts'
+import { formatSheetFile, identifyComputer } from './sheet.ts'
 
 export interface RecoverySecretOptions extends ClientOptions {
   code?: string
@@ -54,16 +55,19 @@ export async function readRecoverySecret({
 export function createRecoveryCodeCommand(): Command {
   return createClientCommand('code')
     .description('show the recovery code, which brings your projects and rules to a new computer')
-    .argument('[file]', 'save the code in this new file instead')
+    .argument('[file]', 'save a sheet with the code and instructions in this new file')
     .option('--replace', 'make a new code in place of all earlier codes and shares, as after a theft')
     .action(async (file: string | undefined, options: ClientOptions & { replace?: boolean }) => {
       const client = createClient(options)
       if (options.replace && file !== undefined && existsSync(file))
         throw usageError(`${file} exists, so nothing was replaced. Name a new file for the new code.`)
+      // Asked first, so that a failure cannot lose a code that has already replaced the old one.
+      const computer = file === undefined ? undefined : await identifyComputer(client)
       const { code, ...fragment } = await (options.replace
         ? client.replaceRecoveryCode()
         : client.recoveryCode())
-      if (file !== undefined) await writeNewPrivateFile(file, `${code}\n`)
+      if (file !== undefined && computer !== undefined)
+        await writeNewPrivateFile(file, formatSheetFile({ ...fragment, code, computer, now: Date.now() }))
       printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
       if (options.replace)
         printWrapped(

@@ -20,10 +20,10 @@ export type MachineMessages = MessagesOf<typeof english, {
   }
   diagnostics: {
     enforced: (many: number) => string
+    of: (values: { all: string | number; used: string | number }) => string
   }
   settings: {
     fragments: (values: { disk: string | number; most: string | number }) => string
-    of: (values: { all: string | number; used: string | number }) => string
     machineTranslated: (language: string | number) => string
     machineName: {
       id: (id: string | number) => string
@@ -42,5 +42,10 @@ export type MachineMessages = MessagesOf<typeof english, {
     notice: (values: { issuer: string | number; until: number }) => string
     computer: (suffix: string | number) => string
     shortage: (values: { found: number; reason: string | boolean }) => string
+  }
+  recoverySheet: {
+    made: (values: { computer: string | number; day: string | number }) => string
+    restore: (action: string | number) => string
+    dependsOn: (host: string | number) => string
   }
 }>

@@ -36,7 +36,6 @@ export type MeshMessages = MessagesOf<typeof english, {
     actions: {
       keyboard: (isInUse: string | boolean) => string
     }
-    unnamed: (suffix: string | number) => string
     select: (isPartial: string | boolean) => string
     heldBy: (values: { holders: string | number; owner: string | number }) => string
     released: (name: string | number) => string
