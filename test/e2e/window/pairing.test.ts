@@ -36,6 +36,7 @@ it.skipIf(!isChromiumInstalled)(
     await second.fill('#pairing-code', code.toLowerCase())
     await second.click('text=Read the terms')
     await first.waitForSelector('text=/agree to the terms on .Attic PC/')
+    await second.waitForSelector('.origin-note:has-text("the computer that showed the code")')
     await second.click('button:text-is("Agree")')
     await first.waitForSelector('h1:has-text("Attic PC")')
     expect(await findProblemsInAllLooks(first, 'pair-joined')).toEqual([])

@@ -5,6 +5,9 @@ import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Icon } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
+import { pairingMessages } from '../i18n/pairing.ts'
+import { practiceMessages } from '../i18n/practice.ts'
+import { pairedInvitations } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
 import { ProjectText } from '../project/content.tsx'
 import { useProjectFace } from '../prompt/project.tsx'
@@ -52,13 +55,15 @@ export function Introduction({ id, manifest }: { id: string; manifest: Manifest 
   )
 }
 
-/** The confirmed domain, or one caution. Asking the domain needs a click, because it reveals the user's IP address. */
+/** Who is known to ask, or one caution. Asking the domain needs a click, because it reveals the user's IP address. */
 export function Origin(props: {
+  id: string
   manifest: Manifest
+  isPractice: boolean
   isConfirmed: boolean
   onAsked: () => void
 }): JSX.Element {
-  const { manifest, isConfirmed, onAsked } = props
+  const { id, manifest, isPractice, isConfirmed, onAsked } = props
   const { domain } = manifest
   const text = messages.prompt
   const act = useActionRunner()
@@ -68,10 +73,14 @@ export function Origin(props: {
     setDenied(!participants.some((one) => one.confirmed && one.node === manifest.aud))
     onAsked()
   }
-  if (isConfirmed && domain !== undefined) {
+  const known =
+    (isPractice && practiceMessages.origin) ||
+    (pairedInvitations.has(id) && pairingMessages.origin) ||
+    (isConfirmed && domain !== undefined && text.confirmed(domain))
+  if (known) {
     return (
       <p class="origin-note" role="status">
-        <Icon name="confirmed" /> <span>{text.confirmed(domain)}</span>
+        <Icon name="confirmed" /> <span>{known}</span>
       </p>
     )
   }

@@ -72,7 +72,13 @@ export function InvitationConsentForm(props: {
     <>
       <Introduction id={id} manifest={manifest} />
       <CopyWarnings warnings={invitationWarnings.get(id)} />
-      <Origin manifest={manifest} isConfirmed={review?.domainConfirmed === true} onAsked={() => choose({})} />
+      <Origin
+        id={id}
+        isPractice={isPractice}
+        manifest={manifest}
+        isConfirmed={review?.domainConfirmed === true}
+        onAsked={() => choose({})}
+      />
       {review?.differences != null && <p class="quiet">{text.replaces}</p>}
       {review?.differences != null && review.differences.length > 0 && (
         <TermDifferencesTable of={review.differences} />

@@ -8,7 +8,7 @@ import { Icon } from '../components/basics.tsx'
 import { TextField } from '../components/controls.tsx'
 import { lookUp } from '../i18n/index.ts'
 import { pairingMessages as text } from '../i18n/pairing.ts'
-import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
+import { CopyWarnings, invitationWarnings, pairedInvitations } from '../invitation/copy-warnings.tsx'
 import { verifyAndParseManifest } from '../invitation/manifest.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -32,6 +32,7 @@ export function PairingCodeForm(initial: { code: string; name: string }): JSX.El
       const { id, manifest } = await agent.join(link)
       verifyAndParseManifest(manifest)
       invitationWarnings.set(id, warnings)
+      pairedInvitations.add(id)
       navigateTo('consent', id)
     } catch (error) {
       const fault = lookUp(text.faults, errorCode(error) ?? '')
