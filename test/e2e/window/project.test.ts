@@ -1,4 +1,6 @@
 import { readFileSync } from 'node:fs'
+import { readCopiedFile } from '@askee/discovery/pictures'
+import { pageCode } from '@askee/projects/page-address'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { verifyAndParseManifest } from '../../../apps/dashboard/src/invitation/manifest.ts'
@@ -204,9 +206,20 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     if (SCREENSHOT_DIRECTORY !== undefined) await card.saveAs(`${SCREENSHOT_DIRECTORY}/card.png`)
     await impact.waitForSelector('[data-screen=now] .total:has-text("In all: 3 tasks")')
     expect(await volunteer.client.refreshProjects()).toMatchObject([{ code }])
-    // The card is an invitation: another computer opens the project's terms from it.
+    // A friend could do nothing with the code of a project that has no page.
+    expect(() => readCopiedFile(png)).toThrow(expect.objectContaining({ code: 'invitation/no-code' }))
+    const [helped] = await volunteer.client.projects()
+    const withPage = [{ ...helped, code: pageCode('https://reef.example.org/help/', code) }]
+    await impact.route(/\/v1\/projects(\/\w+)?$/, (route) => route.fulfill({ json: withPage }))
+    await impact.reload()
+    const [shared] = await Promise.all([
+      impact.waitForEvent('download'),
+      press(impact, 'Save a card to share'),
+    ])
+    const buffer = readFileSync(await shared.path())
+    // With a page, the card is an invitation: another computer opens the project's terms from it.
     const friend = await openDashboardPage(await mesh.host('friend'), browser, 'join', {})
-    await friend.setInputFiles('input[type=file]', { name: 'card.png', mimeType: 'image/png', buffer: png })
+    await friend.setInputFiles('input[type=file]', { name: 'card.png', mimeType: 'image/png', buffer })
     await friend.waitForSelector('[data-screen=consent] h1:has-text("Reef Atlas")')
     await friend.context().close()
     await volunteer.client.revokeAll('a test')

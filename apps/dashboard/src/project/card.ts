@@ -1,4 +1,4 @@
-import type { ProjectView } from '@askee/client'
+import { divideIntoSquares, type ProjectView } from '@askee/client'
 import { saveFile } from '../components/basics.tsx'
 import { drawCode } from '../components/qr-code.tsx'
 import { language, messages, requesterName, span } from '../i18n/index.ts'
@@ -8,12 +8,16 @@ const [WIDTH, HEIGHT] = [1200, 630]
 const PICTURE_WIDTH = 360
 const MARGIN = 64
 const CODE_SIZE = 300
+/** The job's picture: its top edge, and its height in pixels and in squares. */
+const [GRID_TOP, GRID_HEIGHT, GRID_ROWS] = [385, 132, 4]
 
 /** Saves a picture of what this computer did for a project, with the project's public code. It contains nothing that identifies the volunteer. */
 export async function saveContributionCard(
-  { name, totals, code }: ProjectView,
+  { name, totals, jobs, code: offered }: ProjectView,
   picture?: string,
 ): Promise<void> {
+  // A friend has no Askee yet, so only a code that opens the project's web page is of use.
+  const code = offered?.startsWith('https://') ? offered : undefined
   const canvas = Object.assign(document.createElement('canvas'), { width: WIDTH, height: HEIGHT })
   const context = canvas.getContext('2d') as CanvasRenderingContext2D
   context.fillStyle = '#087a4b'
@@ -22,9 +26,10 @@ export async function saveContributionCard(
   const left = MARGIN + (picture === undefined ? 0 : PICTURE_WIDTH)
   const { fontFamily } = getComputedStyle(document.body)
   const codeLeft = WIDTH - MARGIN / 2 - CODE_SIZE
+  const right = code === undefined ? WIDTH - MARGIN : codeLeft - MARGIN / 2
   const write = (text: string, font: string, top: number, lineHeight = 0, maxLines = 1): void => {
     context.font = `${font} ${fontFamily}`
-    const width = (code !== undefined && maxLines === 1 ? codeLeft - MARGIN / 2 : WIDTH - MARGIN) - left
+    const width = (maxLines === 1 ? right : WIDTH - MARGIN) - left
     const lines = wrapText(text, maxLines, (line) => context.measureText(line).width <= width)
     for (const [index, line] of lines.entries()) context.fillText(line, left, top + index * lineHeight, width)
   }
@@ -33,15 +38,17 @@ export async function saveContributionCard(
   // A short name stays on one line.
   const title = requesterName(name).replace(/^.{1,24}$/, (all) => all.replace(/ /g, '\u00a0'))
   write(text.card.helped(title), '600 52px', 110, 66, 2)
-  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 330)
-  if (totals.cpuTimeMs >= 1000) write(describeTime(totals), '28px', 380)
+  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 270)
+  if (totals.cpuTimeMs >= 1000) write(describeTime(totals), '28px', 314)
   if (totals.since !== null)
     write(
       text.card.since(new Date(totals.since).toLocaleDateString(language, { dateStyle: 'long' })),
       '28px',
-      422,
+      352,
     )
   write(text.card.slogan, '24px', HEIGHT - MARGIN)
+  const job = jobs.find(({ contributed, progress }) => contributed > 0 && progress !== null)
+  if (job?.progress) drawSquares(context, { ...job.progress, own: job.contributed }, left, right - left)
   if (code !== undefined) {
     const top = HEIGHT - MARGIN - CODE_SIZE - 36
     const image = drawCode(code, CODE_SIZE)
@@ -51,6 +58,33 @@ export async function saveContributionCard(
   }
   const image = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve))
   if (image !== null) saveFile('askee-card.png', image, 'image/png')
+}
+
+/** Draws a job with this computer's part in white. The squares are sorted, because their positions would identify it. */
+function drawSquares(
+  context: CanvasRenderingContext2D,
+  { tasks, done, own }: { tasks: number; done: number; own: number },
+  left: number,
+  width: number,
+): void {
+  const capacity = GRID_ROWS * Math.floor((width * GRID_ROWS) / GRID_HEIGHT)
+  const mine = Math.min(own, tasks)
+  const finished = Math.max(mine, done)
+  const runs = [
+    ['own', mine],
+    ['others', finished - mine],
+    ['open', Math.max(0, tasks - finished)],
+  ] as const
+  const { squares } = divideIntoSquares(runs, capacity)
+  // A small job gets squares of twice the size.
+  const pitch = ((squares.length <= capacity / 5 ? 2 : 1) * GRID_HEIGHT) / GRID_ROWS
+  const columns = Math.floor(width / pitch)
+  for (const [index, square] of squares.entries()) {
+    context.globalAlpha = square.own ? 1 : square.others ? 0.4 : 0.12
+    const [column, row] = [index % columns, Math.floor(index / columns)]
+    context.fillRect(left + column * pitch, GRID_TOP + row * pitch, pitch - 4, pitch - 4)
+  }
+  context.globalAlpha = 1
 }
 
 /** Fills the card's left part with the middle of a picture. */

@@ -6,6 +6,7 @@ import type { SharedComponents } from '../../http/components.ts'
 /**
  * Returns the code that the holder of a public invitation may share: that invitation's or, once it has expired, that of the
  * newest one for the same purpose. A withdrawn invitation leads to no other, because it may have leaked.
+ * The code begins with the address of a page only if it works from anywhere, and only such a code goes on a volunteer's card.
  * @param domain the domain whose invitation pages this node serves
  */
 export function findPublicCode(
@@ -23,6 +24,6 @@ export function findPublicCode(
   const found = [own, ...all].find(
     (one) => invitations.isOffered(one.id) && purposeOf(one) === purposeOf(own),
   )
-  if (found === undefined || read(found).domain !== domain) return found?.code
+  if (found?.reach !== 'internet' || domain === undefined || read(found).domain !== domain) return found?.code
   return pageCode(`https://${domain}/${found.id.slice(0, 8)}/`, found.code)
 }
