@@ -6,12 +6,12 @@ const none = { until: null, measured: null, threshold: null }
 const state: WorkStateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 
 describe('askee why and askee pause', () => {
-  it('GOV-4 askee why explains known reason codes in sentences, and prints unknown codes unchanged', () => {
+  it('GOV-4 askee why explains known reason codes in sentences, and names unknown codes', () => {
     const known = { ...none, code: 'work/none', source: 'work', since: 0, action: 'wait' } as const
     const later = { ...known, code: 'rules/cpu-busy', source: 'rules', measured: 31, threshold: 20 } as const
     expect(formatWorkState({ ...state, reasons: [later, known] }).slice(1)).toEqual([
-      'rules/cpu-busy. Measured 31, the limit is 20.',
-      'Nobody you help has work for it now.',
+      'The reason is “rules/cpu-busy”, which a newer version of Askee can explain. 31; 20 is needed.',
+      'No project that you allowed has work now.',
     ])
     const evening = new Date(2026, 0, 5, 22).getTime()
     const hours = { ...later, code: 'rules/hours', measured: null, threshold: null, until: evening }
@@ -31,7 +31,7 @@ describe('askee why and askee pause', () => {
       threshold: 10,
     } as const
     expect(formatWorkState({ ...state, reasons: [{ ...reason, action: 'freeze' }] })[1]).toBe(
-      'You are using it. Last touched 1 min ago; it waits for 10 min. Until 2026-01-05 22:00. Run anyway with: askee resume --for 30m',
+      'You are using it. You have been away for 1 of 10 minutes. Until 2026-01-05 22:00. Work now with: askee resume --for 30m',
     )
   })
 
@@ -46,7 +46,7 @@ describe('askee why and askee pause', () => {
     const error = { code: 'gpu/melted', message: 'a\u001bb' }
     const reason = { ...none, code: 'task/unknown', source: 'work', since: 0, action: 'wait', error } as const
     const [, cause, detail] = formatWorkState({ ...state, reasons: [{ ...reason, project: 'Lab' }] })
-    expect(cause).toMatch(/^"Lab": A task or an offer failed/)
+    expect(cause).toMatch(/^"Lab": A task failed.* gpu\/melted$/)
     expect(detail).toMatch(/: gpu\/melted: a\\u\{1b\}b$/)
   })
 

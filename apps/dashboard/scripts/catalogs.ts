@@ -19,6 +19,8 @@ export const WINDOW_AREAS = listAreas(`${source}i18n`)
 export const PAGE_AREAS = listAreas(`${source}invitation-page/i18n`)
 /** The areas that the desktop app's own menus and notifications use. */
 const DESKTOP_AREAS = ['common', 'status', 'tray']
+/** The areas that have texts for the agent's codes. */
+const CODE_AREAS = ['machine', 'researcher', 'status', 'volunteer']
 
 function listAreas(folder: string): Area[] {
   if (!existsSync(folder)) return []
@@ -111,7 +113,30 @@ function importDesktopCatalogs(): [path: string, content: string] {
   return [`${folder}/types/desktop-catalogs.ts`, lines.join('\n')]
 }
 
+/** Returns the module with the types of each language's catalog, against which the compiler checks the agent's codes. */
+function declareCatalogTypes(): [path: string, content: string] {
+  const lines = [
+    '// Generated from languages.json by `npm run messages` in apps/dashboard.',
+    '// biome-ignore-all format: generated',
+    '// biome-ignore-all assist/source/organizeImports: generated',
+    ...Object.keys(LANGUAGES).flatMap((code) =>
+      CODE_AREAS.map((area) => `import type ${code}_${area} from '../src/i18n/${code}/${area}.json'`),
+    ),
+    '',
+    'export interface Catalogs {',
+    ...Object.keys(LANGUAGES).map(
+      (code) => `  ${code}: ${CODE_AREAS.map((area) => `typeof ${code}_${area}`).join(' & ')}`,
+    ),
+    '}\n',
+  ]
+  return [fileURLToPath(new URL('../test/catalog-types.ts', import.meta.url)), lines.join('\n')]
+}
+
 /** Returns the path and the content of each file that is generated from the language files. */
 export function generateSources(): [path: string, content: string][] {
-  return [...[...WINDOW_AREAS, ...PAGE_AREAS].map(declareTypes), importDesktopCatalogs()]
+  return [
+    ...[...WINDOW_AREAS, ...PAGE_AREAS].map(declareTypes),
+    importDesktopCatalogs(),
+    declareCatalogTypes(),
+  ]
 }

@@ -16,7 +16,7 @@ import {
 import { decodeText } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { markAsCloned, type NodeContext, openStateFile } from '@askee/data-directory'
-import { formatRulesFile, parseRulesFile, type Rules } from '@askee/governor/rules'
+import { formatRulesFile, type GovernorReasonCode, parseRulesFile, type Rules } from '@askee/governor/rules'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
 import {
@@ -41,7 +41,7 @@ const OVERRIDES: Readonly<Record<string, string>> = {
   'person/finishing': 'Somebody told it to take no more tasks. At the machine: askee resume',
   'person/finished': 'Somebody told it to take no more tasks. At the machine: askee resume',
   'person/run-anyway': 'Somebody told it to work regardless of the rules.',
-}
+} satisfies Record<Extract<GovernorReasonCode, `person/${string}`>, string>
 
 /** This machine's membership in a fleet, whose operator sets its rules and grants its consents. */
 export interface FleetMembership extends Startable {

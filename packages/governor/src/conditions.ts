@@ -1,9 +1,9 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
-import type { MachineActivitySignals } from '@askee/profile'
+import { type MachineActivitySignals, unknownSignals } from '@askee/profile/signals'
 import { isWithinHours, nextWorkingHoursBoundary } from './rules/hours.ts'
-import type { Rules } from './rules/rules.ts'
-import type { ReportedReason } from './state.ts'
+import { findReasonRule, type RuleReasonCode, type Rules, rulesSchema } from './rules/rules.ts'
+import type { GovernorReasonCode, ReportedReason } from './state.ts'
 
 /** How long tasks stay frozen before they are stopped, which frees their memory. */
 const MAX_FREEZE_MS = 10 * MINUTE
@@ -17,8 +17,7 @@ type Measure = number | string
 
 /** A comparison of one signal with its threshold in the rules. */
 interface Condition {
-  /** The reason's code, which begins with its source. */
-  readonly code: `${'safety' | 'rules'}/${string}`
+  readonly code: RuleReasonCode
   /**
    * Returns the measured value if it violates the threshold, `fine` if it does not, or null if the value is unknown.
    * @param isActive whether this condition already blocks work, in which case the hysteresis margin applies
@@ -74,6 +73,14 @@ const CONDITIONS: readonly Condition[] = [
   { code: 'rules/network-busy', ...above('network', 0), holdMinutes: (rules) => rules.networkFor },
   { code: 'rules/memory-full', ...above('memory', HYSTERESIS_MARGIN) },
 ]
+
+/** The rules that are on and depend on the signal of the same name. */
+export function listMeasuredRules(rules: Rules): string[] {
+  const dependent = CONDITIONS.filter(({ violation }) => violation(unknownSignals(0), rules, false) === null)
+  return Object.keys(rulesSchema.shape).filter((key) =>
+    dependent.some(({ code }) => findReasonRule(code)?.rule === key),
+  )
+}
 
 function holdTime({ holdMinutes }: Condition, rules: Rules): Milliseconds {
   return Math.max(HYSTERESIS_MS, (holdMinutes?.(rules) ?? 0) * MINUTE)
@@ -138,7 +145,7 @@ function freezeOrStop(since: Timestamp, now: Timestamp): 'freeze' | 'stop' {
 }
 
 function unmeasured(
-  code: string,
+  code: GovernorReasonCode,
   action: ReportedReason['action'],
   until: Timestamp | null = null,
 ): ReportedReason {
@@ -153,7 +160,9 @@ function hoursReports({ hours }: Rules, now: Timestamp): readonly ReportedReason
 
 function userReports({ signals, here }: ObservedSignals, rules: Rules, now: Timestamp): ReportedReason[] {
   const { input } = signals
-  const working = (code: string) => [unmeasured(code, 'work', nextWorkingHoursBoundary(rules.hours, now))]
+  const working = (code: GovernorReasonCode) => [
+    unmeasured(code, 'work', nextWorkingHoursBoundary(rules.hours, now)),
+  ]
   if (isAway(signals, rules, now)) {
     if (rules.away === 0) return [unmeasured('rules/only-while-here', 'stop')]
     // An unattended machine needs no reason about its user.

@@ -3,7 +3,13 @@
  * rules. It returns which tasks may run, the machine's overall state, and the reasons for that state.
  */
 export * from './back-off.ts'
-export { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from './conditions.ts'
+export {
+  evaluateRules,
+  listMeasuredRules,
+  type ObservedSignals,
+  observeSignals,
+  type RuleEvaluation,
+} from './conditions.ts'
 export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
 export * from './history.ts'

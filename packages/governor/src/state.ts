@@ -1,13 +1,24 @@
 import type { Timestamp } from '@askee/core'
+import type { RuleReasonCode } from './rules/rules.ts'
 
 /** The sources of reasons for or against work, in order of precedence. The first that blocks work determines the state. */
 export const REASON_SOURCES = ['consent', 'stop', 'person', 'safety', 'rules', 'work'] as const
 export type ReasonSource = (typeof REASON_SOURCES)[number]
 
+/** The stable identifier of a reason, of the form `source/cause`. */
+export type GovernorReasonCode =
+  | RuleReasonCode
+  | `consent/${'none' | 'expired' | 'suspended'}`
+  | `stop/${'paranoid' | 'restart'}`
+  | `person/${'paused' | 'finishing' | 'finished' | 'run-anyway'}`
+  | `safety/${'log-held' | 'data-damaged' | 'felt-late' | 'felt-memory'}`
+  | `rules/${'looking' | 'away' | 'beside-you'}`
+  | `work/${'running' | 'transferring' | 'none' | 'uncovered' | 'reputation'}`
+  | `work/${'requester-away' | 'requester-isolated' | 'limited-relay'}`
+
 /** One reason why this machine is working, is not working, or is restricted (GOV-4). */
 export interface GovernorReason {
-  /** Stable identifier of the form `source/cause`. */
-  readonly code: string
+  readonly code: GovernorReasonCode
   readonly source: ReasonSource
   readonly since: Timestamp
   /** When the reason expires; null if never or unknown. */
@@ -22,7 +33,7 @@ export interface GovernorReason {
 }
 
 export interface OverrideOptions {
-  /** Whether the traffic cap and the rule for metered connections still apply. Default: false. */
+  /** Whether the rules that limit traffic still apply. Default: false. */
   readonly keepTrafficRules?: boolean | undefined
 }
 

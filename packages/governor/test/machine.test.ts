@@ -101,7 +101,7 @@ describe('the governor state machine', () => {
     expect([admittedAt(50), admittedAt(100)]).toEqual(['all', 'nothing'])
   })
 
-  it.each(['rules/traffic-cap', 'rules/metered'])(
+  it.each(['rules/traffic-cap', 'rules/metered'] as const)(
     'GOV-4 keeps %s on request, also while tasks finish',
     (code) => {
       const admitted = (keepTrafficRules: boolean) =>

@@ -1,4 +1,4 @@
-import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
+import { DEFAULT_RULES, listWiderRules, type Rules } from '@askee/governor/rules'
 import { describe, expect, it } from 'vitest'
 import {
   EMPTY_BACKUP,
@@ -9,7 +9,6 @@ import {
 } from '../src/lasting/backup.ts'
 import type { Backup } from '../src/lasting/content.ts'
 import { type ProjectStores, readLocalProjects } from '../src/lasting/projects.ts'
-import { listWiderRules } from '../src/lasting/rules.ts'
 
 const STRICT: Rules = { ...DEFAULT_RULES, hours: [{ from: 0, to: 60 }], programs: ['game'], traffic: 1 }
 const project = (id: string, at: number) =>

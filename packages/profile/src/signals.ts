@@ -1,24 +1,29 @@
+/** The signals that the user's rules test. This entry point also loads in a browser. */
 import type { Timestamp } from '@askee/core'
+import { z } from 'zod'
+
+const measure = z.number().nullable()
 
 /** One reading of this machine's activity, excluding our own work. Null means unknown. */
-export interface MachineActivitySignals {
-  readonly at: Timestamp
+export const activitySignalsSchema = z.object({
+  at: z.number(),
   /** Time of the last keyboard, mouse or remote desktop input; `nobody` if no user is logged in at a screen. */
-  readonly input: Timestamp | 'nobody' | null
+  input: z.union([z.number(), z.literal('nobody')]).nullable(),
   /** Percentage of all CPUs that other programs used since the last reading. */
-  readonly processor: number | null
+  processor: measure,
   /** Mbit/s sent and received by other programs since the last reading, excluding loopback. */
-  readonly network: number | null
+  network: measure,
   /** Percentage of the memory that other programs use. */
-  readonly memory: number | null
+  memory: measure,
   /** Remaining charge in percent; `mains` while plugged in or without a battery. */
-  readonly battery: number | 'mains' | null
+  battery: z.union([z.number(), z.literal('mains')]).nullable(),
   /** Temperature of the hottest CPU, in degrees Celsius. */
-  readonly temperature: number | null
-  readonly metered: boolean | null
+  temperature: measure,
+  metered: z.boolean().nullable(),
   /** Which of the programs that the caller asked about are running. */
-  readonly programs: readonly string[] | null
-}
+  programs: z.array(z.string()).readonly().nullable(),
+})
+export type MachineActivitySignals = Readonly<z.output<typeof activitySignalsSchema>>
 
 /** A reading in which every signal is unknown. */
 export function unknownSignals(at: Timestamp): MachineActivitySignals {

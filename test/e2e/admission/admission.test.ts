@@ -54,10 +54,10 @@ describe('a private project', () => {
     const refused = await joinAs('second', link)
     expect(refused).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('as many computers as it allows'),
+      stderr: expect.stringContaining('has no place left'),
     })
     await waitForCondition('the reason', async () =>
-      (await at('second', 'why')).stdout.includes('as many computers'),
+      (await at('second', 'why')).stdout.includes('has no place left'),
     )
     expect((await at('lab', 'invite', 'list')).stdout).toContain('private, 1 of 1 joined')
 

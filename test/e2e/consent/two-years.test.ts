@@ -136,7 +136,7 @@ async function expectSuccess(submitted?: string): Promise<void> {
   expect(report.tasks.map(({ result }) => result?.output.byteLength)).toEqual(report.tasks.map(() => 0))
   for (const volunteer of volunteers()) {
     expect(report.credit.has(volunteer.node)).toBe(true)
-    await expect.poll(() => why(volunteer)).toBe('Nobody you help has work for it now.')
+    await expect.poll(() => why(volunteer)).toBe('No project that you allowed has work now.')
     await expect.poll(async () => (await row(volunteer))?.state).toBe('no-task')
     expect(await standingOf(volunteer)).toBe('it is admitted')
   }
@@ -145,7 +145,7 @@ async function expectSuccess(submitted?: string): Promise<void> {
 
 async function expectUnreachable(): Promise<void> {
   for (const volunteer of volunteers())
-    await expect.poll(() => why(volunteer)).toMatch(/^Nobody you help can be reached now/)
+    await expect.poll(() => why(volunteer)).toMatch(/^No project that you allowed can be reached now/)
 }
 
 describe('a project and two volunteers over two years', () => {
@@ -233,7 +233,7 @@ describe('a project and two volunteers over two years', () => {
     hasBadMemory = false
     const { standing } = await project().changeVolunteer(faulty.node, { readmit: true })
     expect(standing?.status).toBe('probation')
-    await expect.poll(() => why(faulty)).toMatch(/has readmitted this computer, and checks each/)
+    await expect.poll(() => why(faulty)).toMatch(/project readmitted this computer, and checks each/)
     await expectSuccess(await submit(11))
   })
 
@@ -254,7 +254,7 @@ describe('a project and two volunteers over two years', () => {
     await start(home)
     const { client, node } = get(home)
     await client.restorePersonality(shares.slice(0, 3))
-    expect(await why(get(home))).toMatch(/^You have agreed to no work/)
+    expect(await why(get(home))).toMatch(/^You have not agreed to any request/)
     await agree(get(home), await invite())
     await expect
       .poll(() => row(get(home)))
@@ -268,7 +268,7 @@ describe('a project and two volunteers over two years', () => {
     await agree(get('home'), await invite())
     await expect.poll(() => row(old)).toMatchObject({ label: 'kitchen', approved: true })
     await agree(get(home), await invite())
-    await expect.poll(() => why(get('home'))).toMatch(/has retired this computer/)
+    await expect.poll(() => why(get('home'))).toMatch(/project retired this computer/)
     expect(await row(old)).toBeUndefined()
     await stop('home')
   })
@@ -279,7 +279,7 @@ describe('a project and two volunteers over two years', () => {
     const { client } = get('lab')
     const [live] = (await client.status()).consents.live
     await client.revoke(live?.id ?? '', 'enough')
-    expect(await why(get('lab'))).toMatch(/^You have agreed to no work/)
+    expect(await why(get('lab'))).toMatch(/^You have not agreed to any request/)
     expect(await client.expiringConsents()).toEqual([])
     await expect.poll(async () => (await row(get('lab')))?.state).toBe('consent-ended')
   })

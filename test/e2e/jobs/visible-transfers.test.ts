@@ -55,7 +55,9 @@ it('GOV-9 the commands of both sides show a result on its way', async () => {
   const texts = [createProgressFormatter()(await requester.client.campaigns(), 0)]
   for (const name of ['campaigns', 'volunteers', 'status']) texts.push(await command('requester', name))
   for (const text of texts) expect(text).toMatch(new RegExp(`receiving ${figures}`))
-  expect([...texts, await command('volunteer', 'why')].join()).not.toMatch(/Nobody you help|no task|too few/)
+  expect([...texts, await command('volunteer', 'why')].join()).not.toMatch(
+    /No project that you allowed|no task|too few/,
+  )
   await volunteer.client.pause({ until: 'resumed' })
   await waitForCondition('the pause', async () => (await received())?.limit === 'paused')
   expect(await command('volunteer', 'why')).toMatch(/is paused.*sending a result: .* paused/s)

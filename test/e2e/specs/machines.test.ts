@@ -38,7 +38,13 @@ function runGovernor(acts: readonly Act[]): readonly TraceEvent[] {
     admit: (work) => (admitted = work),
   })
   const reasons = (['work', 'finish', 'freeze', 'stop'] as const).map(
-    (action): ReportedReason => ({ code: 'a/test', until: null, measured: null, threshold: null, action }),
+    (action): ReportedReason => ({
+      code: 'rules/hours',
+      until: null,
+      measured: null,
+      threshold: null,
+      action,
+    }),
   )
   for (const { type, until, source, act } of acts) {
     now += 1

@@ -64,7 +64,7 @@ describe('trust in volunteers', () => {
     const shown = await trust('show', liar.node.slice(-6))
     expect(shown.stdout).toMatch(/^zone +quarantined since .* UTC: gets no new work until .* UTC$/m)
     expect(shown.stdout).toMatch(
-      /^why +gave a wrong result: input \d+ of job [0-9a-f]{12} "end-to-end test"; this computer ran the task and got another$/m,
+      /^why +It gave a wrong result\. Input \d+ of job [0-9a-f]{12} "end-to-end test"\. Your computer ran the task and got another result\.$/m,
     )
     expect((await trust('history', liar.node)).stdout).toContain('for the first time')
     expect((await trust('show', 'nobody')).code).toBe(6)

@@ -28,6 +28,24 @@ export function describeWorkState(
   return { say, because: [because, ...notices].filter(Boolean).join(' ') }
 }
 
+/** The text of a reason. A code that a newer agent has added is named in a sentence. */
+export function describeReason(code: string, { reasons, why }: Messages): string {
+  return reasons[code] ?? why.unknown(code)
+}
+
+/** Compares a reason's measured value with its threshold. The result is empty if there is nothing to compare. */
+export function describeMeasurement(
+  { code, measured, threshold }: StateReasonView,
+  { why }: Messages,
+  count: (value: number) => string,
+): string {
+  const shown = (value: number | string): string => (typeof value === 'number' ? count(value) : value)
+  if (measured === null) return ''
+  if (code === 'rules/program') return why.program(measured)
+  if (threshold === null) return ''
+  return (why.measured[code] ?? why.compared)({ now: shown(measured), needed: shown(threshold) })
+}
+
 /** Whether the reason is shown in every state, as a notice of its own. */
 export function isNotice({ code }: StateReasonView): boolean {
   return /^(admission|task)\//.test(code)
@@ -41,7 +59,7 @@ export function describeStanding(
 ): string {
   const parts = [
     project && `${shown(project)}:`,
-    messages.reasons[code] ?? code,
+    describeReason(code, messages),
     code === 'task/unknown' && error?.code,
     until && messages.why.excludedUntil(until),
   ]
@@ -66,7 +84,7 @@ export function describeActivity(
   if (state === 'finishing') return { say: text.finishing, because: text.finishingWhy }
   if (state === 'unused') {
     const code = reasons[0]?.code ?? 'consent/none'
-    const why = code === 'consent/none' ? undefined : messages.reasons[code]
+    const why = code === 'consent/none' ? undefined : describeReason(code, messages)
     return { say: text.unused, because: why ?? text.unusedWhy }
   }
   // A task has no end time until its data has arrived.
@@ -85,7 +103,7 @@ export function describeActivity(
   const [reason] = reasons
   if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }
   if (isNotice(reason)) return { say: text.waiting, because: '' }
-  const why = messages.reasons[reason.code] ?? reason.code
+  const why = describeReason(reason.code, messages)
   return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
 }
 

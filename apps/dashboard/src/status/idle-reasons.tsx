@@ -1,4 +1,5 @@
-import type { ForecastView, StateReasonView, WorkStateView } from '@askee/client'
+import type { ForecastView, ReasonCode, StateReasonView, WorkStateView } from '@askee/client'
+import { findReasonRule } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
@@ -6,7 +7,7 @@ import { Caption, ListSection, Section } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
-import { describeStanding } from '../i18n/status-text.ts'
+import { describeMeasurement, describeReason, describeStanding } from '../i18n/status-text.ts'
 import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
 
 /**
@@ -47,17 +48,10 @@ export function IdleReasons(props: {
 }
 
 /** Formats a reason's measured value, threshold, start time and, if known, end time. */
-function factsOf({ code, measured, threshold, since, until, error }: StateReasonView): string {
-  const shown = (value: number | string | null): string =>
-    typeof value === 'number' ? count(value) : (value ?? '')
-  const compare = (values: { now: string; needed: string }): string =>
-    code === 'rules/program'
-      ? messages.why.program(values.now)
-      : (messages.why.measured[code] ?? messages.why.compared)(values)
+function factsOf(reason: StateReasonView): string {
+  const { code, since, until, error } = reason
   return [
-    measured === null || code === 'rules/metered'
-      ? ''
-      : compare({ now: shown(measured), needed: shown(threshold) }),
+    describeMeasurement(reason, messages, count),
     messages.why.since(since),
     until === null ? '' : messages.why[code.startsWith('admission/') ? 'excludedUntil' : 'until'](until),
     error === undefined ? '' : `(${error.message ?? error.code})`,
@@ -66,22 +60,7 @@ function factsOf({ code, measured, threshold, since, until, error }: StateReason
     .join(' ')
 }
 
-/** Maps each reason for not working to the control in the rule editor that changes the responsible rule. */
-const RULES: Readonly<Record<string, string>> = {
-  'safety/hot': 'temperature',
-  'rules/hours': 'hours',
-  'rules/user-active': 'awayAfter',
-  'rules/touched': 'here',
-  'rules/input-unknown': 'here',
-  'rules/only-while-here': 'away',
-  'rules/program': 'programs',
-  'rules/battery-low': 'battery',
-  'rules/traffic-cap': 'traffic',
-  'rules/metered': 'metered',
-  'rules/processor-busy': 'processor',
-  'rules/network-busy': 'network',
-  'rules/memory-full': 'memory',
-}
+/** The screens on which the user can remove a reason that no rule causes. */
 const SCREENS = {
   'consent/none': 'join',
   'consent/expired': 'join',
@@ -92,7 +71,7 @@ const SCREENS = {
   'work/uncovered': 'join',
   'work/requester-away': 'join',
   'work/limited-relay': 'join',
-} as const
+} as const satisfies Partial<Record<ReasonCode, string>>
 
 /** The remedy for a reason, if it has one. */
 function Help(props: { reason: StateReasonView; actions: ActionRunner; reload(): void }): JSX.Element | null {
@@ -103,7 +82,7 @@ function Help(props: { reason: StateReasonView; actions: ActionRunner; reload():
     return <ActionButton text={text} actions={actions} act={(agent) => agent.resumeWork().then(reload)} />
   }
   const screen = SCREENS[code as keyof typeof SCREENS]
-  const rule = RULES[code]
+  const rule = findReasonRule(code)?.rule
   if (screen === undefined && rule === undefined) return null
   return (
     <LinkButton
@@ -124,7 +103,7 @@ function Next({ forecast: { basis, stretches } }: { forecast: ForecastView }): J
   const drawn = stretches.map(({ from, to, reasons }): ChartInterval => {
     const [code] = reasons
     const shape = code === undefined ? 'soon' : code === 'rules/hours' ? 'none' : 'wait'
-    const name = code === undefined ? '' : (messages.reasons[code] ?? code)
+    const name = code === undefined ? '' : describeReason(code, messages)
     return { shape, name, at: from, length: to - from }
   })
   const work = drawn.reduce((sum, { shape, length }) => (shape === 'soon' ? sum + length : sum), 0)

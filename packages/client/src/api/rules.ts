@@ -1,4 +1,5 @@
 import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/governor/rules'
+import { activitySignalsSchema } from '@askee/profile/signals'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
@@ -40,27 +41,10 @@ export const forecastSchema = z.object({
 })
 export type ForecastView = z.output<typeof forecastSchema>
 
-const at = z.number()
-const measure = z.number().nullable()
-
-export const signalsSchema = z.object({
-  at,
-  /** The time of the user's last input, or `nobody` if no user is logged in at a screen. */
-  input: z.union([at, z.literal('nobody')]).nullable(),
-  /** The load from other programs, in percent of all CPUs, or null if unknown. */
-  processor: measure,
-  /** The network load in Mbit/s, or null if unknown. */
-  network: measure,
-  /** The memory use in percent, or null if unknown. */
-  memory: measure,
-  /** The remaining charge in percent, or `mains` if the machine is plugged in or has no battery. */
-  battery: z.union([z.number(), z.literal('mains')]).nullable(),
-  /** The machine's temperature in degrees Celsius. */
-  temperature: measure,
-  metered: z.boolean().nullable(),
+export const signalsSchema = activitySignalsSchema.omit({ programs: true }).extend({
   /** Each idle detector and its last reading; `absent` if this machine lacks it. Empty if idle detection is off. */
   sources: z.array(
-    z.object({ name: z.string(), input: z.union([at, z.enum(['nobody', 'absent'])]).nullable() }),
+    z.object({ name: z.string(), input: z.union([z.number(), z.enum(['nobody', 'absent'])]).nullable() }),
   ),
 })
 export type SignalsView = z.output<typeof signalsSchema>

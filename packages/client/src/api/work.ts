@@ -1,15 +1,22 @@
 import { DAY } from '@askee/core/units'
+import type { GovernorReasonCode } from '@askee/governor/rules'
 import { z } from 'zod'
+import type { ProblemCause } from '../problems.ts'
 import { get, post } from '../route.ts'
+import type { StandingStatusView } from './admission.ts'
 import { damageSchema } from './damage.ts'
 import { transfersSchema } from './transfers.ts'
 
 const at = z.number()
 const measure = z.union([z.number(), z.string()]).nullable()
 
-/** A reason why the machine is or is not working. Clients choose the text by `code` and show unknown codes as is. */
+/** The codes of the reasons that this version gives. Each has a text in every language. */
+export type ReasonCode =
+  GovernorReasonCode | `admission/${Exclude<StandingStatusView, 'admitted'>}` | `task/${ProblemCause}`
+
+/** A reason why the machine is or is not working. Clients choose the text by `code`. */
 export const stateReasonSchema = z.object({
-  /** The reason's code, such as `consent/none`, `person/paused`, `safety/log-held` or `work/none`. */
+  /** A `ReasonCode`, such as `person/paused`, or a code that a newer agent has added. */
   code: z.string(),
   /** Where the reason comes from. The values are in order of precedence: an earlier one overrides a later one. */
   source: z.enum(['consent', 'stop', 'person', 'safety', 'rules', 'work']),
@@ -96,7 +103,7 @@ export type ActivityView = z.output<typeof activitySchema>
 /** How long to work regardless of the rules. */
 export const runAnywayRequestSchema = z.strictObject({
   forMs: z.number().int().min(1000).max(DAY),
-  /** Whether the traffic cap and the rule for metered connections still apply. Default: false. */
+  /** Whether the rules that limit traffic still apply. Default: false. */
   keepTrafficRules: z.boolean().optional(),
 })
 export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>

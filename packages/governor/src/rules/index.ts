@@ -1,4 +1,5 @@
 /** The user's rules, as data and as a text file. This entry point also loads in a browser. */
+export type { GovernorReasonCode } from '../state.ts'
 export { findRuleWarnings, RULE_WARNING_CODES, type RuleWarningCode } from './contradictions.ts'
 export * from './deprecated.ts'
 export { decodeRulesFile, formatRulesFile, MAX_RULES_LENGTH, parseRulesFile } from './file.ts'
@@ -14,4 +15,5 @@ export {
 } from './hours.ts'
 export { appliesDuringOverride } from './override.ts'
 export * from './rules.ts'
+export { listWiderRules } from './settings.ts'
 export * from './switches.ts'

@@ -1,12 +1,11 @@
-import type { GovernorReason, OverrideOptions } from '../state.ts'
-
-/** The rules whose violation can cost the user money. */
-const TRAFFIC_RULES = ['rules/traffic-cap', 'rules/metered']
+import type { OverrideOptions } from '../state.ts'
+import { findReasonRule } from './rules.ts'
 
 /** Whether a rule's reason still applies during an override. None lifts "only when plugged in", which the status shows as on. */
 export function appliesDuringOverride(
-  { code, threshold }: Pick<GovernorReason, 'code' | 'threshold'>,
+  { code, threshold }: { readonly code: string; readonly threshold: number | string | null },
   { keepTrafficRules = false }: OverrideOptions,
 ): boolean {
-  return code === 'rules/battery-low' ? threshold === 100 : keepTrafficRules && TRAFFIC_RULES.includes(code)
+  if (code === 'rules/battery-low') return threshold === 100
+  return keepTrafficRules && findReasonRule(code)?.limitsTraffic === true
 }

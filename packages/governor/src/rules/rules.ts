@@ -41,6 +41,37 @@ export const rulesSchema = z.strictObject({
 })
 export type Rules = z.output<typeof rulesSchema>
 
+/**
+ * The reasons with which rules hold work back, each with its rule. `limitsTraffic` marks the rules whose violation can cost the
+ * user money. CONTRIBUTING.md lists the steps for adding a rule.
+ */
+const RULE_REASONS = {
+  'safety/hot': { rule: 'temperature' },
+  'rules/hours': { rule: 'hours' },
+  'rules/user-active': { rule: 'awayAfter' },
+  'rules/touched': { rule: 'here' },
+  'rules/input-unknown': { rule: 'here' },
+  'rules/only-while-here': { rule: 'away' },
+  'rules/program': { rule: 'programs' },
+  'rules/battery-low': { rule: 'battery' },
+  'rules/traffic-cap': { rule: 'traffic', limitsTraffic: true },
+  'rules/metered': { rule: 'metered', limitsTraffic: true },
+  'rules/processor-busy': { rule: 'processor' },
+  'rules/network-busy': { rule: 'network' },
+  'rules/memory-full': { rule: 'memory' },
+} satisfies Record<`${'safety' | 'rules'}/${string}`, ReasonRule>
+export type RuleReasonCode = keyof typeof RULE_REASONS
+
+interface ReasonRule {
+  readonly rule: keyof Rules
+  readonly limitsTraffic?: boolean
+}
+
+/** Returns the rule behind a reason, or undefined if no rule of this version causes it. */
+export function findReasonRule(code: string): ReasonRule | undefined {
+  return RULE_REASONS[code as RuleReasonCode]
+}
+
 /** Named CPU shares, in percent. */
 export const CPU_PERCENT_BY_PROFILE = { quiet: 25, normal: 50, full: 100 } as const
 export type CpuUsageProfile = keyof typeof CPU_PERCENT_BY_PROFILE

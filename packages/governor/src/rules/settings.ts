@@ -1,3 +1,4 @@
+import { mergeSpans, totalMinutes } from './hours.ts'
 import { CPU_PERCENT_BY_PROFILE, type CpuUsageProfile, profileForPercent, type Rules } from './rules.ts'
 
 /** How to treat a rule whose literal meaning is probably unintended, such as `Mon: 9-5` or `battery: 0.5`. */
@@ -11,6 +12,8 @@ export interface RulesFileSetting {
   read(text: string): Partial<Rules> | string
   /** Returns undefined if the setting is left out of the file. */
   write(rules: Rules): string | undefined
+  /** Whether this setting of `next` allows something that `current` forbids. */
+  isWider(current: Rules, next: Rules): boolean
   /** Advice for a value that can be read in two ways; undefined when the value is clear. */
   ambiguity?(text: string): string | undefined
 }
@@ -53,6 +56,11 @@ function batteryAdvice(text: string): string | undefined {
   return 'Write 100 % to work only on mains power, or off to ignore the battery.'
 }
 
+/** Whether an upper limit is raised or removed. */
+function isRaised(before: number | null | undefined, after: number | null | undefined): boolean {
+  return (after ?? Number.POSITIVE_INFINITY) > (before ?? Number.POSITIVE_INFINITY)
+}
+
 function share(field: 'away' | 'here', aliases: readonly string[]): RulesFileSetting {
   return {
     name: field,
@@ -68,6 +76,7 @@ function share(field: 'away' | 'here', aliases: readonly string[]): RulesFileSet
       return 'Write quiet, normal, full, nothing, or a share of the processor such as 25 %.'
     },
     write: ({ [field]: value }) => (value === 0 ? 'nothing' : (profileForPercent(value) ?? `${value} %`)),
+    isWider: (current, next) => next[field] > current[field],
   }
 }
 
@@ -91,6 +100,7 @@ function limit(
       return `Write a number from ${min} to ${max} ${sign}, or off.`
     },
     write: ({ [field]: value }) => (value === null ? 'off' : `${value} ${sign}`),
+    isWider: (current, next) => isRaised(current[field], next[field]),
   }
 }
 
@@ -111,6 +121,8 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, ma
       return { [field]: number, ...(minutes === undefined ? {} : { [time]: minutes }) }
     },
     write: (rules) => (rules[field] === null ? 'off' : `${rules[field]} ${sign} for ${rules[time]} min`),
+    isWider: (current, next) =>
+      isRaised(current[field], next[field]) || (current[field] !== null && next[time] < current[time]),
   }
 }
 
@@ -137,6 +149,9 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
       return inRange(minutes, MAX_MINUTES) ? { awayAfter: minutes } : 'Write a time such as 10 min.'
     },
     write: ({ awayAfter }) => `${awayAfter} min`,
+    isWider: (current, next) =>
+      (next.awayAfter < current.awayAfter && next.away > current.here) ||
+      (next.awayAfter > current.awayAfter && next.here > current.away),
   },
   {
     ...activity('processor', PERCENT, '%', 100),
@@ -147,13 +162,18 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
     ...limit('memory', ['ram', 'speicher', 'arbeitsspeicher'], PERCENT, '%', [0, 100]),
     ambiguity: fractionAdvice,
   },
-  { ...limit('battery', ['akku', 'batterie'], PERCENT, '%', [0, 100]), ambiguity: batteryAdvice },
+  {
+    ...limit('battery', ['akku', 'batterie'], PERCENT, '%', [0, 100]),
+    ambiguity: batteryAdvice,
+    isWider: (current, next) => (next.battery ?? 0) < (current.battery ?? 0),
+  },
   limit('temperature', ['temperatur'], /^(?:°\s?c|c|°|grad|degrees|celsius|° celsius)?$/, '°C', [30, 110]),
   {
     name: 'metered',
     aliases: ['metered network'],
     read: (text) => (text === 'wait' || text === 'work' ? { metered: text } : 'Write wait or work.'),
     write: ({ metered }) => metered,
+    isWider: (current, next) => next.metered === 'work' && current.metered === 'wait',
   },
   {
     name: 'not beside',
@@ -169,6 +189,7 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
       return 'Name at most 100 programs, of 100 characters each.'
     },
     write: ({ programs }) => (programs.length === 0 ? 'none' : programs.join(', ')),
+    isWider: (current, next) => current.programs.some((name) => !next.programs.includes(name)),
   },
   {
     name: 'stay awake',
@@ -178,6 +199,7 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
       return OFF.test(text) || text === 'false' ? {} : 'Write yes or no.'
     },
     write: ({ stayAwake }) => (stayAwake ? 'yes' : undefined),
+    isWider: (current, next) => next.stayAwake === true && current.stayAwake !== true,
   },
   {
     name: 'traffic',
@@ -189,5 +211,14 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
       if (traffic === undefined) return undefined
       return Number.isInteger(traffic) ? `${traffic} GB a month` : `${Math.round(traffic * 1000)} MB a month`
     },
+    isWider: (current, next) => isRaised(current.traffic, next.traffic),
   },
 ]
+
+/** The rules under which `next` allows something that `current` forbids, by their names in a rules file. */
+export function listWiderRules(current: Rules, next: Rules): string[] {
+  const hasMoreHours =
+    totalMinutes(mergeSpans([...current.hours, ...next.hours])) > totalMinutes(current.hours)
+  const settings = RULES_FILE_SETTINGS.filter(({ isWider }) => isWider(current, next))
+  return [...(hasMoreHours ? ['hours'] : []), ...settings.map(({ name }) => name)]
+}

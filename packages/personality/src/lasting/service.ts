@@ -19,7 +19,7 @@ import {
   MAX_HELD_LASTING_BYTES,
   MAX_PROJECT_LASTING_BYTES,
 } from '@askee/fragments'
-import { formatRulesFile, type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
+import { formatRulesFile, listWiderRules, type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
 import { recoverKeyFromShares } from '@askee/keys'
 import { deriveSigningIdentity } from '../genesis.ts'
 import type { PersonalityService } from '../node/service.ts'
@@ -37,7 +37,6 @@ import {
 } from './projects.ts'
 import { createLastingPublisher, type LastingPublisherComponents } from './publisher.ts'
 import { type CodeReplacementComponents, createCodeReplacement } from './replacement.ts'
-import { listWiderRules } from './rules.ts'
 import { findLastingFragment } from './search.ts'
 
 export { INVITATION_WITHDRAWN } from './projects.ts'

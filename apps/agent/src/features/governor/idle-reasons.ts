@@ -1,4 +1,4 @@
-import type { DamageView, StateReasonView } from '@askee/client'
+import type { DamageView, ReasonCode, StateReasonView } from '@askee/client'
 import type { Standing, WorkerStatus } from '@askee/compute'
 import { assertConsentCoversWork, type ConsentEntry, type WorkRequest } from '@askee/consent'
 import type { AskeeError, Milliseconds, NodeId, Timestamp } from '@askee/core'
@@ -9,7 +9,9 @@ import { RECURRENCE, type WorkProblem } from '../compute/problems.ts'
 const MIN_RUN_TIME: Milliseconds = 5000
 
 /** Creates an informational report that tells the user why the machine is idle. It does not itself block work. */
-export function createIdleReason(code: string): ReportedReason {
+export function createIdleReason<Code extends ReasonCode>(
+  code: Code,
+): Omit<ReportedReason, 'code'> & { readonly code: Code } {
   return { code, until: null, measured: null, threshold: null, action: 'wait' }
 }
 

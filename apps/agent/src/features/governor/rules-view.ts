@@ -3,6 +3,7 @@ import type { Timestamp } from '@askee/core'
 import { DAY, HOUR } from '@askee/core/units'
 import {
   HISTORY_INTERVAL_MS,
+  listMeasuredRules,
   type ReplayedHistoryInterval,
   replaySignalHistory,
   totalAllowedWorkTime,
@@ -21,8 +22,6 @@ import type { MachineActivitySignals } from '@askee/profile'
 const WEEK = 7 * DAY
 /** How much signal history is needed before the user is warned that the rules would have allowed no work. */
 const MIN_HISTORY = DAY
-/** The rules that limit the signal of the same name. */
-const MEASURED_RULES = ['processor', 'network', 'memory', 'battery', 'temperature', 'metered'] as const
 
 /**
  * Describes the rules, and how much work they would have allowed in the last seven days.
@@ -54,9 +53,8 @@ export function toRulesView(
     ...readRuleSwitches(rules),
     origin,
     contradictions: [...contradictions],
-    unmeasured: MEASURED_RULES.filter(
-      (key) => rules[key] !== null && rules[key] !== 'work' && !isMeasured(key),
-    ),
+    // The list of programs has a warning of its own.
+    unmeasured: listMeasuredRules(rules).filter((key) => key !== 'programs' && !isMeasured(key)),
     // Less than an hour of history is too little to judge any rules.
     lastWeek: recorded < HOUR ? { allowed: 0, recorded: 0 } : { allowed, recorded },
   }

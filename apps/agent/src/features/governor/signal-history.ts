@@ -1,6 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
 import { endOfHistoryInterval, HISTORY_RETENTION_MS, mergeWorstSignals } from '@askee/governor'
-import type { MachineActivitySignals } from '@askee/profile'
+import { activitySignalsSchema, type MachineActivitySignals } from '@askee/profile/signals'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
@@ -8,19 +8,7 @@ import { openDisposableStateFile } from '../../runtime/state-files.ts'
 /** The interval between writes to disk. A crash loses at most this much history. */
 const SAVE_PERIOD: Milliseconds = 30 * 60_000
 
-const number = z.number().nullable()
-const signalsSchema = z.strictObject({
-  at: z.number(),
-  input: z.union([z.number(), z.literal('nobody')]).nullable(),
-  processor: number,
-  network: number,
-  memory: number,
-  battery: z.union([z.number(), z.literal('mains')]).nullable(),
-  temperature: number,
-  metered: z.boolean().nullable(),
-  programs: z.array(z.string()).nullable(),
-})
-const stateSchema = z.strictObject({ past: z.array(signalsSchema).max(10_000) })
+const stateSchema = z.strictObject({ past: z.array(activitySignalsSchema).max(10_000) })
 
 /** The machine's past signals, one record for every five minutes. They show how much work a set of rules would have allowed. */
 export interface SignalHistory {
@@ -41,7 +29,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
   const save = (): void => {
     if (isSaved) return
     try {
-      file.write({ past: past.map((one) => ({ ...one, programs: one.programs && [...one.programs] })) })
+      file.write({ past })
       isSaved = true
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'what this machine did could not be written down')

@@ -1,4 +1,4 @@
-import type { StateReasonView } from '@askee/client'
+import type { ReasonCode, StateReasonView } from '@askee/client'
 import type { ConsentEntry } from '@askee/consent'
 import { AskeeError, type CampaignId, type NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
@@ -17,13 +17,13 @@ function createFixture() {
       if (!machine.hasSandbox) throw new Error('ENOENT')
     },
   })
-  const reasons = (code = 'work/none'): StateReasonView[] => {
+  const reasons = (code: ReasonCode = 'work/none'): StateReasonView[] => {
     const manifest = { requester: job.requester, name: 'Lab' }
     const entries = [{ live: true, manifest, changed: machine.consentChanged }] as ConsentEntry[]
     const idle = { ...createIdleReason(code), source: 'work', since: 0 } as const
     return addProblem([idle], problems.list(), { entries, leases: [], now: machine.now })
   }
-  return { machine, problems, reasons, codes: (idle?: string) => reasons(idle).map(({ code }) => code) }
+  return { machine, problems, reasons, codes: (idle?: ReasonCode) => reasons(idle).map(({ code }) => code) }
 }
 
 it('GOV-10 a full disk is the reason for having no task, until space is freed', () => {

@@ -23,7 +23,7 @@ import { createClient } from '../client.ts'
 import { askForAgreement, buildConsentPrompt } from '../consent/agreement.ts'
 import { createExecutorOption, createIntegerParser, createNetworkKindOption } from '../options.ts'
 import { resolveInvitation } from '../volunteer/join.ts'
-import { ADMISSION_REASONS } from '../volunteer/join-admission.ts'
+import { formatReason } from '../volunteer/reasons.ts'
 import { createEvictionSignal } from './eviction.ts'
 import { detectSlotLimits, openRuntimeCache, parseSlurmTime } from './lend-allocation.ts'
 
@@ -209,7 +209,7 @@ async function workUntilStop(
     if (systemClock.now() >= endsAt) return 'the time is up'
     const status = worker.standingWith(requester)?.status ?? 'waiting'
     if (status !== 'admitted' && status !== 'probation' && status !== 'waiting')
-      throw new AskeeError(`admission/${status}`, ADMISSION_REASONS[`admission/${status}`])
+      throw new AskeeError(`admission/${status}`, formatReason(`admission/${status}`))
     if (status !== 'waiting' && !isAdmitted) await start()
     isAdmitted ||= status !== 'waiting'
     const { leases } = worker.status()

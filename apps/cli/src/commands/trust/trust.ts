@@ -7,7 +7,10 @@ import type {
   TrustZoneView,
 } from '@askee/client'
 import { errorCode, shellQuote } from '@askee/core'
+import { explainZoneChange, findByCode } from '@askee/dashboard/english'
+import type { RankReason } from '@askee/routing'
 import type { ExecutorPolicy } from '@askee/sandbox'
+import type { ZoneChangeCause } from '@askee/trust'
 import { Command } from 'commander'
 import { actAsOwner } from '../../background/owner.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -178,7 +181,7 @@ const REASONS: Readonly<Record<string, string>> = {
   unproven: 'few of its results were judged',
   quick: 'it is quick',
   slow: 'it is slow',
-}
+} satisfies Record<RankReason, string>
 
 /** Explains how many other volunteers this node ranks above when work is assigned, and why. */
 function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
@@ -194,50 +197,34 @@ function rankText({ before, others, reasons, failures }: NonNullable<TrustHistor
   return `${rank}${why.length === 0 ? '' : `: ${why.join(', ')}`}${now}`
 }
 
+const CAUSE_COMMANDS = {
+  'unlike-itself': "See 'askee monitor partners'.",
+  behavior: "See 'askee monitor partners'.",
+  notice: "See 'askee trust notices'.",
+} satisfies Partial<Record<ZoneChangeCause, string>>
+
 function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
-  const where = task === null ? '' : `: ${taskName(task, purpose)}`
-  switch (cause) {
-    case 'first-seen':
-      return 'computed for this node for the first time'
-    case 'right-results':
-      return 'gave right results for a long time'
-    case 'time':
-      return 'the observations are too old to count'
-    case 'wrong-result':
-      if (against === 0) return `gave a wrong result${where}; this computer ran the task and got another`
-      return `gave a wrong result${where}${against === null ? ', which is proven step by step' : `; ${formatCount(against, 'other')} agreed on another`}`
-    case 'broken-commitment':
-      return `signed two things that contradict each other${where}`
-    case 'unlike-itself':
-      return "somebody else uses its keys, or it lost its files: see 'askee monitor partners'"
-    case 'accepted':
-      return 'you dismissed the alarm about it'
-    case 'notice':
-      return "a requester that you follow found a wrong result: see 'askee trust notices'"
-    case 'notice-ended':
-      return 'you no longer follow the requester that excluded it'
-    case 'audits-passed':
-      return 'gave the right results for tasks that this computer had run itself'
-    case 'readmitted':
-      return 'you ended its exclusion'
-    case 'moved':
-      return 'its personality was restored here, and brought its record'
-    case 'behavior':
-      return "its behavior is anomalous: see 'askee monitor partners'"
-    case 'telemetry':
-      return 'the telemetry of a source that is mapped to it is anomalous'
-    case 'pardoned':
-      return 'the node that contradicted it turned out to give wrong results'
-    default:
-      return escapeTerminalText(cause)
-  }
+  return [
+    escapeTerminalText(explainZoneChange(cause)),
+    task !== null && `${taskName(task, purpose)}.`,
+    cause === 'wrong-result' && formatRefutation(against),
+    findByCode(CAUSE_COMMANDS, cause),
+  ]
+    .filter(Boolean)
+    .join(' ')
 }
 
-/** Names a task for the user, such as "input 1 of campaign …". Inputs are counted from 1, although task IDs count from 0. */
+function formatRefutation(against: number | null): string {
+  if (against === null) return 'That is proven step by step.'
+  if (against === 0) return 'Your computer ran the task and got another result.'
+  return `${formatCount(against, 'other')} agreed on another result.`
+}
+
+/** Names a task for the user, such as "Input 1 of job …". Inputs are counted from 1, although task IDs count from 0. */
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
   const of = purpose === null ? '' : ` "${escapeTerminalText(purpose)}"`
-  return `input ${Number(index) + 1} of job ${campaign.slice(0, 12)}${of}`
+  return `Input ${Number(index) + 1} of job ${campaign.slice(0, 12)}${of}`
 }
 
 function createExportProofCommand(): Command {

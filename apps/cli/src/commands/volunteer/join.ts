@@ -17,8 +17,9 @@ import {
 } from '../consent/limits.ts'
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from '../consent/stay-awake.ts'
 import { isFileArgument, printCopyWarnings, readCopiedBytes } from '../copied.ts'
-import { ADMISSION_REASONS, waitForAdmission } from './join-admission.ts'
+import { waitForAdmission } from './join-admission.ts'
 import { explainOldAgent } from './pair.ts'
+import { formatReason } from './reasons.ts'
 
 interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
   name?: string
@@ -74,8 +75,8 @@ async function join(words: string[], options: JoinOptions): Promise<void> {
   const status = standing?.status ?? admission
   if (status === undefined && isRestricted) printWrapped(NO_ANSWER)
   if (status === undefined || status === 'admitted') return
-  const end = standing?.until ? ` The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
-  printWrapped(makeCommandsPasteable(ADMISSION_REASONS[`admission/${status}`] + end))
+  const end = standing?.until ? `The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
+  printWrapped(makeCommandsPasteable(formatReason(`admission/${status}`, end)))
   if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
 }
 

@@ -1,5 +1,6 @@
 import type { PauseRequest, StateReasonView, WorkStateView } from '@askee/client'
 import { DAY } from '@askee/core/units'
+import { explainMeasurement } from '@askee/dashboard/english'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -9,8 +10,7 @@ import { formatLocalTime } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
-import { ADMISSION_REASONS } from './join-admission.ts'
-import { TASK_REASONS } from './task-problems.ts'
+import { formatReason } from './reasons.ts'
 
 export function createWhyCommand(): Command {
   return createClientCommand('why')
@@ -30,75 +30,8 @@ const STATES: Readonly<Record<WorkStateView['state'], string>> = {
   unused: 'Nobody may use this computer.',
 }
 
-const REASONS: Readonly<Record<string, string>> = {
-  'consent/none': 'You have agreed to no work.',
-  'consent/expired': 'Your consent has expired.',
-  'consent/suspended': 'Your consents are suspended.',
-  'stop/paranoid': 'It is in paranoid mode.',
-  'stop/restart': 'It restarts as soon as the running tasks have ended.',
-  'person/paused': 'You paused it.',
-  'person/finishing': 'You asked it to take nothing new.',
-  'person/finished': 'You asked it to take nothing new.',
-  'safety/felt-late': 'Other programs are being delayed, so it takes less of the processor.',
-  'safety/felt-memory': 'Other programs wait for memory, so it takes less of the processor.',
-  'person/run-anyway': 'You said: run anyway.',
-  'safety/hot': 'The processor is too hot.',
-  'rules/looking': 'It is checking whether somebody is using this computer.',
-  'rules/hours': 'It is outside its working hours.',
-  'rules/user-active': 'You are using it.',
-  'rules/touched': 'You have just used it.',
-  'rules/input-unknown': 'It cannot tell whether you are using it.',
-  'rules/only-while-here': 'Your rules allow work only while you are here.',
-  'rules/program': 'A program is running that blocks work under your rules.',
-  'rules/battery-low': 'The battery is low.',
-  'rules/traffic-cap': 'This month’s traffic has reached your cap.',
-  'rules/metered': 'The network is metered.',
-  'rules/processor-busy': 'Other programs use the processor.',
-  'rules/network-busy': 'Other programs use the network.',
-  'rules/memory-full': 'Other programs need the memory.',
-  'rules/away': 'You are away.',
-  'rules/beside-you': 'Your rules allow a little work beside you.',
-  'safety/log-held': 'The data on its disk is older than other nodes remember.',
-  'safety/data-damaged': 'A file with your limits is damaged.',
-  'work/running': 'Somebody you help has work for it.',
-  'work/transferring': 'Data of a task is on its way.',
-  'work/asking': 'It is asking those you help for work. See what comes of it with: askee why',
-  'work/none': 'Nobody you help has work for it now.',
-  'work/uncovered':
-    'Somebody you help has work, but it needs more than you allow, or is for another purpose.',
-  'work/reputation': 'Your consent requires more reputation than the requester has on this computer.',
-  'work/requester-isolated':
-    'Somebody you help was proven to have signed false statements, and gets no work.',
-  'work/requester-away': 'Nobody you help can be reached now.',
-  'work/limited-relay': 'No direct connection to a project was possible, and its relay carries no tasks.',
-  ...ADMISSION_REASONS,
-  ...TASK_REASONS,
-}
-
-/** The remedy that is suggested for each reason code. */
-const REMEDIES: Readonly<Record<string, string>> = {
-  'consent/none': 'Open an invitation with: askee join LINK',
-  'consent/expired':
-    'To go on helping: askee consent renew ID. With no renewal left, open a new invitation. If the date is wrong, correct the clock instead. See the ids with: askee consent list',
-  'work/reputation': 'To drop that minimum, open the invitation again: askee join LINK',
-  'work/requester-away':
-    'It keeps trying. If a project has moved, open a new invitation from it: askee join LINK',
-  'work/limited-relay':
-    'Ask the project for an invitation through an Askee relay. See the cause with: askee status',
-  'work/requester-isolated': 'See who with: askee trust',
-  'consent/suspended': 'Resume one with: askee consent resume ID. See them with: askee consent list',
-  'stop/paranoid': 'End that with: askee keys paranoid leave',
-  'person/paused': 'Continue with: askee resume',
-  'person/finishing': 'Continue with: askee resume',
-  'person/finished': 'Continue with: askee resume',
-  'person/run-anyway': 'End that with: askee resume',
-  'rules/traffic-cap': 'See the cap with: askee rules show',
-  'rules/hours': 'See the hours with: askee rules show',
-  'rules/user-active': 'Run anyway with: askee resume --for 30m',
-  'rules/input-unknown': 'Allow work anyway with the rule: here: quiet',
-  'safety/log-held': 'Look at: askee audit verify',
-  'work/uncovered': 'To allow more, open the invitation again: askee join LINK',
-}
+/** Stands for `work/none` just after a resume, when the projects have not answered yet. */
+const ASKING = 'work/asking'
 
 /** Explains in sentences whether this machine is working, since and until when, why, and which tasks are running. */
 export function formatWorkState({
@@ -156,34 +89,14 @@ function taskLines(
   ]
 }
 
-/** For each reason code, the unit in which the reason's measured value and threshold are printed. */
-const UNITS: Readonly<Record<string, string>> = {
-  'safety/hot': ' °C',
-  'safety/felt-late': ' ms',
-  'safety/felt-memory': ' % of the time',
-  'rules/user-active': ' min',
-  'rules/battery-low': ' %',
-  'rules/processor-busy': ' %',
-  'rules/network-busy': ' Mbit/s',
-  'rules/memory-full': ' %',
-  'rules/traffic-cap': ' GB',
-}
-
-function formatMeasurement({ code, measured, threshold }: StateReasonView): string {
-  if (measured === null) return ''
-  if (code === 'rules/user-active') return ` Last touched ${measured} min ago; it waits for ${threshold} min.`
-  if (code === 'work/reputation') return ` It has ${measured} of 1; you require ${threshold}.`
-  const unit = UNITS[code] ?? ''
-  return ` Measured ${measured}${unit}${threshold === null ? '' : `, the limit is ${threshold}${unit}`}.`
-}
-
 function reasonLine(reason: StateReasonView): string {
-  const { code, until, project } = reason
-  const name = project ? `"${escapeTerminalText(project)}": ` : ''
+  const { code, until, project, error } = reason
+  if (code === ASKING) return 'It is asking your projects for work. See what comes of it with: askee why'
+  const name = project ? `"${project}": ` : ''
+  const cause = code === 'task/unknown' ? (error?.code ?? '') : ''
   const lead = code.startsWith('admission/') ? 'The exclusion ends at' : 'Until'
-  const end = until === null || code === 'person/paused' ? '' : ` ${lead} ${formatLocalTime(until)}.`
-  const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
-  return `${name}${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
+  const end = until === null || code === 'person/paused' ? '' : `${lead} ${formatLocalTime(until)}.`
+  return escapeTerminalText(name + formatReason(code, cause, explainMeasurement(reason), end))
 }
 
 function errorLines({ code, since, error }: StateReasonView): string[] {
@@ -229,9 +142,7 @@ export function createResumeCommand(): Command {
       if (forMs !== undefined && forMs > DAY) throw usageError('--for: a day at most, such as 30m or 2h')
       const state = await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs }))
       // The requesters have not answered yet, so it is unknown whether they have work.
-      const reasons = state.reasons.map((one) =>
-        one.code === 'work/none' ? { ...one, code: 'work/asking' } : one,
-      )
+      const reasons = state.reasons.map((one) => (one.code === 'work/none' ? { ...one, code: ASKING } : one))
       printWorkState(options.json === true ? state : { ...state, reasons }, options)
     })
 }

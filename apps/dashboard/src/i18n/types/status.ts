@@ -29,7 +29,8 @@ export type StatusMessages = MessagesOf<typeof english, {
     afterLeaving: (value: number) => string
     since: (at: number) => string
     until: (at: number) => string
-    measured: Record<string, ((values: { needed: string | number; now: string | boolean }) => string) | ((values: { needed: string | number; now: string | number }) => string)>
+    measured: Record<string, ((values: { needed: string | number; now: string | number }) => string)>
+    unknown: (code: string | number) => string
     compared: (values: { needed: string | number; now: string | number }) => string
     ofWork: (time: string | number) => string
     program: (now: string | number) => string
