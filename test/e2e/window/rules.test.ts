@@ -67,6 +67,8 @@ describe.skipIf(!isChromiumInstalled)(
       await page.keyboard.press('Shift+ArrowRight')
       await page.keyboard.press('Shift+ArrowRight')
       await page.click('label:has-text("Quiet")')
+      expect(await page.locator('main select:visible').count()).toBe(1)
+      await page.click('summary:text-is("More rules")')
       await page.selectOption('#rule-battery', '50 %')
       await page.selectOption('#rule-metered', 'it works')
       await page.selectOption('#rule-traffic', '20 GB')
@@ -95,6 +97,9 @@ describe.skipIf(!isChromiumInstalled)(
       ])
       expect(rules).toMatchObject({ away: 25, battery: 50, metered: 'work', programs: ['steam', 'node'] })
       expect(rules).toMatchObject({ traffic: 20, stayAwake: true })
+      // A rule that differs from its default leaves the fold.
+      await page.waitForSelector('#more-rules #rule-battery', { state: 'detached' })
+      expect(await page.isVisible('#rule-battery')).toBe(true)
       expect(complaints).toEqual([])
     })
 
@@ -116,6 +121,7 @@ describe.skipIf(!isChromiumInstalled)(
       await page.click('text=Änderungen verwerfen')
       await page.waitForSelector('.answer', { state: 'detached' })
       // What the agent refuses can be discarded too.
+      await page.click('#more-rules summary')
       await page.click('#rule-programs')
       await page.keyboard.type(`obs, ${'x'.repeat(101)}`)
       await page.waitForSelector('text=/rules.programs.1: .*100/')

@@ -1,12 +1,15 @@
-import type { RulesView } from '@askee/client'
+import type { NodeStatusView, RulesView } from '@askee/client'
 import {
   CPU_PERCENT_BY_PROFILE,
   type CpuUsageProfile,
+  DEFAULT_RULES,
   profileForPercent,
   type Rules,
+  rulesSchema,
   totalMinutes,
+  UNATTENDED_RULES,
 } from '@askee/governor/rules'
-import type { JSX } from 'preact'
+import { type ComponentChildren, Fragment, type JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
@@ -38,6 +41,22 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
 /** Monthly traffic caps in GB. */
 const TRAFFIC_CAPS = [1, 5, 10, 20, 50, 100, 500, null]
 
+/** The rules that have a row. A quiet time, such as `processorFor`, belongs to its threshold. */
+type ListedRule = Exclude<keyof Rules, 'hours' | 'away' | `${string}For`>
+
+/** All but the three rules that are always shown. They are folded away while they have their defaults. */
+const OTHER_RULES = Object.keys(rulesSchema.shape).filter(
+  (name) => !/^(hours|away|awayAfter|.*For)$/.test(name),
+) as ListedRule[]
+
+function isCustomized(name: ListedRule, { rules, origin }: RulesView): boolean {
+  const read = (from: Readonly<Record<string, unknown>>): string =>
+    String([from[name] || '', from[`${name}For`]])
+  // Until the user sets rules, an unattended computer has defaults of its own.
+  const defaults = origin === 'default' ? [DEFAULT_RULES, UNATTENDED_RULES] : [DEFAULT_RULES]
+  return defaults.every((one) => read(one) !== read(rules))
+}
+
 /** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.rules())
@@ -51,8 +70,10 @@ let unsaved: Rules | undefined
 function RulesForm(props: { saved: RulesView; reload: () => void; first: string }): JSX.Element {
   const { saved, reload, first } = props
   const [draft, setDraft] = useState(unsaved)
+  const [hadDraft] = useState(unsaved !== undefined)
   const [isSaved, setSaved] = useState(false)
   const act = useActionRunner()
+  const status = useStatus().value
   const rules = draft ?? saved.rules
   const isChanged = serialize(rules) !== serialize(saved.rules)
   const tried = usePreview(isChanged ? rules : undefined)
@@ -75,8 +96,10 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
     setSaved(false)
     setDraft({ ...rules, ...next })
   }
-  const labelOf = (rule: string, label: string): string =>
-    unmeasured.includes(rule) ? text.unmeasured(label) : label
+  const form = { rules, change, unmeasured, status }
+  // The saved rules decide, so that no control moves while it is edited.
+  const customized = OTHER_RULES.filter((name) => isCustomized(name, saved))
+  const folded = OTHER_RULES.filter((name) => !customized.includes(name))
   const save = async (): Promise<void> => {
     // Reload even after an error: the rules may apply although they could not be stored.
     await getControlClient().setRules({ rules }).finally(reload)
@@ -104,34 +127,19 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
       </section>
       <ProfilePicker away={rules.away} change={change} />
       <Section title={text.waits}>
-        <ul class="rows">
-          {(Object.keys(CHOICES) as Limit[]).map((limit) => (
-            <LimitRow
-              key={limit}
-              limit={limit}
-              label={labelOf(limit, text.limits[limit])}
-              rules={rules}
-              change={change}
-            />
-          ))}
-          <Choice
-            id="rule-metered"
-            label={labelOf('metered', text.metered)}
-            value={rules.metered}
-            options={optionsOf(text.meteredChoices)}
-            onChange={(metered) => change({ metered })}
-          />
-        </ul>
-        <Programs programs={rules.programs} change={change} />
+        <RuleRows names={['awayAfter', ...customized]} {...form} />
       </Section>
-      <SleepAndTraffic rules={rules} change={change} />
-      <PerConsent />
+      <details class="part" id="more-rules" open={hadDraft || folded.some((name) => name === first)}>
+        <summary>{text.more}</summary>
+        <RuleRows names={folded} {...form} />
+        <PerConsent />
+      </details>
       {(isChanged || isSaved || contradictions.length > 0 || act.error !== undefined) && (
         <div class="impartial answer">
           {contradictions.map((code) => (
             <div key={code} class="clash" role="status">
               <Icon name="problem" size={22} />
-              <p>{text.contradictions[code] ?? code}</p>
+              <p>{text.contradictions[code] ?? messages.why.unknown(code)}</p>
             </div>
           ))}
           <ErrorAlert error={act.error ?? tried.error} />
@@ -212,29 +220,92 @@ function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.
   )
 }
 
-function SleepAndTraffic({ rules, change }: { rules: Rules; change: Change }): JSX.Element {
+interface FormProps {
+  rules: Rules
+  change: Change
+  unmeasured: readonly string[]
+  status: NodeStatusView | undefined
+}
+
+/** The controls for the named rules. */
+function RuleRows(props: FormProps & { names: readonly ListedRule[] }): JSX.Element {
+  const { names, rules, change, unmeasured } = props
   const text = messages.rules
-  const { traffic, stayAwake } = useStatus().value ?? {}
+  const labelOf = (rule: string, label: string): string =>
+    unmeasured.includes(rule) ? text.unmeasured(label) : label
+  const limits = (...limits: Limit[]): JSX.Element[] =>
+    limits.map((limit) => (
+      <LimitRow
+        key={limit}
+        limit={limit}
+        label={labelOf(limit, text.limits[limit])}
+        rules={rules}
+        change={change}
+      />
+    ))
+  const rows: Record<ListedRule, ComponentChildren> = {
+    awayAfter: limits('awayAfter'),
+    here: limits('here'),
+    processor: limits('processor', 'processorFor'),
+    network: limits('network', 'networkFor'),
+    memory: limits('memory'),
+    battery: limits('battery'),
+    temperature: limits('temperature'),
+    metered: (
+      <Choice
+        id="rule-metered"
+        label={labelOf('metered', text.metered)}
+        value={rules.metered}
+        options={optionsOf(text.meteredChoices)}
+        onChange={(metered) => change({ metered })}
+      />
+    ),
+    // Its text field follows the list.
+    programs: null,
+    stayAwake: <StayAwakeRows {...props} />,
+    traffic: <TrafficRows {...props} />,
+  }
+  return (
+    <>
+      <ul class="rows">
+        {names.map((name) => (
+          <Fragment key={name}>{rows[name]}</Fragment>
+        ))}
+      </ul>
+      {names.includes('programs') && <Programs programs={rules.programs} change={change} />}
+    </>
+  )
+}
+
+function StayAwakeRows({ rules, change, status }: FormProps): JSX.Element {
+  const isUnavailable = status?.stayAwake === 'unavailable'
+  return (
+    <>
+      <StayAwakeRow
+        checked={rules.stayAwake === true}
+        onChange={(isOn) => change({ stayAwake: isOn || undefined })}
+      />
+      {isUnavailable && <li class="error">{messages.rules.cannotStayAwake}</li>}
+    </>
+  )
+}
+
+function TrafficRows({ rules, change, status }: FormProps): JSX.Element {
+  const text = messages.rules
+  const traffic = status?.traffic
   const cap = rules.traffic ?? null
   const caps = TRAFFIC_CAPS.includes(cap) ? TRAFFIC_CAPS : [cap, ...TRAFFIC_CAPS]
   return (
-    <Section title={text.sleepAndTraffic}>
-      <ul class="rows">
-        <StayAwakeRow
-          checked={rules.stayAwake === true}
-          onChange={(isOn) => change({ stayAwake: isOn || undefined })}
-        />
-        {stayAwake === 'unavailable' && <li class="error">{text.cannotStayAwake}</li>}
-        <Choice
-          id="rule-traffic"
-          label={text.traffic}
-          value={cap}
-          options={caps.map((one) => [one, one === null ? text.off : bytes(one * 1e9)] as const)}
-          onChange={(next) => change({ traffic: next ?? undefined })}
-        />
-        {traffic !== undefined && <ListRow name={text.trafficSoFar} value={bytes(traffic.monthBytes)} />}
-      </ul>
-    </Section>
+    <>
+      <Choice
+        id="rule-traffic"
+        label={text.traffic}
+        value={cap}
+        options={caps.map((one) => [one, one === null ? text.off : bytes(one * 1e9)] as const)}
+        onChange={(next) => change({ traffic: next ?? undefined })}
+      />
+      {traffic !== undefined && <ListRow name={text.trafficSoFar} value={bytes(traffic.monthBytes)} />}
+    </>
   )
 }
 
