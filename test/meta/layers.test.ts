@@ -103,7 +103,7 @@ describe('the architecture layers', () => {
 
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light =
-      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|dashboard\/english|data-directory\/layout|governor\/rules|jobs|manual\/files|projects\/(content|page-address)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
+      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|dashboard\/english|data-directory\/layout|governor\/rules|jobs|manual\/files|projects\/(content|page-address|rating)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
     const found = new Set([
       'apps/cli/src/main.ts',
       'apps/cli/src/program.ts',

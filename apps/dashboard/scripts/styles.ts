@@ -23,7 +23,8 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   history: ['campaign/{story,timeline}.tsx'],
   volunteers: ['volunteers/*', 'screens/volunteers.tsx'],
   mesh: ['simulation/*', 'screens/{network,simulation}.tsx', 'components/mesh-picture.tsx'],
-  diagrams: ['simulation/*'],
+  diagrams: ['simulation/*', 'facts/fact.tsx'],
+  facts: ['facts/*'],
   project: [
     '{invitation,project,status}/*',
     'screens/{project,status}.tsx',

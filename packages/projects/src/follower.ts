@@ -14,6 +14,7 @@ import {
 import { HOUR, MINUTE, SECOND } from '@askee/core/units'
 import type { Profile } from './content.ts'
 import type { Contributions } from './contributions.ts'
+import type { Vote } from './rating.ts'
 import type { ProjectReader } from './reader.ts'
 
 /** How often the state is saved, and the initial delay between polls while a job's end is awaited. The delay doubles. */
@@ -21,6 +22,12 @@ const TICK = MINUTE
 const MAX_POLL_DELAY = HOUR
 /** How long a user waits for a project. */
 const INTERACTIVE_TIMEOUT = 8 * SECOND
+/** For a live display, the pause between polls is this share of the time since the last task or verdict, within these limits. */
+const LIVE_PAUSE = { share: 0.25, min: 3 * SECOND, max: 30 * SECOND }
+/** The pause for a project that names no interval, because its version lists all tasks for a request every second. */
+const LEGACY_INTERVAL = 15 * SECOND
+/** How long a live display follows a job after this computer's last task or verdict. */
+const LIVE_PERIOD = 10 * MINUTE
 
 export interface ProjectFollowerComponents {
   readonly mesh: Pick<Mesh, 'isConnected' | 'dial'>
@@ -44,6 +51,9 @@ export class ProjectFollower implements Startable {
   readonly #components: ProjectFollowerComponents
   readonly #polls = new Map<NodeId, { last: Milliseconds; delay: Milliseconds }>()
   readonly #pending = new Map<NodeId, Promise<void>>()
+  /** When this computer last began a job, finished a task or received a verdict. */
+  readonly #activeAt = new Map<NodeId, Milliseconds>()
+  readonly #intervals = new Map<NodeId, Milliseconds>()
   #abort = new AbortController()
   #stopTicking = (): void => {}
 
@@ -71,6 +81,42 @@ export class ProjectFollower implements Startable {
     this.#components.contributions.addTask(requester, campaign, purpose)
     const poll = this.#polls.get(requester)
     if (poll !== undefined) poll.delay = TICK / 2
+    this.#activeAt.set(requester, this.#components.clock.monotonic())
+  }
+
+  addVerdict({ requester, ...vote }: Omit<Vote, 'others'> & { requester: NodeId }): void {
+    this.#components.contributions.addVerdict(requester, vote)
+    this.#activeAt.set(requester, this.#components.clock.monotonic())
+  }
+
+  /**
+   * Polls, for a live display, the projects whose jobs may have advanced. It does not wait for their responses.
+   * @param unsettled this computer's tasks that are running or await a verdict
+   * @returns for each such project, the time after which the display should call again
+   */
+  watch(
+    unsettled: readonly { requester: NodeId; campaign: string; purpose: string }[],
+  ): Map<NodeId, Milliseconds> {
+    const { clock, contributions } = this.#components
+    const now = clock.monotonic()
+    for (const { requester, campaign, purpose } of unsettled)
+      if (contributions.addJob(requester, campaign, purpose)) this.#activeAt.set(requester, now)
+    const busy = new Set(unsettled.map(({ requester }) => requester))
+    const staleIn = new Map<NodeId, Milliseconds>()
+    for (const consent of this.#liveConsents()) {
+      const { requester } = consent.manifest
+      const { last = Number.NEGATIVE_INFINITY, delay = TICK } = this.#polls.get(requester) ?? {}
+      const activeAt = this.#activeAt.get(requester) ?? Number.NEGATIVE_INFINITY
+      const isOpen = activeAt >= last || contributions.openCampaigns(requester).length > 0
+      const pause = Math.min(LIVE_PAUSE.max, LIVE_PAUSE.share * (now - activeAt))
+      if (busy.has(requester) || (isOpen && now - activeAt < LIVE_PERIOD)) {
+        staleIn.set(requester, Math.max(SECOND, pause))
+        if (now - last >= Math.max(LIVE_PAUSE.min, pause, this.#intervals.get(requester) ?? 0))
+          void this.#poll(consent, delay)
+      }
+      if (this.#pending.has(requester)) staleIn.set(requester, SECOND)
+    }
+    return staleIn
   }
 
   /** Asks all projects with a live consent now. */
@@ -123,16 +169,21 @@ export class ProjectFollower implements Startable {
     }
   }
 
-  #poll({ manifest: { requester, id } }: ConsentEntry): Promise<void> {
+  /** @param nextDelay the delay until the next poll in the background. Default: twice the last one */
+  #poll({ manifest: { requester, id } }: ConsentEntry, nextDelay?: Milliseconds): Promise<void> {
     const { clock, logger, reader, contributions } = this.#components
     const pending = this.#pending.get(requester)
     if (pending !== undefined) return pending
-    const delay = Math.min(MAX_POLL_DELAY, 2 * (this.#polls.get(requester)?.delay ?? TICK / 2))
+    const delay = nextDelay ?? Math.min(MAX_POLL_DELAY, 2 * (this.#polls.get(requester)?.delay ?? TICK / 2))
     this.#polls.set(requester, { last: clock.monotonic(), delay })
     const campaigns = contributions.openCampaigns(requester)
     const polling = reader
       .fetch(requester, { invitation: id, campaigns }, this.#abort.signal)
-      .then((jobs) => contributions.recordProgress(requester, campaigns, jobs))
+      .then(({ jobs, volunteer }) => {
+        contributions.recordProgress(requester, campaigns, jobs)
+        contributions.recordReport(requester, volunteer)
+        this.#intervals.set(requester, volunteer?.interval ?? LEGACY_INTERVAL)
+      })
       .catch((error: unknown) =>
         logger.debug({ requester, error: errorText(error) }, 'no news from a project'),
       )

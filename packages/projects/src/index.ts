@@ -4,5 +4,8 @@
  */
 export { Contributions, contributionsSchema } from './contributions.ts'
 export { ProjectFollower } from './follower.ts'
+export { listOwnTasks, type OwnTask } from './own-tasks.ts'
+export type { VolunteerReport } from './protocol.ts'
 export { ProjectPublisher, publisherStateSchema } from './publisher.ts'
+export { RatingReporter } from './rating-reporter.ts'
 export { ProjectReader, readerCacheSchema } from './reader.ts'

@@ -13,6 +13,7 @@ import {
   type Profile,
   profileSchema,
 } from './content.ts'
+import { ratingSchema, voteSchema } from './rating.ts'
 
 export const UPDATE_PROTOCOL: ProtocolName = '/askee/project/update/1'
 /** Takes the 32 bytes of a picture's ID, and returns the picture. */
@@ -40,13 +41,31 @@ export const updateRequestSchema = z.object({
 })
 export type UpdateRequest = z.output<typeof updateRequestSchema>
 
+/** What a project reports to the requesting volunteer about itself. */
+const volunteerReportSchema = z.object({
+  /** Null while the project withholds it. The last reported rating then stays valid. */
+  rating: ratingSchema.nullable(),
+  lastVote: voteSchema.nullable(),
+  /** The shortest time between two requests for a live display, in milliseconds. */
+  interval: z.int().min(0).max(600_000),
+})
+export type VolunteerReport = z.output<typeof volunteerReportSchema>
+
+const jobReportSchema = jobProgressSchema.extend({
+  id: idSchema,
+  /** The position of the campaign's first task in the job. Projects up to 0.5.0 omit it. */
+  offset: z.int().min(0).optional(),
+})
+
 export const updateResponseSchema = z.object({
   revision: z.string().max(64),
   documents: z.object({ profile: z.string().nullable(), news: z.string().nullable() }).nullable(),
   /** The job of each requested campaign, or null for one that was deleted. Empty unless the volunteer is admitted. */
-  jobs: z.array(jobProgressSchema.extend({ id: idSchema }).nullable()).max(MAX_JOBS),
+  jobs: z.array(jobReportSchema.nullable()).max(MAX_JOBS),
   /** A code that the volunteer may share. Only a project that is open to the public has one. */
   code: invitationCodeSchema.optional().catch(undefined),
+  /** Null unless the volunteer is admitted. Projects up to 0.5.0 omit it. */
+  volunteer: volunteerReportSchema.nullish().catch(undefined),
 })
 export type UpdateResponse = z.output<typeof updateResponseSchema>
 

@@ -23,6 +23,7 @@ import {
   type UpdateRequest,
   type UpdateResponse,
   updateRequestSchema,
+  type VolunteerReport,
 } from './protocol.ts'
 import { reencode, type Stored, storedPicturesSchema } from './storage.ts'
 
@@ -46,6 +47,8 @@ export interface ProjectPublisherComponents {
   readonly findPublicCode?: (invitation: string | null) => string | undefined
   /** The job of a campaign, or null if there is no such campaign. */
   readonly findJob: (campaign: string) => UpdateResponse['jobs'][number]
+  /** What an admitted volunteer may learn about itself. */
+  readonly reportOn?: (volunteer: NodeId) => VolunteerReport
 }
 
 /** An omitted field stays as it is, and null removes it. */
@@ -149,7 +152,7 @@ export class ProjectPublisher implements Startable {
   }
 
   #respond(from: NodeId, request: UpdateRequest): UpdateResponse {
-    const { isAdmitted, isOpenInvitation, findJob, findPublicCode } = this.#components
+    const { isAdmitted, isOpenInvitation, findJob, findPublicCode, reportOn } = this.#components
     const admitted = isAdmitted(from)
     if (!admitted && (request.invitation === null || !isOpenInvitation(request.invitation)))
       throw new AskeeError('project/private', 'only volunteers of this project may read about it')
@@ -161,6 +164,7 @@ export class ProjectPublisher implements Startable {
       revision,
       documents: revision === request.revision ? null : documents,
       jobs: admitted ? request.campaigns.map(findJob) : [],
+      ...(reportOn && { volunteer: admitted ? reportOn(from) : null }),
     }
   }
 }

@@ -82,22 +82,26 @@ export class ProjectReader {
   }
 
   /**
-   * Updates the cache, and returns the progress of the requested campaigns. Pictures are downloaded now and not when they are
-   * shown, so that the project does not learn when its news is read.
+   * Updates the cache, and returns the progress of the requested campaigns and the report on this volunteer. Pictures are
+   * downloaded now and not when they are shown, so that the project does not learn when its news is read.
    * @throws AskeeError `mesh/*`, `codec/*`, `consent/*`
    */
   async fetch(
     project: NodeId,
     request: Omit<UpdateRequest, 'revision'>,
     signal: AbortSignal,
-  ): Promise<UpdateResponse['jobs']> {
+  ): Promise<Pick<UpdateResponse, 'jobs' | 'volunteer'>> {
     const { maxResponseBytes } = UPDATE_LIMITS
     const body = encode({ ...request, revision: this.#projects.get(project)?.revision ?? null })
     const bytes = await this.#components.mesh.request(project, UPDATE_PROTOCOL, body, {
       maxResponseBytes,
       signal,
     })
-    const { revision, documents, jobs, code } = decode(bytes, updateResponseSchema, maxResponseBytes)
+    const { revision, documents, jobs, code, volunteer } = decode(
+      bytes,
+      updateResponseSchema,
+      maxResponseBytes,
+    )
     const cached = this.#projects.get(project)
     const current = documents === null ? cached : { revision, ...verifyDocuments(project, documents) }
     if (current !== undefined && (current !== cached || current.code !== code)) {
@@ -110,7 +114,7 @@ export class ProjectReader {
       await this.#fetchPicture(project, id, signal).catch((error: unknown) =>
         this.#components.logger.debug({ project, error: errorText(error) }, 'a picture is not available'),
       )
-    return jobs
+    return { jobs, volunteer }
   }
 
   save(): void {

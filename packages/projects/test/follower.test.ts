@@ -1,11 +1,17 @@
 import type { ConsentEntry } from '@askee/consent'
 import { digestOf, encode, type Mesh, type NodeId, silentLogger, toHex } from '@askee/core'
 import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/testing'
-import { HOUR, MINUTE } from '@askee/core/units'
+import { HOUR, MINUTE, SECOND } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
 import { expect, it, onTestFinished } from 'vitest'
 import { PROJECT_LIMITS } from '../src/content.ts'
-import { Contributions, ProjectFollower, ProjectPublisher, ProjectReader } from '../src/index.ts'
+import {
+  Contributions,
+  listOwnTasks,
+  ProjectFollower,
+  ProjectPublisher,
+  ProjectReader,
+} from '../src/index.ts'
 import {
   PICTURE_LIMITS,
   PICTURE_PROTOCOL,
@@ -13,6 +19,7 @@ import {
   UPDATE_LIMITS,
   UPDATE_PROTOCOL,
   type UpdateResponse,
+  type VolunteerReport,
 } from '../src/protocol.ts'
 import type { Stored } from '../src/storage.ts'
 import { createNoisyPng, inspectJpeg } from './pictures.ts'
@@ -39,6 +46,8 @@ async function setUp() {
   await Promise.all([server.start(), client.start()])
   const world = { isAdmitted: true, isConnected: true, isBusy: false, requests: 0, live: true, code: '' }
   const jobs = new Map<string, UpdateResponse['jobs'][number]>()
+  const report: VolunteerReport = { rating: null, lastVote: null, interval: 0 }
+  const reported: NodeId[] = []
   const publisher = new ProjectPublisher({
     ...ports,
     identity,
@@ -48,6 +57,10 @@ async function setUp() {
     isOpenInvitation: (id) => id === 'open',
     findPublicCode: () => world.code,
     findJob: (campaign) => jobs.get(campaign) ?? null,
+    reportOn: (node) => {
+      reported.push(node)
+      return report
+    },
   })
   await publisher.start()
   const consent = (id = 'open') =>
@@ -77,6 +90,8 @@ async function setUp() {
     time,
     world,
     jobs,
+    report,
+    reported,
     identity,
     project,
     server,
@@ -235,4 +250,75 @@ it('DSK-5 an admitted volunteer gets the public code while it is offered, and ig
     expect(await receive(code)).toBeUndefined()
   world.isAdmitted = false
   expect(await receive('ASKEE://JOIN/1/ABC234')).toBeUndefined()
+})
+
+it('DSK-10 a volunteer keeps its rating, its last vote and the positions of its tasks across a restart', async () => {
+  const { jobs, report, project, follower, addTask, startVolunteer } = await setUp()
+  jobs.set('b', { id: 'a', state: 'running', tasks: 20, done: 12, offset: 10 })
+  addTask('b')
+  const vote = { campaign: 'b', task: 2, verdict: 'accepted' } as const
+  follower.addVerdict({ requester: project, ...vote, task: 1, verdict: 'rejected' })
+  follower.addVerdict({ requester: project, ...vote })
+  Object.assign(report, { rating: { zone: 'trusted', reputation: 0.8 }, lastVote: { ...vote, others: 2 } })
+  await follower.refresh()
+  // Neither a withheld rating nor a vote without a settlement replaces them.
+  Object.assign(report, { rating: null, lastVote: { ...vote, task: 7, others: 3 } })
+  await follower.refresh()
+  await follower.stop()
+  const stored = (await startVolunteer()).contributions.get(project)
+  expect(stored).toMatchObject({ rating: { reputation: 0.8 }, lastVote: { task: 2, others: 2 } })
+  const running = ['b', 'other'].map((campaign, task) => ({
+    campaign,
+    task: task + 5,
+    state: 'running' as const,
+  }))
+  expect(listOwnTasks(stored?.parts ?? [], stored!.jobs[0]!, running)).toEqual([
+    { index: 12, state: 'accepted' },
+    { index: 11, state: 'rejected' },
+    { index: 15, state: 'running' },
+  ])
+})
+
+it('DSK-10 CMP-16 only an admitted peer gets a report, and only on itself', async () => {
+  const { world, report, reported, project, follower, contributions, addTask } = await setUp()
+  report.rating = { zone: 'monitored', reputation: 0.05 }
+  addTask('a')
+  await follower.refresh()
+  expect(contributions.get(project)?.rating).toEqual(report.rating)
+  world.isAdmitted = false
+  await follower.refresh()
+  expect(reported).toEqual(['volunteer'])
+  expect(contributions.get(project)?.rating).toBeUndefined()
+})
+
+it('DSK-10 recognizes a project that reports no rating, and still knows its own verdicts', async () => {
+  const setup = await setUp()
+  const { identity, project, follower, contributions } = setup
+  await serveHostile(setup, () => signProfile(identity, { about: '', website: null, picture: null }), [])
+  follower.addVerdict({ requester: project, campaign: 'a', task: 0, verdict: 'accepted' })
+  await follower.refresh()
+  expect(contributions.get(project)).toMatchObject({ rating: 'unsupported', lastVote: { others: null } })
+})
+
+it('DSK-10 a live display polls at the pace that the project sets, and not at all while nothing happens', async () => {
+  const { time, world, jobs, report, project, follower, addTask } = await setUp()
+  const countRequests = async (act: () => void): Promise<number> => {
+    const before = world.requests
+    const stop = time.every(SECOND, act)
+    await time.advance(30 * SECOND)
+    stop()
+    return world.requests - before
+  }
+  const work = (): void => {
+    addTask('a')
+    follower.watch([{ requester: project, campaign: 'a', purpose: 'Map reefs' }])
+  }
+  expect(await countRequests(() => follower.watch([]))).toBe(0)
+  jobs.set('a', { id: 'a', state: 'running', tasks: 9, done: 1 })
+  report.interval = 10 * SECOND
+  expect(await countRequests(work)).toBeLessThanOrEqual(4)
+  expect(world.requests).toBeGreaterThanOrEqual(3)
+  jobs.set('a', { id: 'a', state: 'finished', tasks: 9, done: 9 })
+  await countRequests(() => follower.watch([]))
+  expect(follower.watch([]).size).toBe(0)
 })

@@ -19,6 +19,8 @@ export interface Worker extends Startable {
   status(): WorkerStatus
   /** Calls the listener once for each task that this node finishes. The returned function unsubscribes. */
   onCompleted(listener: (task: CompletedTask) => void): () => void
+  /** Calls the listener for each result that a requester accepts or rejects. */
+  onSettled(listener: (task: SettledTask) => void): () => void
   /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data or a program. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
@@ -77,6 +79,14 @@ export interface Worker extends Startable {
 }
 
 export type CompletedTask = Pick<WorkerStatus['leases'][number], 'requester' | 'campaign' | 'purpose'>
+
+export interface SettledTask {
+  readonly requester: NodeId
+  readonly campaign: CampaignId
+  /** The task's index in its campaign. */
+  readonly task: number
+  readonly verdict: 'accepted' | 'rejected'
+}
 
 export interface ConsentResourceUsage {
   /** The highest CPU use (in percent of one CPU) and memory use of any single task. */

@@ -10,6 +10,7 @@ import type {
   ConsentResourceUsage,
   ConsentStorageUsage,
   RunningTaskProgress,
+  SettledTask,
   Worker,
   WorkerStatus,
 } from './api.ts'
@@ -34,6 +35,7 @@ import { TraceService } from './execution/trace-service.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
 import { EndedLeaseTracker } from './leases/ended-leases.ts'
 import type { WorkerEffect } from './leases/events.ts'
+import { isCommitted } from './leases/lease.ts'
 import { acceptLeases } from './leases/lease-acceptor.ts'
 import { LeaseJournal } from './leases/lease-journal.ts'
 import { LeaseManager } from './leases/lease-manager.ts'
@@ -71,6 +73,7 @@ class VolunteerWorker implements Worker {
   readonly #finder: CampaignFinder
   readonly #partialFiles: PartialFileSweeper
   readonly #cleanup: (() => void)[] = []
+  readonly #verdicts = new ListenerSet<[SettledTask]>()
   #allowedWork: AllowedWorkLevel = 'all'
   /** The number of slots that requesters were last offered. */
   #offeredSlots: number
@@ -365,6 +368,10 @@ class VolunteerWorker implements Worker {
     return this.#context.completions.add(listener)
   }
 
+  onSettled(listener: (task: SettledTask) => void): () => void {
+    return this.#verdicts.add(listener)
+  }
+
   transferredBytes(): number {
     return this.#context.bandwidth.transferred
   }
@@ -424,6 +431,11 @@ class VolunteerWorker implements Worker {
 
   #settle(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {
     const now = this.#context.clock.now()
+    for (const { lease, outcome: verdict } of settlements) {
+      const [own] = this.#context.leases.of(from, [lease])
+      if (own?.campaign === campaign && isCommitted(own) && verdict !== 'cancelled')
+        this.#verdicts.emit({ requester: from, campaign, task: own.task, verdict })
+    }
     const effects = this.#context.leases.step({ type: 'settled', now, from, campaign, settlements })
     const credited = effects.find((effect) => effect.type === 'credited')
     if (credited === undefined) return

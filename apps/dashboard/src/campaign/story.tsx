@@ -2,12 +2,14 @@ import type { HistoryGapView, StoryEventView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ErrorAlert } from '../components/basics.tsx'
+import { TaskVotes } from '../facts/task-votes.tsx'
 import { historyMessages as text } from '../i18n/history.ts'
 import { bytes, delay, moment, shortId } from '../i18n/index.ts'
 import type { Task } from './work.ts'
 
 /** What happened to a task, oldest event first. */
-export function TaskStory({ task: { campaign, index, state } }: { task: Task }): JSX.Element {
+export function TaskStory({ task }: { task: Task }): JSX.Element {
+  const { campaign, index, state, corrected, withdrawn } = task
   const { value, error } = usePolledQuery(
     (agent) => agent.taskStory(campaign, index),
     `${campaign} ${index} ${state}`,
@@ -15,6 +17,7 @@ export function TaskStory({ task: { campaign, index, state } }: { task: Task }):
   )
   return (
     <div class="task-story small">
+      {value && <TaskVotes story={value} index={index} isReplaced={Boolean(corrected ?? withdrawn)} />}
       <h3>{text.story}</h3>
       <GapNote gap={value?.gap ?? null} />
       {value?.events.length === 0 && <p>{text.empty}</p>}

@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
+import { useProjects } from '../facts/queries.ts'
 import { messages, requesterName } from '../i18n/index.ts'
 import { describeTime, saveContributionCard } from './card.ts'
 import { NewsRow, ProjectText, usePicture } from './content.tsx'
@@ -20,7 +21,7 @@ export function ProjectHomes(props: {
   actions: ActionRunner
 }): JSX.Element {
   const { running, only, actions } = props
-  const { value = [], reload } = useAgentQuery((agent) => agent.projects())
+  const { value = [], reload } = useProjects()
   const shown = value.filter(({ live, node }) => live && (only ?? node) === node)
   // A new project may not answer before it has sent the first task.
   const key = shown.map(({ node, totals }) => `${node} ${totals.tasks > 0 || running.length > 0}`).join()

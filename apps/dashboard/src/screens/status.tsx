@@ -7,6 +7,7 @@ import { ActionButton, type ActionRunner, useActionRunner } from '../components/
 import { ErrorAlert, Headline, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
+import { MeshFacts } from '../facts/mesh-facts.tsx'
 import { messages } from '../i18n/index.ts'
 import { describeActivity, type StatusText } from '../i18n/status-text.ts'
 import { FormerProjects, ProjectHomes } from '../project/helped.tsx'
@@ -105,6 +106,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
           )}
         />
       )}
+      {isVolunteer && live.length > 0 && <MeshFacts />}
       {!hasRunningJob && lists}
       {isVolunteer && <RecoveryCodeSection isReminder />}
 

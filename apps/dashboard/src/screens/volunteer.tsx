@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
+import { VolunteerFacts } from '../facts/volunteer-facts.tsx'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
 import { ManageVolunteer, volunteerName } from '../volunteers/manage.tsx'
 
@@ -42,6 +43,7 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
           audits === undefined ? outlook : text.audits({ passed: audits.passed, required: audits.required })
         }
       />
+      <VolunteerFacts record={value} volunteer={volunteer} />
       {controls}
       <ListSection title={text.noted} note={text.note}>
         {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (

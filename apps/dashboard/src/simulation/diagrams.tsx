@@ -1,4 +1,4 @@
-/** Diagrams that explain a step's mechanism, beside the picture of the mesh. */
+/** Diagrams that explain a step's mechanism, beside the picture of the mesh. Some also show a real computer's facts. */
 import type { DesignStepView } from '@askee/client'
 import type { JSX } from 'preact'
 import { formatReputation } from '../components/mesh-picture.tsx'
@@ -29,6 +29,7 @@ const GLYPHS = {
   files: 'M4 9h15l4 6h21v25H4z',
   network: 'M24 5a19 19 0 1 0 0 38 19 19 0 0 0 0-38c-12 10-12 28 0 38 12-10 12-28 0-38M5 24h38',
   blocked: 'M24 1v20M15 25l18 18M33 25L15 43',
+  unblocked: 'M24 1v6M24 13v6M24 25v6M24 37v8M17 38l7 7 7-7',
 }
 type Tone = 'work' | 'warn' | 'data' | 'off'
 
@@ -36,7 +37,7 @@ export const DIAGRAMS: Partial<Record<string, (props: DiagramProps) => JSX.Eleme
   consent: Consent,
   gossip: Gossip,
   reputation: Reputation,
-  sandbox: Sandbox,
+  sandbox: () => <Sandbox files network />,
   idle: Idle,
   revocation: Revocation,
   fragments: Fragments,
@@ -76,36 +77,48 @@ function Gossip(): JSX.Element {
   )
 }
 
-function Reputation({ facts }: DiagramProps): JSX.Element {
-  const text = meshMessages.diagram
-  const gauge = (label: string, value: number) => (
+/** A reputation as a bar. Zero stands for a computer that gets no tasks. */
+export function Gauge({ label, value }: { label: string; value: number }): JSX.Element {
+  return (
     <p class="gauge">
-      {label} <b>{value === 0 ? text.noTasks : formatReputation(value)}</b>
+      {label} <b>{value === 0 ? meshMessages.diagram.noTasks : formatReputation(value)}</b>
       <span style={{ backgroundSize: `${100 * value}%` }} />
     </p>
   )
+}
+
+export function NewcomerGauge(): JSX.Element {
+  return <Gauge label={meshMessages.diagram.newcomer} value={NEWCOMER_REPUTATION} />
+}
+
+function Reputation({ facts }: DiagramProps): JSX.Element {
   return (
     <>
-      {facts &&
-        gauge(
-          meshMessages.name({ role: 'volunteer', label: `${facts.volunteer}` }),
-          Number(facts.reputation),
-        )}
-      {gauge(text.newcomer, NEWCOMER_REPUTATION)}
-      {gauge(text.liar, 0)}
+      {facts && (
+        <Gauge
+          label={meshMessages.name({ role: 'volunteer', label: `${facts.volunteer}` })}
+          value={Number(facts.reputation)}
+        />
+      )}
+      <NewcomerGauge />
+      <Gauge label={meshMessages.diagram.liar} value={0} />
     </>
   )
 }
 
-function Sandbox(): JSX.Element {
+/** @param props whether the operating system denies each of them to a task */
+export function Sandbox({ files, network }: { files: boolean; network: boolean }): JSX.Element {
   const text = meshMessages.diagram
+  const barrier = (isDenied: boolean) => (
+    <Glyph name={isDenied ? 'blocked' : 'unblocked'} tone={isDenied ? 'warn' : 'off'} />
+  )
   return (
     <>
-      <div class="enclosure">
+      <div class={files && network ? 'enclosure' : 'enclosure weak'}>
         <Glyph name="task" label={text.confined} tone="work" />
         <div class="abreast">
-          <Glyph name="blocked" tone="warn" />
-          <Glyph name="blocked" tone="warn" />
+          {barrier(files)}
+          {barrier(network)}
         </div>
       </div>
       <div class="abreast">
@@ -116,8 +129,10 @@ function Sandbox(): JSX.Element {
   )
 }
 
+type Phases = [label: string, tone?: Tone][]
+
 /** A row of a timeline. */
-function Lane({ name, phases }: { name: string; phases: [label: string, tone?: Tone][] }): JSX.Element {
+function Lane({ name, phases }: { name: string; phases: Phases }): JSX.Element {
   return (
     <div class="phases">
       <b>{name}</b>
@@ -132,21 +147,29 @@ function Lane({ name, phases }: { name: string; phases: [label: string, tone?: T
   )
 }
 
-function Idle(): JSX.Element {
+/** What the user does over time, and below it what a task does. */
+export function PresenceLanes({ user, task }: { user: Phases; task: Phases }): JSX.Element {
   const text = meshMessages.diagram
   return (
     <>
-      <Lane name={text.user} phases={[[text.typing], [text.away, 'off'], [text.typing]]} />
-      <Lane
-        name={text.task}
-        phases={[
-          [text.none, 'off'],
-          [meshMessages.ballot.assigned, 'work'],
-          [meshMessages.state('frozen'), 'off'],
-        ]}
-      />
+      <Lane name={text.user} phases={user} />
+      <Lane name={text.task} phases={task} />
       <p class="time-axis">{text.time}</p>
     </>
+  )
+}
+
+function Idle(): JSX.Element {
+  const text = meshMessages.diagram
+  return (
+    <PresenceLanes
+      user={[[text.typing], [text.away, 'off'], [text.typing]]}
+      task={[
+        [text.none, 'off'],
+        [meshMessages.ballot.assigned, 'work'],
+        [meshMessages.state('frozen'), 'off'],
+      ]}
+    />
   )
 }
 
@@ -167,35 +190,48 @@ function Revocation({ facts }: DiagramProps): JSX.Element {
   )
 }
 
+interface BackupComputer {
+  readonly label: string
+  readonly isLost?: boolean
+}
+
+/** A computer, the holders of its backup, and the computer that can restore it. */
+export function Backup(props: {
+  owner: BackupComputer
+  holders: readonly BackupComputer[]
+  replacement: { label: string; hasBackup: boolean }
+}): JSX.Element {
+  const { owner, holders, replacement } = props
+  return (
+    <div class="sequence">
+      <Glyph name={owner.isLost ? 'lost' : 'computer'} label={owner.label} />
+      <div class="abreast">
+        {holders.map(({ label, isLost }, at) => (
+          <Glyph key={at} label={label} name={isLost ? 'lost' : 'holder'} tone={isLost ? 'off' : 'data'} />
+        ))}
+      </div>
+      <Glyph
+        name={replacement.hasBackup ? 'holder' : 'computer'}
+        tone={replacement.hasBackup ? 'data' : 'off'}
+        label={replacement.label}
+      />
+    </div>
+  )
+}
+
 function Fragments({ frame: { nodes, fragment, caption } }: DiagramProps): JSX.Element {
   const owner = nodes.find(({ node }) => node === fragment?.owner)
   const label = owner?.label ?? ''
-  const isRestored = caption?.type === 'step' || (caption?.type === 'messages' && caption.kind === 'found')
+  const hasBackup = caption?.type === 'step' || (caption?.type === 'messages' && caption.kind === 'found')
   return (
-    <div class="sequence">
-      <Glyph
-        name={owner?.state === 'dead' ? 'lost' : 'computer'}
-        label={meshMessages.name({ role: 'volunteer', label })}
-      />
-      <div class="abreast">
-        {nodes
-          .filter(({ holdsFragment }) => holdsFragment)
-          .sort((a, b) => Number(a.label) - Number(b.label))
-          .map((one) => (
-            <Glyph
-              key={one.node}
-              label={one.label}
-              name={one.state === 'dead' ? 'lost' : 'holder'}
-              tone={one.state === 'dead' ? 'off' : 'data'}
-            />
-          ))}
-      </div>
-      <Glyph
-        name={isRestored ? 'holder' : 'computer'}
-        tone={isRestored ? 'data' : 'off'}
-        label={meshMessages.name({ role: 'replacement', label })}
-      />
-    </div>
+    <Backup
+      owner={{ label: meshMessages.name({ role: 'volunteer', label }), isLost: owner?.state === 'dead' }}
+      holders={nodes
+        .filter(({ holdsFragment }) => holdsFragment)
+        .sort((a, b) => Number(a.label) - Number(b.label))
+        .map((one) => ({ label: one.label, isLost: one.state === 'dead' }))}
+      replacement={{ label: meshMessages.name({ role: 'replacement', label }), hasBackup }}
+    />
   )
 }
 

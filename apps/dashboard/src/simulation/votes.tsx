@@ -4,6 +4,71 @@ import { count, messages } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import type { SimulatedTask, Vote } from './story.ts'
 
+type Verdict = 'same' | 'other'
+
+/** One computer's part in a task. `text` is its answer, or what it does. */
+export interface Ballot {
+  readonly label: string
+  readonly verdict?: Verdict | undefined
+  readonly text?: string | undefined
+}
+
+interface VoteRow {
+  /** The task's index, from 0. */
+  readonly index: number
+  readonly state?: string
+  readonly note?: string
+  readonly ballots: readonly Ballot[]
+}
+
+/** Tasks and their votes, in the simulation or in a real job. @param props.legend what each verdict means */
+export function VoteTable(props: {
+  caption?: string
+  rows: readonly VoteRow[]
+  legend: Record<Verdict, string>
+}): JSX.Element {
+  const { caption, rows, legend } = props
+  return (
+    <>
+      <table class="ballots">
+        {caption && <caption>{caption}</caption>}
+        <tbody>
+          {rows.map(({ index, state, note, ballots }, row) => (
+            <tr key={row} data-state={state}>
+              <th scope="row">
+                {meshMessages.ballot.task(index + 1)}
+                <span class="quiet">{note}</span>
+              </th>
+              <td>
+                <ul>
+                  {ballots.map(({ label, verdict, text }, at) => (
+                    <li key={at} class="ballot" data-verdict={verdict}>
+                      <b>{label}</b>
+                      {verdict && <Icon name={verdict} />}
+                      <span>{text}</span>
+                      {verdict && <span class="unseen">{legend[verdict]}</span>}
+                    </li>
+                  ))}
+                </ul>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <ul class="legend">
+        {(['same', 'other'] as const)
+          .filter((verdict) => rows.some(({ ballots }) => ballots.some((one) => one.verdict === verdict)))
+          .map((verdict) => (
+            <li key={verdict} class="ballot" data-verdict={verdict}>
+              <Icon name={verdict} />
+              {legend[verdict]}
+            </li>
+          ))}
+      </ul>
+    </>
+  )
+}
+
 interface VotesProps {
   readonly tasks: ReadonlyMap<string, SimulatedTask>
   /** The campaigns to show. */
@@ -12,7 +77,7 @@ interface VotesProps {
   readonly labelOf: (node: string) => string
 }
 
-/** Each task's votes. Tasks with a refuted vote come first. */
+/** The votes of each simulated task. Tasks with a refuted vote come first. */
 export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.Element {
   const text = meshMessages
   const all = [...tasks].filter(([, { campaign }]) => campaigns.has(campaign))
@@ -25,51 +90,22 @@ export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.E
     all.flatMap(([, { votes }]) => Object.keys(votes).filter((node) => votes[node]?.state === 'accused')),
   )
   return (
-    <>
-      <table class="ballots">
-        <caption>
-          {text.votes({
-            accepted: all.filter(([, { state }]) => state === 'accepted').length,
-            tasks: all.length,
-          })}
-        </caption>
-        <tbody>
-          {rows.map(([id, { state, votes, isRefereed }]) => (
-            <tr key={id} data-state={state}>
-              <th scope="row">
-                {text.ballot.task(Number(id.split('/')[1]) + 1)}
-                <span class="quiet">
-                  {isRefereed ? text.ballot.refereed : messages.simulation.states[state]}
-                </span>
-              </th>
-              <td>
-                <ul>
-                  {Object.entries(votes).map(([node, vote]) => (
-                    <Ballot
-                      key={node}
-                      label={labelOf(node)}
-                      vote={vote}
-                      isDecided={state === 'accepted'}
-                      accepted={findAgreedAnswer(votes, accused)}
-                      isLiar={accused.has(node)}
-                    />
-                  ))}
-                </ul>
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      <ul class="legend">
-        {rows.length > 0 &&
-          (['same', 'other'] as const).map((verdict) => (
-            <li key={verdict} class="ballot" data-verdict={verdict}>
-              <Icon name={verdict} />
-              {text.ballot[verdict]}
-            </li>
-          ))}
-      </ul>
-    </>
+    <VoteTable
+      caption={text.votes({
+        accepted: all.filter(([, { state }]) => state === 'accepted').length,
+        tasks: all.length,
+      })}
+      legend={text.ballot}
+      rows={rows.map(([id, { state, votes, isRefereed }]) => ({
+        index: Number(id.split('/')[1]),
+        state,
+        note: isRefereed ? text.ballot.refereed : messages.simulation.states[state],
+        ballots: Object.entries(votes).map(([node, vote]) => ({
+          label: labelOf(node),
+          ...judge(vote, state === 'accepted', findAgreedAnswer(votes, accused), accused.has(node)),
+        })),
+      }))}
+    />
   )
 }
 
@@ -81,26 +117,16 @@ function findAgreedAnswer(votes: SimulatedTask['votes'], accused: ReadonlySet<st
   return new Set(answers).size === 1 ? answers[0] : undefined
 }
 
-function Ballot(props: {
-  label: string
-  vote: Vote
-  isDecided: boolean
-  accepted: string | undefined
-  isLiar: boolean
-}): JSX.Element {
-  const text = meshMessages.ballot
-  const { label, vote, isDecided, accepted, isLiar } = props
-  const { state, answer } = vote
+function judge(
+  { state, answer }: Vote,
+  isDecided: boolean,
+  accepted: string | undefined,
+  isLiar: boolean,
+): Omit<Ballot, 'label'> {
+  const { assigned, committed } = meshMessages.ballot
   const hasAnswered = state !== 'assigned'
   const verdict =
     isLiar && hasAnswered ? 'other' : isDecided && answer && answer === accepted ? 'same' : undefined
-  const waiting = state === 'assigned' ? text.assigned : !isDecided && !isLiar && text.committed
-  return (
-    <li class="ballot" data-verdict={verdict}>
-      <b>{label}</b>
-      {verdict && <Icon name={verdict} />}
-      <span>{answer ? count(Number(answer)) : waiting}</span>
-      {verdict && <span class="unseen">{text[verdict]}</span>}
-    </li>
-  )
+  const waiting = !hasAnswered ? assigned : !isDecided && !isLiar ? committed : undefined
+  return { verdict, text: answer ? count(Number(answer)) : waiting }
 }

@@ -5,10 +5,9 @@ import {
   newsTextSchema,
   PROJECT_LIMITS,
   profileSchema,
-  ratingSchema,
-  voteSchema,
   websiteSchema,
 } from '@askee/projects/content'
+import { ratingSchema, voteSchema } from '@askee/projects/rating'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
@@ -74,8 +73,8 @@ const projectSchema = z.object({
   rating: z.union([ratingSchema, z.literal('unsupported')]).optional(),
   /** This computer's latest answer that has a verdict. `index` is the task's position in its job, and `at` the verdict's time. */
   lastVote: voteSchema.extend({ index: z.int(), at: z.number() }).optional(),
-  /** Set while its jobs or its rating are about to change, so that a display should keep calling `watchProjects`. */
-  isChanging: z.literal(true).optional(),
+  /** When a live display should call `watchProjects` again. Absent if no change is expected before the agent's next event. */
+  staleInMs: z.number().optional(),
 })
 export type ProjectView = z.output<typeof projectSchema>
 

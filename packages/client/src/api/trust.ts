@@ -1,3 +1,4 @@
+import { voteSchema } from '@askee/projects/rating'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { queryInteger } from './common.ts'
@@ -76,6 +77,8 @@ export const trustHistorySchema = trustedNodeSchema.extend({
   changes: z.array(changeSchema),
   /** The node's rank when tasks are assigned. Null if it has offered no work since this agent started. Older agents omit it. */
   asked: rankSchema.nullish(),
+  /** Its latest answer that has a verdict, as the volunteer sees it. Absent if there was none since this agent started. */
+  lastVote: voteSchema.optional(),
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>
 

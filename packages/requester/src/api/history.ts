@@ -80,10 +80,22 @@ export interface TimelineQuery {
   readonly matches?: (node: NodeId) => boolean
 }
 
+/** A volunteer's latest answer that has a verdict. */
+export interface LastVote {
+  readonly campaign: CampaignId
+  readonly task: number
+  readonly verdict: 'accepted' | 'rejected'
+  /** How many other computers gave the same answer, as far as the volunteer may learn it. Null if it may not. */
+  readonly others: number | null
+}
+
 /** The recent events of all campaigns. They are kept only in memory. */
 export interface RequesterHistory {
   story(campaign: SubmittedCampaign, task: number): TaskStory
   timeline(campaigns: readonly SubmittedCampaign[], query: TimelineQuery): Timeline
+  lastVote(node: NodeId): LastVote | undefined
+  /** The number of a volunteer's verdicts since the start, or null if none of them is in a running campaign. */
+  countVerdicts(node: NodeId): number | null
 }
 
 export interface SubmittedCampaign {

@@ -1,8 +1,16 @@
 import type { TransferKind, TransferSubject } from '@askee/compute-protocol/transfers'
-import { type Clock, getOrInsert, type LeaseId, type Milliseconds, type Timestamp } from '@askee/core'
+import {
+  type Clock,
+  getOrInsert,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import type {
   HistoryGap,
+  LastVote,
   RequesterHistory,
   SubmittedCampaign,
   TaskStory,
@@ -13,6 +21,7 @@ import type { Campaign } from '../campaigns/campaign.ts'
 import { heartbeatInterval } from '../coordinator/liveness.ts'
 import type { LeaseRecord, NodeRecord } from '../coordinator/state/state.ts'
 import { EventLog, type LogEntry, ONGOING } from './event-log.ts'
+import { LastVotes } from './last-votes.ts'
 import type { Observation } from './observations.ts'
 import { buildStory, isComputing } from './story.ts'
 import { buildTimeline } from './timeline.ts'
@@ -23,6 +32,8 @@ const MAX_EVENTS = 100_000
 const MAX_TRANSFER_GAP: Milliseconds = 20 * SECOND
 /** How late a heartbeat may report a start, beyond the interval that its node was given. */
 const REPORT_DELAY: Milliseconds = 2 * SECOND
+
+const VERDICTS: Partial<Record<string, LastVote['verdict']>> = { credited: 'accepted', rejected: 'rejected' }
 
 type Recorded = Pick<Campaign, 'signed' | 'state' | 'inputs'>
 
@@ -36,6 +47,7 @@ interface Slots {
 export class History implements RequesterHistory {
   readonly #clock: Pick<Clock, 'now'>
   readonly #log: EventLog
+  readonly #lastVotes = new LastVotes()
   readonly #startedAt: Timestamp
   /** The entry of each lease's current phase. */
   readonly #phases = new WeakMap<Recorded, Map<LeaseId, LogEntry>>()
@@ -66,8 +78,21 @@ export class History implements RequesterHistory {
         this.#log.end(previous, at)
         this.#slotsOf(campaign, previous).running.delete(previous)
         this.#add(campaign, previous, step, at, null)
+        const { node, task } = previous
+        const verdict = VERDICTS[step.type]
+        if (verdict && node !== null && task !== null)
+          this.#lastVotes.add(campaign.state, node, { campaign: campaign.signed.id, task, verdict })
       }
     }
+    if (campaign.state.phase !== 'running') this.#lastVotes.end(campaign.signed.id, campaign.state)
+  }
+
+  lastVote(node: NodeId): LastVote | undefined {
+    return this.#lastVotes.get(node)
+  }
+
+  countVerdicts(node: NodeId): number | null {
+    return this.#lastVotes.countVerdicts(node)
   }
 
   /** @param id the digest of an input, or the lease of a result or checkpoint */

@@ -14,13 +14,14 @@ import { computeFeature } from '../compute/feature.ts'
 import { createJobFinder } from './jobs.ts'
 import { findPublicCode } from './public-code.ts'
 import { createProjectHandlers } from './routes.ts'
+import { createVolunteerReporter } from './volunteer-report.ts'
 
 const UNFINISHED = new Set(['queued', 'fetching', 'running'])
 
 /** The profile and news of this node's project, and this computer's totals, progress and news of the projects that it helps. */
 export const projectsFeature = defineFeature({
   needs: [computeFeature],
-  create(context, { mesh, consents, invitations, requester, worker }) {
+  create(context, { mesh, consents, invitations, requester, trust, worker }) {
     const projectPublisher = new ProjectPublisher({
       ...context,
       mesh,
@@ -30,6 +31,7 @@ export const projectsFeature = defineFeature({
       isOpenInvitation: (id) => invitations.own({ includesPrivate: true }).some((one) => one.id === id),
       findPublicCode: (id) => findPublicCode({ mesh, invitations, requester }, id, context.init.domain),
       findJob: createJobFinder(context.clock, requester),
+      reportOn: createVolunteerReporter({ mesh, requester, trust }),
     })
     const cache = openDisposableStateFile(context, 'project-cache', readerCacheSchema)
     const projectReader = new ProjectReader({ ...context, mesh, stored: cache })
@@ -47,6 +49,7 @@ export const projectsFeature = defineFeature({
         ),
     })
     worker.onCompleted((task) => projectFollower.addTask(task))
+    worker.onSettled((task) => projectFollower.addVerdict(task))
     worker.onInherited((project, inherited) => contributions.setInherited(project, inherited))
     return { projectPublisher, projectReader, projectFollower, contributions }
   },

@@ -5,32 +5,47 @@ import type { JobProgress } from '@askee/projects/content'
 
 /** However many volunteers ask, the campaigns are listed at most once in this period. */
 const CACHE_MS = 1000
+/** Listing reads every task of the running campaigns, so the period grows with them. */
+const CACHE_MS_PER_TASK = 0.02
 
-type Job = JobProgress & { id: string }
+type Job = JobProgress & { id: string; offset: number }
 
 /** Returns a function that finds the job of a campaign. It reveals only numbers: no name, purpose or failure. */
 export function createJobFinder(
   clock: Clock,
-  requester: Pick<Requester, 'list'>,
+  requester: Pick<Requester, 'list' | 'find'>,
 ): (campaign: string) => Job | null {
   let jobs = new Map<string, Job>()
-  let listedAt = Number.NEGATIVE_INFINITY
+  let validUntil = Number.NEGATIVE_INFINITY
   return (campaign) => {
-    if (clock.monotonic() - listedAt >= CACHE_MS) {
-      listedAt = clock.monotonic()
-      jobs = new Map(
-        groupJobs(requester.list()).flatMap(({ id, campaigns, running, state, tasks, succeeded, failed }) => {
-          const outcome = ['cancelled', 'expired', 'unsent'].includes(state) ? 'stopped' : 'finished'
-          const job: Job = {
-            id,
-            tasks,
-            done: succeeded + failed,
-            state: running.length > 0 ? 'running' : outcome,
-          }
-          return campaigns.map((one) => [one.id, job] as const)
-        }),
-      )
+    if (clock.monotonic() >= validUntil || (!jobs.has(campaign) && exists(requester, campaign))) {
+      const all = requester.list()
+      const open = all.reduce((sum, { state, tasks }) => sum + (state === 'running' ? tasks : 0), 0)
+      validUntil = clock.monotonic() + Math.max(CACHE_MS, open * CACHE_MS_PER_TASK)
+      jobs = new Map()
+      for (const { id, campaigns, running, state, tasks, succeeded, failed } of groupJobs(all)) {
+        const outcome = ['cancelled', 'expired', 'unsent'].includes(state) ? 'stopped' : 'finished'
+        const progress: JobProgress = {
+          tasks,
+          done: succeeded + failed,
+          state: running.length > 0 ? 'running' : outcome,
+        }
+        let offset = 0
+        for (const one of campaigns) {
+          jobs.set(one.id, { id, ...progress, offset })
+          offset += one.outcomes?.tasks ?? one.tasks
+        }
+      }
     }
     return jobs.get(campaign) ?? null
+  }
+}
+
+/** A campaign that is newer than the cache must not be reported as deleted. */
+function exists(requester: Pick<Requester, 'find'>, campaign: string): boolean {
+  try {
+    return requester.find(campaign) === campaign
+  } catch {
+    return false
   }
 }

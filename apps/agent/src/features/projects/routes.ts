@@ -1,7 +1,14 @@
 import type { ProjectView, projectRoutes } from '@askee/client'
 import { verifyConsentManifest } from '@askee/consent'
 import { AskeeError, fromBase64, type NodeId, toBase64 } from '@askee/core'
-import type { Contributions, ProjectFollower, ProjectPublisher, ProjectReader } from '@askee/projects'
+import {
+  type Contributions,
+  listOwnTasks,
+  type OwnTask,
+  type ProjectFollower,
+  type ProjectPublisher,
+  type ProjectReader,
+} from '@askee/projects'
 import { toPictureDataUrl } from '@askee/projects/content'
 import { normalizePageUrl } from '@askee/projects/page-address'
 import type { Uses } from '../../http/components.ts'
@@ -13,6 +20,13 @@ interface ProjectComponents extends Uses<'consents' | 'invitations' | 'requester
   readonly projectFollower: ProjectFollower
   readonly contributions: Contributions
 }
+
+const OWN_STATES = {
+  fetching: 'running',
+  running: 'running',
+  committed: 'answered',
+  revealed: 'answered',
+} as const
 
 export function createProjectHandlers(components: ProjectComponents): RouteHandlers<typeof projectRoutes> {
   const {
@@ -75,7 +89,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
       await projectFollower.refresh()
       return listProjects(components)
     },
-    watchProjects: () => listProjects(components),
+    watchProjects: () => listProjects(components, true),
     projectPicture({ params }) {
       const dataUrl = findPicture(params.id)
       if (dataUrl === undefined) throw new AskeeError('project/unknown', 'There is no such picture.')
@@ -89,8 +103,13 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
 }
 
 /** Projects with a live consent come first, then those that got the most CPU time. */
-function listProjects({ consents, worker, contributions, projectReader }: ProjectComponents): ProjectView[] {
-  const { worked } = worker.status()
+function listProjects(components: ProjectComponents, isLive = false): ProjectView[] {
+  const { consents, worker, contributions, projectReader, projectFollower } = components
+  const { worked, leases } = worker.status()
+  const unsettled = leases.flatMap(({ state, task, ...lease }): (OwnTask & typeof lease)[] =>
+    state === 'queued' ? [] : [{ ...lease, task: Number(task.split('/')[1]), state: OWN_STATES[state] }],
+  )
+  const staleIn = isLive ? projectFollower.watch(unsettled) : undefined
   // A later entry replaces an earlier one, so a live consent wins, and then the latest.
   const granted = consents.list().filter(({ tokens }) => tokens.length > 0)
   const sorted = granted.toSorted((a, b) => Number(a.live) - Number(b.live) || a.changed - b.changed)
@@ -98,14 +117,32 @@ function listProjects({ consents, worker, contributions, projectReader }: Projec
   const nodes = new Set([...consentOf.keys(), ...worked.keys(), ...(contributions.projects() as NodeId[])])
   const projects = [...nodes].map((node): ProjectView => {
     const consent = consentOf.get(node)
-    const { tasks = 0, since = null, jobs = [], inherited } = contributions.get(node) ?? {}
+    const {
+      tasks = 0,
+      since = null,
+      jobs = [],
+      inherited,
+      parts = [],
+      rating,
+      lastVote,
+    } = contributions.get(node) ?? {}
+    const offset = parts.find(({ campaign }) => campaign === lastVote?.campaign)?.offset ?? 0
+    const staleInMs = staleIn?.get(node)
     return {
       node,
       name: consent?.manifest.name ?? null,
       consent: consent?.id ?? null,
       live: consent?.live ?? false,
       ...projectReader.get(node),
-      jobs: jobs.map(({ campaign: _, ...job }) => job),
+      jobs: jobs
+        .filter(({ contributed }) => isLive || contributed > 0)
+        .map(({ campaign, ...job }) => ({
+          ...job,
+          own: listOwnTasks(parts, { id: job.id, campaign }, unsettled),
+        })),
+      ...(rating && { rating }),
+      ...(lastVote && { lastVote: { ...lastVote, index: offset + lastVote.task } }),
+      ...(staleInMs && { staleInMs }),
       totals: {
         tasks: tasks + (inherited?.tasks ?? 0),
         since,

@@ -72,7 +72,8 @@ export function createTrustHandlers({
       const changes = trust.history(known.node).map((change) => changeView(change, purposes))
       const place = routes.placeOf(known.node)
       const asked = place === undefined ? null : { ...place, reasons: [...place.reasons] }
-      return { ...createNodeFormatter(trust)(known), changes, asked }
+      const lastVote = requester.history.lastVote(known.node)
+      return { ...createNodeFormatter(trust)(known), changes, asked, ...(lastVote && { lastVote }) }
     },
     fraudProof: async ({ params }) => {
       const { node } = trust.find(params.node)

@@ -138,7 +138,7 @@ function formatOwnProject({ profile, news }: OwnProjectView): string {
   return [heading, ...formatProfile(profile), ...news.flatMap(formatNews)].join('\n')
 }
 
-function formatProject({ node, name, profile, news, jobs, totals }: ProjectView): string {
+function formatProject({ node, name, profile, news, jobs, totals, rating, lastVote }: ProjectView): string {
   const title = name === null ? node : `"${escapeTerminalText(name)}"`
   const jobLines = jobs.map(({ purpose, contributed, progress, ended }) => {
     const running = progress === null ? '' : `; ${progress.done} of ${progress.tasks} are done`
@@ -147,8 +147,22 @@ function formatProject({ node, name, profile, news, jobs, totals }: ProjectView)
   })
   return [
     `${title}: ${formatCount(totals.tasks, 'task')}, ${formatDuration(totals.cpuTimeMs)} of CPU time`,
+    ...(rating ? [formatRating(rating)] : []),
+    ...(lastVote ? [formatVote(lastVote)] : []),
     ...formatProfile(profile),
     ...jobLines,
     ...news.flatMap(formatNews),
   ].join('\n')
+}
+
+function formatRating(rating: NonNullable<ProjectView['rating']>): string {
+  if (rating === 'unsupported') return "reputation: the project's version of Askee does not report it"
+  return rating.reputation === 0
+    ? `zone: ${rating.zone}`
+    : `reputation: about ${rating.reputation.toFixed(2)}, ${rating.zone}`
+}
+
+function formatVote({ index, verdict, others }: NonNullable<ProjectView['lastVote']>): string {
+  const agreement = others === null ? '' : `; ${formatCount(others, 'other')} got the same answer`
+  return `last vote: task ${index + 1}, ${verdict}${agreement}`
 }
