@@ -76,7 +76,7 @@ it.skipIf(!isChromiumInstalled || 'missing' in locateNativeBinaries())(
     await saveScreenshot(page, 'facts-closed')
     await openFacts(page)
     await volunteer.client.recoveryCode()
-    await waitForFact(page, 'backup', /Held by “Reef Atlas” and \d other/)
+    await waitForFact(page, 'backup', /Held by “Reef Atlas” and \d other.*with your recovery code/)
     expect(await findProblemsInAllLooks(page, 'facts')).toEqual([])
     expect(errors).toEqual([])
     expect(JSON.stringify(await volunteer.client.projects()).match(/12D3Koo\w+/g)).toEqual([project.node])

@@ -39,7 +39,7 @@ export function Fact(props: {
       {isOpen && (
         <div class="explained">
           {children && <div class={name === 'vote' ? 'named-votes' : 'diagram'}>{children}</div>}
-          <p class="quiet small">{note}</p>
+          {note && <p class="quiet small">{note}</p>}
         </div>
       )}
     </details>

@@ -1,7 +1,7 @@
 /** Five live facts about this computer, each with the simulation's drawing. */
 import type { ProjectView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Section } from '../components/basics.tsx'
 import { formatReputation } from '../components/mesh-picture.tsx'
@@ -14,13 +14,15 @@ import { Fact, VoteFact } from './fact.tsx'
 import { findDenied, findPresence } from './measures.ts'
 import { useExpiringQuery, useProjects } from './queries.ts'
 
-/** Holders change without an event, so they are polled while the agent searches for them or their drawing is open. */
+/** Holders change without an event, so they are polled while their drawing is open, and for a while after a peer comes or goes. */
 const HOLDER_POLL_MS = 3000
+const HOLDER_SEARCH_MS = 60_000
 const NEVER = Number.POSITIVE_INFINITY
 
 type Projects = { projects: readonly ProjectView[] }
 
-export function MeshFacts(): JSX.Element {
+/** @param props.peers the number of connected peers */
+export function MeshFacts({ peers }: { peers: number | undefined }): JSX.Element {
   const projects = useProjects().value?.filter(({ live }) => live)
   return (
     <Section title={text.title}>
@@ -28,7 +30,7 @@ export function MeshFacts(): JSX.Element {
         <div class="five-facts">
           <LastVote projects={projects} />
           <Reputation projects={projects} />
-          <Holders projects={projects} />
+          <Holders projects={projects} peers={peers} />
           <Presence />
           <Containment />
         </div>
@@ -67,16 +69,22 @@ function Reputation({ projects }: Projects): JSX.Element {
   )
 }
 
-function Holders({ projects }: Projects): JSX.Element | null {
+function Holders({ projects, peers }: Projects & { peers: number | undefined }): JSX.Element | null {
   const isOpen = useRef(false)
+  const searchEnd = useRef(0)
   const { value, reload } = useExpiringQuery(
     async (agent) => {
       const { lasting, own } = (await agent.personality()).fragments
       const placement = lasting?.enabled ? lasting : own.find(({ kind }) => kind === 'core')
       return { holders: placement?.holders ?? [], shortage: placement?.shortage, hasCode: !!lasting?.enabled }
     },
-    ({ shortage }) => (isOpen.current || shortage?.reason === 'searching' ? HOLDER_POLL_MS : NEVER),
+    ({ shortage }) =>
+      isOpen.current || (shortage && Date.now() < searchEnd.current) ? HOLDER_POLL_MS : NEVER,
   )
+  useEffect(() => {
+    searchEnd.current = Date.now() + HOLDER_SEARCH_MS
+    reload()
+  }, [peers])
   if (value === undefined) return null
   const { holders, shortage, hasCode } = value
   const helped = projects.filter(({ node }) => holders.includes(node))
@@ -92,7 +100,7 @@ function Holders({ projects }: Projects): JSX.Element | null {
     <Fact
       name="backup"
       line={first === undefined ? `${text.notHeld} ${why}` : text.held({ first, others: names.length - 1 })}
-      note={`${text.backupNote} ${first === undefined ? '' : why}`}
+      note={text.backupNote}
       onOpen={(open) => {
         isOpen.current = open
         reload()
@@ -127,7 +135,7 @@ function Presence(): JSX.Element | null {
     : [text.here, meshMessages.diagram.away]
   const keep = <T,>(phases: T[]): T[] => (isTimed ? phases : phases.splice(input === null ? 0 : 1, 1))
   return (
-    <Fact name="presence" line={text.presence[state]} note={text.presenceNote(rules.awayAfter)}>
+    <Fact name="presence" line={text.presence[state]} note={isTimed && text.presenceNote(rules.awayAfter)}>
       <PresenceLanes
         user={keep<[string, 'off'?]>([[here], [away, 'off']])}
         task={keep([work(rules.here), work(rules.away)])}

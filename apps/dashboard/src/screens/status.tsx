@@ -106,7 +106,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
           )}
         />
       )}
-      {isVolunteer && live.length > 0 && <MeshFacts />}
+      {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections?.open} />}
       {!hasRunningJob && lists}
       {isVolunteer && <RecoveryCodeSection isReminder />}
 

@@ -34,7 +34,9 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
     zone === 'quarantined' && last?.cause !== 'wrong-result'
       ? lookUp(text.causes, last?.cause ?? '')
       : undefined
-  const outlook = until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`
+  // The headline of a trusted computer already gives the cause.
+  const cause = last && last.cause !== 'right-results' ? causeOf(last) : undefined
+  const outlook = until === null ? cause : `${last ? details(last) : ''} ${text.until(until)}`
   return (
     <>
       <Headline
@@ -46,9 +48,11 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
       <VolunteerFacts record={value} volunteer={volunteer} />
       {controls}
       <ListSection title={text.noted} note={text.note}>
-        {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
-          <ListRow key={what} name={text.seen[what]} value={count(seen[what])} />
-        ))}
+        {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const)
+          .filter((what) => seen[what] > 0)
+          .map((what) => (
+            <ListRow key={what} name={text.seen[what]} value={count(seen[what])} />
+          ))}
         {heard !== undefined && (
           <ListRow
             name={text.heard}
