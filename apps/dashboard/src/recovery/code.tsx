@@ -9,7 +9,7 @@ import { RecoveryCodeForm } from './form.tsx'
 import { CodeWarnings, createNameOf, describeHolders } from './holders.tsx'
 import { CodeSheet } from './sheet.tsx'
 
-/** Shows the recovery code to print or save. @param props.isReminder hides the section once an earlier visit has made a code */
+/** Shows the recovery code to print or save. @param props.isReminder folds it, and hides it once an earlier visit has made a code */
 export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boolean }): JSX.Element | null {
   const { value: fragment, reload } = useAgentQuery((agent) => agent.lastingFragment())
   const [code, setCode] = useState<string>()
@@ -22,43 +22,51 @@ export function RecoveryCodeSection({ isReminder = false }: { isReminder?: boole
     setCode((await agent[route]()).code)
     reload()
   }
-  return (
-    <div class="recovery">
-      <Section title={text.title}>
-        {code === undefined && <p>{text.purpose}</p>}
-        {enabled && (code !== undefined || at === null) && (
-          <p class="quiet" role="status">
-            {at === null ? text.notStored : text.stored({ holders: holders.length, when: moment(at) })}
-            <br />
-            {describeHolders(fragment, createNameOf(fragment))}
-          </p>
-        )}
-        {/* The sheet itself names the machine that the code depends on. */}
-        <CodeWarnings fragment={code === undefined ? fragment : { ...fragment, dependsOn: null }} />
-        {code === undefined ? (
+  const content = (
+    <>
+      {code === undefined && <p>{text.purpose}</p>}
+      {enabled && (code !== undefined || at === null) && (
+        <p class="quiet" role="status">
+          {at === null ? text.notStored : text.stored({ holders: holders.length, when: moment(at) })}
+          <br />
+          {describeHolders(fragment, createNameOf(fragment))}
+        </p>
+      )}
+      {/* The sheet itself names the machine that the code depends on. */}
+      <CodeWarnings fragment={code === undefined ? fragment : { ...fragment, dependsOn: null }} />
+      {code === undefined ? (
+        <div class="acts">
+          <ActionButton text={text.show} actions={actions} act={show('recoveryCode')} />
+        </div>
+      ) : (
+        <CodeSheet code={code} fragment={fragment} />
+      )}
+      <ErrorAlert error={actions.error} />
+      {!isReminder && (
+        <details>
+          <summary>{text.checkTitle}</summary>
+          <RecoveryCodeForm />
+        </details>
+      )}
+      {!isReminder && enabled && (
+        <details>
+          <summary>{text.stolenTitle}</summary>
+          <p>{text.stolen}</p>
           <div class="acts">
-            <ActionButton text={text.show} actions={actions} act={show('recoveryCode')} />
+            <ActionButton text={text.replace} actions={actions} act={show('replaceRecoveryCode')} />
           </div>
-        ) : (
-          <CodeSheet code={code} fragment={fragment} />
-        )}
-        <ErrorAlert error={actions.error} />
-        {!isReminder && (
-          <details>
-            <summary>{text.checkTitle}</summary>
-            <RecoveryCodeForm />
-          </details>
-        )}
-        {!isReminder && enabled && (
-          <details>
-            <summary>{text.stolenTitle}</summary>
-            <p>{text.stolen}</p>
-            <div class="acts">
-              <ActionButton text={text.replace} actions={actions} act={show('replaceRecoveryCode')} />
-            </div>
-          </details>
-        )}
-      </Section>
+        </details>
+      )}
+    </>
+  )
+  return isReminder ? (
+    <details class="recovery">
+      <summary>{enabled ? text.title : text.missing}</summary>
+      <div>{content}</div>
+    </details>
+  ) : (
+    <div class="recovery">
+      <Section title={text.title}>{content}</Section>
     </div>
   )
 }

@@ -108,9 +108,9 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
       )}
       {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections?.open} />}
       {!hasRunningJob && lists}
-      {isVolunteer && <RecoveryCodeSection isReminder />}
 
       <div class="folds">
+        {isVolunteer && <RecoveryCodeSection isReminder />}
         {isVolunteer && (
           <Fold title={messages.now.folds.why} isTarget={id === 'why'}>
             <IdleReasons {...controls} />

@@ -3,12 +3,11 @@ import { findReasonRule } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
-import { Caption, ListSection, Section } from '../components/basics.tsx'
+import { Caption, Section } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
 import { describeMeasurement, describeReason, describeStanding } from '../i18n/status-text.ts'
-import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
 
 /**
  * Lists why the computer is or is not working, with a remedy for each reason, and shows when work is expected next.
@@ -24,24 +23,15 @@ export function IdleReasons(props: {
   const start = forecast === undefined ? null : probableStart(work, forecast)
   return (
     <>
-      <ListSection title={messages.why.reasons} class="tasks">
+      <ul class="tasks">
         {work.reasons.map((reason) => (
           <li key={`${reason.code}${reason.project}`}>
             <Caption text={describeStanding({ ...reason, until: null }, messages)} note={factsOf(reason)} />
             <Help reason={reason} actions={actions} reload={reload} />
           </li>
         ))}
-      </ListSection>
+      </ul>
       {start !== null && <p>{messages.why.probably(start)}</p>}
-      {canDemonstrate(work) && (
-        <div class="acts">
-          <ActionButton
-            text={messages.prompt.workNow}
-            actions={actions}
-            act={(agent) => agent.runAnyway(DEMONSTRATION).then(reload)}
-          />
-        </div>
-      )}
       {forecast !== undefined && work.state !== 'unused' && <Next forecast={forecast} />}
     </>
   )
