@@ -40,7 +40,7 @@ export async function measureCrowdViews(log: ProgressLogger): Promise<BenchmarkR
       trust: () => client.trustSummary(),
       'trust show': () => client.trustHistory(part),
       campaigns: () => client.campaigns(),
-      'campaign screen': () => client.compactCampaign(campaign),
+      'campaign screen': () => client.campaignTasks(campaign, { limit: 10 }),
     }
     const costs: (Cost & { readonly name: string })[] = []
     for (const [name, request] of Object.entries(requests)) costs.push({ name, ...(await costOf(request)) })

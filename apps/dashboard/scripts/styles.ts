@@ -18,7 +18,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   recovery: ['recovery/*'],
   pairing: ['pairing/*', 'screens/pair.tsx'],
   consent: ['consent/*', 'screens/rules.tsx', 'components/translation-note.tsx'],
-  asking: ['volunteers/*', 'invitation/*', 'campaign/progress.tsx', 'components/qr-code.tsx'],
+  asking: ['volunteers/*', 'invitation/*', 'components/qr-code.tsx'],
   jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job}.tsx', 'project/helped.tsx'],
   history: ['campaign/{story,timeline}.tsx'],
   volunteers: ['volunteers/*', 'screens/volunteers.tsx'],

@@ -1,25 +1,24 @@
-import { mergeThroughput, type ThroughputView } from '@askee/client'
+import { type JobTasksView, mergeThroughput, type ThroughputView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import {
-  type CampaignsWithTasks,
   countResultsPerInterval,
   estimateTimeLeft,
   findVolunteerInvitation,
+  sumAnswers,
 } from '../src/campaign/work.ts'
 
 const MINUTE = 60_000
 
 /** A running campaign that was submitted at time 0, with one result at each of `times` and ten open tasks. */
-function workOf(times: readonly number[]): CampaignsWithTasks {
+function workOf(times: readonly number[]): JobTasksView {
   const throughput = times.reduce<ThroughputView>(
     (sum, at) => mergeThroughput([sum, { bucketMs: 1000, buckets: [[at, 1]] }]),
     { bucketMs: 1000, buckets: [] },
   )
-  const tasks = [...times.map(() => ({ state: 'accepted' })), ...Array(10).fill({ state: 'pending' })]
   return {
     campaigns: [{ state: 'running', submitted: 0, throughput }],
-    tasks,
-  } as unknown as CampaignsWithTasks
+    counts: { accepted: times.length, failed: 0, pending: 8, running: 1, answered: 1 },
+  } as unknown as JobTasksView
 }
 
 const everyMinute = (from: number, to: number): number[] =>
@@ -43,4 +42,15 @@ it('DSK-9 a job never offers volunteers the invitation of a pairing code', () =>
   const open = { purpose: 'whales' }
   expect(findVolunteerInvitation([pairing, { purpose: 'stars' }, open], 'whales')).toBe(open)
   expect(findVolunteerInvitation([pairing], 'whales')).toBeUndefined()
+})
+
+it.each([
+  [['2', '-5'], 2, -3],
+  [['2', '5'], 3, undefined],
+  [['2', '5 corals'], 2, undefined],
+  [['2', undefined], 2, undefined],
+  [['2'], 1, undefined],
+])('DSH-1 the answers %j of a job of %i tasks have the sum %s', (answers, all, sum) => {
+  const work = { tasks: answers.map((answer) => ({ answer })), counts: { all } }
+  expect(sumAnswers(work as JobTasksView)).toBe(sum)
 })

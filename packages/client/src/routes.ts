@@ -9,6 +9,7 @@ import { fleetRoutes } from './api/fleet.ts'
 import { hardwareRoutes } from './api/hardware.ts'
 import { historyRoutes } from './api/history.ts'
 import { invitationRoutes } from './api/invitations.ts'
+import { jobTaskRoutes } from './api/job-tasks.ts'
 import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
 import { networkRoutes } from './api/network.ts'
@@ -45,6 +46,7 @@ export const ROUTES_BY_FEATURE = {
   Runs: runRoutes,
   Jobs: jobRoutes,
   Progress: progressRoutes,
+  Tasks: jobTaskRoutes,
   History: historyRoutes,
   Volunteers: volunteerRoutes,
   Trust: trustRoutes,

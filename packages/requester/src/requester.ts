@@ -223,6 +223,10 @@ class JournalingRequester implements Requester {
     return this.#started().journal.catalog.taskNames(this.find(id))
   }
 
+  exitCodes(id: CampaignId): ReadonlyMap<Digest, number> {
+    return this.#started().journal.catalog.exitCodes(this.find(id))
+  }
+
   async delete(ids: readonly CampaignId[], force = false): Promise<void> {
     await deleteCampaigns(
       this.#started().ctx,

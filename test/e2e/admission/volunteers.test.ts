@@ -81,7 +81,7 @@ describe('a researcher with 2,000 volunteers', () => {
         await page.waitForSelector('details[open] >> text=and 1,750 more')
         await saveScreenshot(page, 'network-crowd')
         await page.evaluate(`location.hash = 'campaign/${campaign}'`)
-        await page.waitForSelector('.counts >> text=3,000')
+        await page.waitForSelector('.squares-key >> text=One square is 10 tasks.')
         expect(Math.max(...sizes)).toBeGreaterThan(1000)
         expect(Math.max(...sizes)).toBeLessThan(30_000)
         expect(errors).toEqual([])

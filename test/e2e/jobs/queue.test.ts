@@ -96,9 +96,10 @@ it.skipIf(!isChromiumInstalled)('CMP-14 holds, prioritizes and releases in the w
   onTestFinished(() => browser.close())
   const page = await openDashboardPage(requester, browser, 'campaigns')
   const lost = { replicas: 2, cpuTimeMs: 600_000, checkpoints: 1, checkpointCode: 'consent/storage' }
-  await page.route('**/compact', async (route) =>
-    route.fulfill({ json: { ...(await requester.client.compactCampaign(id)), lost } }),
-  )
+  await page.route('**/tasks?*', async (route) => {
+    const work = await requester.client.campaignTasks(id, { limit: 10 })
+    await route.fulfill({ json: { ...work, campaigns: [{ ...work.campaigns[0], lost }] } })
+  })
   await saveScreenshot(page, 'queue')
   await page.click('text=Docking')
   await page.selectOption('#priority', { label: 'high' })

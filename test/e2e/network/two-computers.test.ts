@@ -116,7 +116,7 @@ describe.skipIf(SimulatedInternet.skipReason())('two computers in a home', () =>
     await waitForCondition('the neighbor is refused', isRefused)
 
     await answer(pairing, /"attic" has joined.*example job/s, '')
-    expect(await finish(pairing)).toContain('1565927')
+    expect(await finish(pairing)).toMatch(/1565927.*There are 5761455 primes/s)
     for (const command of [create, compile]) await finish(at.type('desk', command))
     expect(await finish(at.type('desk', run))).toMatch(/\d+ numbers, mean/)
     await expect

@@ -1,6 +1,5 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { packTasks } from '@askee/client'
 import type { Browser, Download, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -147,27 +146,21 @@ describe.skipIf(!isChromiumInstalled)(
 
     it('DSH-1 shows why tasks failed and which option would prevent the failure', async () => {
       const [{ id } = { id: '' }] = await requester.client.campaigns()
-      const campaign = await requester.client.overview(id)
-      const failed = (index: number, state: string, cause: string, code: string, cpuTimeMs?: number) => ({
-        ...campaign.tasks[0],
-        ...{ index, state, result: null, failure: { cause, code, message: code, cpuTimeMs, volunteers: 2 } },
+      const work = await requester.client.campaignTasks(id, { limit: 1 })
+      const group = (cause: string, code: string, indexes: number[], more?: object) => ({
+        ...{ cause, code, isFinal: true, count: indexes.length, ...more },
+        tasks: indexes.map((index) => ({ index })),
       })
-      const tasks = [
-        { ...campaign.tasks[0], corrected: true },
-        failed(1, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
-        failed(2, 'undecidable', 'time', 'fault/wall-time', 7_200_000),
-        failed(3, 'running', 'volunteer-memory', 'fault/memory'),
-        { ...campaign.tasks[0], index: 4, result: { ...campaign.tasks[0]?.result, trap: 'out-of-fuel' } },
+      const failures = [
+        group('time', 'fault/wall-time', [1, 2], { cpuTimeMs: 7_200_000 }),
+        group('volunteer-memory', 'fault/memory', [3], { isFinal: false }),
+        group('time', 'out-of-fuel', [4]),
       ]
+      const campaigns = [{ ...work.campaigns[0], state: 'running', stalled: 'volunteers-paused' }]
       const page = await openDashboardPage(requester, browser, 'campaigns')
-      await page.route(`**/v1/campaigns/${id}/compact`, (route) =>
+      await page.route(`**/v1/campaigns/${id}/tasks?*`, (route) =>
         route.fulfill({
-          json: {
-            ...campaign,
-            state: 'running',
-            tasks: packTasks(tasks as typeof campaign.tasks),
-            stalled: 'volunteers-paused',
-          },
+          json: { ...work, campaigns, failures, tasks: [{ ...work.tasks[0], corrected: true }] },
         }),
       )
       await page.evaluate(`location.hash = 'campaign/${id}'`)

@@ -110,16 +110,18 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await page.textContent('.failures')).toMatch(
       /exit code 3.*torn\.txt.*<b>photograph<\/b> cannot be read/,
     )
+    expect(await page.textContent('main h2')).toBe('Results')
     expect(await page.locator('.task-list .number').allTextContents()).toEqual([
       'Failed',
-      'Confirmed',
-      'Confirmed',
-      'Confirmed',
+      'Survey 7: 7 corals',
+      'Survey 7:',
+      'Survey 7: 12 corals',
     ])
-    const bars = await page.locator('.bars .unseen').allTextContents()
-    expect(bars.reduce((sum, text) => sum + Number(text.split(': ')[1]), 0)).toBe(4)
+    await page.click('summary:has-text("Timeline")')
     await page.waitForSelector('.job-timeline .lane:has-text("Computing") svg')
-    await page.click('.task-list button:has-text("north.txt")')
+    expect(await page.textContent('main')).not.toMatch(/Results over time|Not started/)
+    await page.click('.squares [data-square="2"]')
+    await page.waitForSelector('.preview pre:text-is("Survey 7: 12 corals")')
     await page.waitForSelector('.task-story li')
     expect(await page.textContent('.task-story')).toMatch(/Got the task.*Answered.*Accepted the result/)
     expect(await findAccessibilityViolations(page)).toEqual([])
@@ -145,6 +147,8 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
       stdout: 'Survey 7: ',
       'results.csv': expect.stringContaining('reefs/torn.txt,failed,3,'),
     })
+    await page.click('nav >> text=New job')
+    expect(await page.textContent('.job-form')).not.toMatch(/north|survey name/)
     expect(complaints).toEqual([])
   })
 
@@ -176,8 +180,8 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await page.waitForSelector('button:text-is("Delete the job")')
     expect(await page.textContent('.say')).toBe('“June survey” is 66 % done. 1 task failed.')
     await page
-      .getByRole('img', { name: 'Confirmed: 2. Failed: 1. All tasks: 3.' })
-      .locator('.failed')
+      .getByRole('img', { name: 'The job as squares. Confirmed: 2. Failed: 1.' })
+      .locator('[data-square="2"] .square-sign[data-sign=failed]')
       .waitFor()
     const [{ id } = { id: '' }] = await requester.client.jobs()
     const sentTasks = async (): Promise<number[]> => {
@@ -289,12 +293,15 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     requester = await hostRequester()
     const page = await openDashboardPage(requester, browser, `job/${id}`)
     await page.waitForSelector('.volunteers li:has-text("By their owners")')
+    await page.click('summary:has-text("Invite volunteers")')
+    await page.waitForSelector('button:text-is("Copy link")')
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'job-waiting')
 
     await volunteer.client.resumeWork()
     const other = await openDashboardPage(volunteer, browser)
     await other.waitForSelector('text=1 of 2 tasks done')
+    await other.getByRole('img', { name: 'Yours, confirmed: 1. Yours, running: 1.' }).waitFor()
     await other.waitForSelector('text=longer than most tasks')
     await other.waitForSelector('.running-task >> text=/Computed for \\d+ second/')
     expect(await findAccessibilityViolations(other)).toEqual([])

@@ -45,6 +45,7 @@ it.skipIf(!isChromiumInstalled)(
     expect((await attic.client.participation()).name).toBeNull()
 
     await first.click('text=Run an example job')
+    await first.waitForSelector('.task-list li:has-text("Sum") >> text=5,761,455')
     await first.click('button:text-is("0M-25M")')
     // The number of primes below 25 million.
     await first.waitForSelector('pre:text-is("1565927")')

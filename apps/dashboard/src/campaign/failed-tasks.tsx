@@ -1,72 +1,52 @@
+import type { FailureGroupView } from '@askee/client'
 import type { JSX } from 'preact'
 import { ListSection, ProgramOutput } from '../components/basics.tsx'
 import { duration, messages } from '../i18n/index.ts'
 import { taskName } from './task-list.tsx'
 import { describeProblem } from './waits.tsx'
-import type { Task, TaskFailure } from './work.ts'
-
-/** Maximum number of tasks listed for each failure cause. */
-const MAX_LISTED = 8
-
-interface Group {
-  /** The failure of the task that used the most CPU time. */
-  failure: TaskFailure
-  readonly isFinal: boolean
-  readonly tasks: Task[]
-}
 
 /** Lists the failed tasks grouped by cause, each group with its error output and a remedy. */
-export function FailedTasks({ tasks }: { tasks: readonly Task[] }): JSX.Element | null {
-  const groups = new Map<string, Group>()
-  for (const task of tasks) {
-    const { failure } = task
-    if (failure === undefined) continue
-    const isFinal = task.state === 'failed'
-    const key = `${failure.cause} ${failure.code} ${isFinal}`
-    const group = groups.get(key) ?? { failure, isFinal, tasks: [] }
-    if ((failure.cpuTimeMs ?? 0) > (group.failure.cpuTimeMs ?? 0)) group.failure = failure
-    group.tasks.push(task)
-    groups.set(key, group)
-  }
-  if (groups.size === 0) return null
+export function FailedTasks({ failures }: { failures: readonly FailureGroupView[] }): JSX.Element | null {
+  if (failures.length === 0) return null
   return (
     <ListSection title={messages.campaigns.failures.title} class="rows failures">
-      {[...groups].map(([key, group]) => (
-        <FailureGroup key={key} {...group} />
+      {failures.map((failure) => (
+        <FailureGroup key={`${failure.cause} ${failure.code} ${failure.isFinal}`} failure={failure} />
       ))}
     </ListSection>
   )
 }
 
-function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
+function FailureGroup({ failure }: { failure: FailureGroupView }): JSX.Element {
+  const { isFinal, count, tasks } = failure
   const text = messages.campaigns.failures
-  // The first task with each distinct error output.
-  const samples = new Map<string, Task>()
+  // The name of the first task with each distinct error output.
+  const samples = new Map<string, string>()
   for (const task of tasks) {
-    const stderr = task.failure?.stderr?.trimEnd()
-    if (stderr && !samples.has(stderr)) samples.set(stderr, task)
+    const stderr = task.stderr?.trimEnd()
+    if (stderr && !samples.has(stderr)) samples.set(stderr, taskName(task))
   }
-  const listed = tasks.slice(0, MAX_LISTED).map(({ name, index }) => name ?? index + 1)
+  const listed = tasks.map(({ name, index }) => name ?? index + 1)
   return (
     <li>
       <b>{failure.cause === 'exit' ? text.exit(failure.code) : text.causes[failure.cause][0]}</b>
       <Advice failure={failure} isJob={tasks[0]?.name !== undefined} />
       <span class="quiet">
         {[
-          text.tasks({ names: listed.join(', '), all: tasks.length, more: tasks.length - listed.length }),
+          text.tasks({ names: listed.join(', '), all: count, more: count - listed.length }),
           ...(failure.cpuTimeMs === undefined ? [] : [text.used(duration(failure.cpuTimeMs))]),
           ...(isFinal ? [] : [text.retried]),
         ].join(' ')}{' '}
         {failure.cause !== 'exit' && <code>{failure.code}</code>}
       </span>
-      {[...samples].map(([stderr, task]) => (
-        <ProgramOutput key={stderr} title={text.stderr(taskName(task))} text={stderr} />
+      {[...samples].map(([stderr, name]) => (
+        <ProgramOutput key={stderr} title={text.stderr(name)} text={stderr} />
       ))}
     </li>
   )
 }
 
-function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): JSX.Element | null {
+function Advice({ failure, isJob }: { failure: FailureGroupView; isJob: boolean }): JSX.Element | null {
   if (failure.cause === 'exit') return null
   if (failure.cause === 'engine') return <span>{describeProblem(failure.code).join('. ')}</span>
   const option = optionFor(failure)
@@ -81,7 +61,7 @@ function Advice({ failure, isJob }: { failure: TaskFailure; isJob: boolean }): J
 }
 
 /** The option or command that may fix a failure; undefined if there is none. */
-function optionFor({ cause, code, cpuTimeMs }: TaskFailure): string | undefined {
+function optionFor({ cause, code, cpuTimeMs }: FailureGroupView): string | undefined {
   if (code === 'out-of-fuel') return '--fuel'
   if (cause === 'memory') return '--memory-mb'
   if (cause === 'output') return '--output-kb'

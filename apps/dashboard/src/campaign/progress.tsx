@@ -1,36 +1,38 @@
-import { type ConfidenceView, mergeConfidenceReports, mergeTransfers } from '@askee/client'
+import { type ConfidenceView, type JobTasksView, mergeConfidenceReports, mergeTransfers } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { Headline, ListRow, Section } from '../components/basics.tsx'
+import { Fold, Headline, Section } from '../components/basics.tsx'
+import { Squares } from '../components/squares.tsx'
 import { TransferList } from '../components/transfers.tsx'
-import { count, messages, moment, roughSpan, span } from '../i18n/index.ts'
+import { historyMessages } from '../i18n/history.ts'
+import { messages, moment, roughSpan, span } from '../i18n/index.ts'
 import { describeTransfer } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { InvitationCard } from '../volunteers/invitation.tsx'
 import { describeFaultyHosts, WaitingVolunteers } from '../volunteers/manage.tsx'
 import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
-import { TaskBar } from './task-bar.tsx'
-import { type ReplaceInput, TaskList } from './task-list.tsx'
+import { TaskList, type TaskListProps } from './task-list.tsx'
 import { JobTimeline } from './timeline.tsx'
 import { describeProblem, JobWaits } from './waits.tsx'
 import {
-  type CampaignsWithTasks,
+  countOpenTasks,
   countResultsPerInterval,
-  countTasksInStates,
   estimateTimeLeft,
+  FIRST_TASKS,
   findVolunteerInvitation,
   selectRepresentativeCampaign,
-  TASK_STATES,
-  type TaskState,
 } from './work.ts'
 
+/** A chart of fewer results over time shows nothing that the timeline does not. */
+const MIN_CHARTED_TASKS = 100
+
 /** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
-export function ProgressHeadline({ name, work }: { name: string; work: CampaignsWithTasks }): JSX.Element {
+export function ProgressHeadline({ name, work }: { name: string; work: JobTasksView }): JSX.Element {
   const text = messages.campaigns
-  const percent = Math.floor((100 * countTasksInStates(work, 'accepted')) / Math.max(1, work.tasks.length))
-  const failed = countTasksInStates(work, 'failed')
+  const { accepted, failed, all } = work.counts
+  const percent = Math.floor((100 * accepted) / Math.max(1, all))
   const waiting = useWaitingCount(work)
   const because = `${failed > 0 ? text.failures.total(failed) : ''} ${outlook(work, waiting)}`.trim()
   return (
@@ -42,7 +44,7 @@ export function ProgressHeadline({ name, work }: { name: string; work: Campaigns
 }
 
 /** How many computers wait for approval while the job runs. */
-function useWaitingCount(work: CampaignsWithTasks): number {
+function useWaitingCount(work: JobTasksView): number {
   const isRunning = selectRepresentativeCampaign(work)?.state === 'running'
   const { value: waiting = 0 } = usePolledQuery(
     async (agent) => (isRunning ? (await agent.volunteers({ state: 'waiting', limit: 1 })).matches : 0),
@@ -52,11 +54,11 @@ function useWaitingCount(work: CampaignsWithTasks): number {
   return waiting
 }
 
-function outlook(work: CampaignsWithTasks, waiting: number): string {
+function outlook(work: JobTasksView, waiting: number): string {
   const text = messages.campaigns
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return ''
-  const failed = countTasksInStates(work, 'failed')
+  const { failed } = work.counts
   if (campaign.state === 'finished' && failed > 0) return ''
   if (campaign.state === 'cancelled' && failed >= (campaign.job?.maxFailures || Infinity)) return ''
   if (campaign.state !== 'running') return text.over[campaign.state]
@@ -77,105 +79,128 @@ function outlook(work: CampaignsWithTasks, waiting: number): string {
   if (stalled) return text.waitsForAnother
   const [transfer] = mergeTransfers(work.campaigns)
   if (transfer !== undefined && !left) return describeTransfer(transfer, messages)
-  if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
+  if (countOpenTasks(work) === 0) return text.auditing
   return left === undefined ? text.noPace : text.left(roughSpan(left))
 }
 
-/** The detail sections of a campaign's or job's screen, below its headline and buttons. */
-export function ProgressDetails(props: {
-  work: CampaignsWithTasks
-  onReplace?: ReplaceInput
-}): JSX.Element | null {
-  const { work, onReplace } = props
+/** The sections of a job's screen below its headline and buttons. A job that has ended begins with its results. */
+export function ProgressDetails(
+  props: TaskListProps & { agreement?: JSX.Element | false },
+): JSX.Element | null {
+  const { work, query, onQuery, agreement } = props
   const waiting = useWaitingCount(work)
-  const invitations = usePolledQuery(
-    (agent) => agent.invitations(),
-    '',
-    () => false,
-  )
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return null
   const text = messages.campaigns
-  const invitation =
-    campaign.state === 'running'
-      ? findVolunteerInvitation(invitations.value ?? [], campaign.purpose)
-      : undefined
-  const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
-  const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
-  const running = countTasksInStates(work, 'running')
-  const answered = work.tasks.filter((task) => task.answered).length
-  const provisional = work.tasks.filter((task) => task.provisional).length
-  const rows = states.map((state) => (
-    <ListRow
-      key={state}
-      name={text.states[state]}
-      note={noteOf(work, state)}
-      value={count(state === 'running' ? running - answered : countTasksInStates(work, state))}
-    />
-  ))
+  const { counts } = work
+  const isRunning = campaign.state === 'running'
+  const { accepted, ...others } = text.states
+  const list = <TaskList {...props} />
+  const beginsWithResults = !isRunning && counts.accepted > 0
   return (
-    <div class={invitation === undefined ? 'progress' : 'progress with-invitation'}>
-      <div>
-        {campaign.state === 'running' && <BlockedPeersAlert />}
-        {waiting > 0 && <WaitingVolunteers />}
-        <TaskBar
-          done={countTasksInStates(work, 'accepted')}
-          failed={countTasksInStates(work, 'failed')}
-          answered={answered}
-          all={work.tasks.length}
+    <div class="progress">
+      {isRunning && <BlockedPeersAlert />}
+      {waiting > 0 && <WaitingVolunteers />}
+      <AuditAlerts work={work} />
+      {beginsWithResults && list}
+      <div class="job-picture">
+        <Squares
+          picture={work.picture}
+          labels={{ accepted, answered: text.answered, ...others }}
+          selected={query.square}
+          onSelect={(square) => onQuery(square === query.square ? FIRST_TASKS : { ...FIRST_TASKS, square })}
         />
-        <ul class="rows counts">
-          {rows[0]}
-          {answered > 0 && (
-            <ListRow
-              name={text.answered}
-              note={provisional > 0 ? text.notes.provisional(provisional) : undefined}
-              value={count(answered)}
-            />
-          )}
-          {rows.slice(1)}
-          <ListRow name={<b>{text.all}</b>} value={<b>{count(work.tasks.length)}</b>} />
-        </ul>
-        {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
-        <TransferList transfers={mergeTransfers(work.campaigns)} />
-        <FailedTasks tasks={work.tasks} />
-        {campaign.state === 'running' && <JobWaits id={campaign.id} />}
-        <TaskList tasks={work.tasks} onReplace={onReplace} />
-        <JobTimeline key={campaign.id} campaign={campaign.id} isRunning={campaign.state === 'running'} />
-        <LostWork work={work} />
-        <Throughput work={work} />
-        {confidence !== undefined && confidence.results > 0 && (
-          <Section title={text.verification}>
-            <details>
-              <summary>{text.confidence.audits(confidence)}</summary>
-              <p>{describeBound(confidence)}</p>
-            </details>
-            {confidence.faultyHosts && <p role="alert">{describeFaultyHosts(confidence.faultyHosts)}</p>}
-            {confidence.corrected.length > 0 && (
-              <p role="alert">{text.saveAgain(confidence.corrected.length)}</p>
-            )}
-          </Section>
+        {counts.provisional > 0 && <p class="quiet small">{text.notes.provisional(counts.provisional)}</p>}
+        {counts.undecidable > 0 && (
+          <p class="quiet small">
+            {campaign.state === 'cancelled' || campaign.state === 'expired'
+              ? text.notes.ended
+              : text.notes.undecidable}
+          </p>
         )}
       </div>
-      {invitation !== undefined && <InvitationCard invitation={invitation} />}
+      <TransferList transfers={mergeTransfers(work.campaigns)} />
+      <FailedTasks failures={work.failures} />
+      {isRunning && <JobWaits id={campaign.id} />}
+      {!beginsWithResults && list}
+      <LostWork work={work} />
+      <div class="part">
+        {isRunning && (
+          <Invitation purpose={campaign.purpose} isNeeded={campaign.stalled === 'no-volunteers'} />
+        )}
+        {(counts.accepted > 0 || agreement) && (
+          <Fold
+            title={text.verification}
+            isOpen={
+              Boolean(agreement) && (campaign.stalled === 'few-volunteers' || Boolean(campaign.stranded))
+            }
+          >
+            {counts.accepted > 0 && <Verification work={work} />}
+            {agreement}
+          </Fold>
+        )}
+        <Fold title={historyMessages.title} isLazy>
+          <JobTimeline key={campaign.id} campaign={campaign.id} isRunning={isRunning} />
+          {counts.all >= MIN_CHARTED_TASKS && <Throughput work={work} />}
+        </Fold>
+      </div>
     </div>
   )
 }
 
-function noteOf(work: CampaignsWithTasks, state: TaskState): string | undefined {
-  const { notes } = messages.campaigns
-  const { assurance = 'strict', f = 1, state: ending } = selectRepresentativeCampaign(work) ?? {}
-  if (state === 'undecidable')
-    return ending === 'cancelled' || ending === 'expired' ? notes.ended : notes.undecidable
-  if (state === 'accepted') {
-    if (assurance === 'checked') return notes.checked
-    if (f === 0) return notes.single
-    return assurance === 'adaptive' ? notes.trusted : notes.accepted
-  }
-  return undefined
+function Invitation({ purpose, isNeeded }: { purpose: string; isNeeded: boolean }): JSX.Element | null {
+  const { value = [] } = usePolledQuery(
+    (agent) => agent.invitations(),
+    '',
+    () => false,
+  )
+  const invitation = findVolunteerInvitation(value, purpose)
+  if (invitation === undefined) return null
+  return (
+    <Fold title={messages.jobs.invite} isOpen={isNeeded}>
+      <InvitationCard invitation={invitation} />
+    </Fold>
+  )
 }
 
-function LostWork({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
+function Verification({ work }: { work: JobTasksView }): JSX.Element {
+  const text = messages.campaigns
+  const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
+  return (
+    <>
+      <p>
+        {text.states.accepted}: {describeAssurance(work)}
+      </p>
+      {confidence !== undefined && confidence.results > 0 && (
+        <p>
+          {text.confidence.audits(confidence)} {describeBound(confidence)}
+        </p>
+      )}
+    </>
+  )
+}
+
+/** What the audits have found that the researcher must act on. */
+function AuditAlerts({ work }: { work: JobTasksView }): JSX.Element {
+  const { faultyHosts, corrected = [] } =
+    mergeConfidenceReports(work.campaigns.map((one) => one.confidence)) ?? {}
+  return (
+    <>
+      {faultyHosts && <p role="alert">{describeFaultyHosts(faultyHosts)}</p>}
+      {corrected.length > 0 && <p role="alert">{messages.campaigns.saveAgain(corrected.length)}</p>}
+    </>
+  )
+}
+
+function describeAssurance(work: JobTasksView): string {
+  const { notes } = messages.campaigns
+  const { assurance, f } = selectRepresentativeCampaign(work) ?? {}
+  if (assurance === 'checked') return notes.checked
+  if (f === 0) return notes.single
+  return assurance === 'adaptive' ? notes.trusted : notes.accepted
+}
+
+function LostWork({ work }: { work: JobTasksView }): JSX.Element | null {
   const losses = work.campaigns.flatMap(({ lost }) => lost ?? [])
   if (losses.length === 0) return null
   const text = messages.campaigns.lost
@@ -192,7 +217,7 @@ function LostWork({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
   )
 }
 
-function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
+function Throughput({ work }: { work: JobTasksView }): JSX.Element | null {
   const { bucketMs, bars } = countResultsPerInterval(work, Date.now())
   if (bars.length === 0) return null
   const text = messages.campaigns

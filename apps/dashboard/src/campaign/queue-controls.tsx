@@ -1,9 +1,8 @@
-import type { CampaignScheduleView, ControlClient } from '@askee/client'
+import type { CampaignScheduleView, ControlClient, JobTasksView } from '@askee/client'
 import type { JSX } from 'preact'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Choice } from '../components/controls.tsx'
 import { count, messages } from '../i18n/index.ts'
-import type { CampaignsWithTasks } from './work.ts'
 
 const LEVELS = new Map<number, 'high' | 'normal' | 'low'>([
   [10, 'high'],
@@ -19,7 +18,7 @@ export function formatPriority(priority: number): string {
 
 /** Holds, releases and prioritizes the running campaigns of a screen together. */
 export function QueueControls(props: {
-  work: CampaignsWithTasks
+  work: JobTasksView
   actions: ActionRunner
   reload: () => unknown
 }): JSX.Element | null {

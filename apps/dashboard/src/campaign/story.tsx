@@ -1,19 +1,19 @@
-import type { HistoryGapView, StoryEventView } from '@askee/client'
+import type { HistoryGapView, JobTaskView, StoryEventView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ErrorAlert } from '../components/basics.tsx'
 import { TaskVotes } from '../facts/task-votes.tsx'
 import { historyMessages as text } from '../i18n/history.ts'
 import { bytes, delay, moment, shortId } from '../i18n/index.ts'
-import type { Task } from './work.ts'
 
 /** What happened to a task, oldest event first. */
-export function TaskStory({ task }: { task: Task }): JSX.Element {
+export function TaskStory({ task }: { task: JobTaskView }): JSX.Element {
   const { campaign, index, state, corrected, withdrawn } = task
   const { value, error } = usePolledQuery(
     (agent) => agent.taskStory(campaign, index),
     `${campaign} ${index} ${state}`,
-    ({ events }) => state === 'pending' || state === 'running' || events.some(({ isOngoing }) => isOngoing),
+    ({ events }) =>
+      ['pending', 'running', 'answered'].includes(state) || events.some(({ isOngoing }) => isOngoing),
   )
   return (
     <div class="task-story small">

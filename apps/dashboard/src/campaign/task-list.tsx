@@ -1,81 +1,97 @@
+import { JOB_TASK_STATES, type JobTasksQuery, type JobTasksView, type JobTaskView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
-import { ErrorAlert, ProgramOutput } from '../components/basics.tsx'
+import { ErrorAlert, ListRow, ProgramOutput } from '../components/basics.tsx'
 import { Button, Dropdown, FileButton } from '../components/controls.tsx'
-import { bytes, duration, messages } from '../i18n/index.ts'
+import { nameRange } from '../components/squares.tsx'
+import { bytes, count, duration, messages } from '../i18n/index.ts'
 import { TaskStory } from './story.tsx'
-import { TASK_STATES, type Task, type TaskState } from './work.ts'
+import { FIRST_TASKS, isRunning, sumAnswers } from './work.ts'
 
-const FIRST_ROWS = 10
 const MORE_ROWS = 200
 
-type Filter = TaskState | 'answered' | 'corrected' | null
+type Filter = NonNullable<JobTasksQuery['filter']> | 'square' | null
 
-export type ReplaceInput = ((task: Task, file: File) => void) | undefined
+export interface TaskListProps {
+  work: JobTasksView
+  /** Which of the tasks `work` lists. */
+  query: JobTasksQuery
+  onQuery(query: JobTasksQuery): void
+  onReplace?: ((task: JobTaskView, file: File) => void) | undefined
+}
 
-export function taskName({ name, index }: Task): string {
+export function taskName({ name, index }: Pick<JobTaskView, 'name' | 'index'>): string {
   return name ?? messages.campaigns.task(index + 1)
 }
 
+function nameState(state: JobTaskView['state']): string {
+  return state === 'answered' ? messages.campaigns.reasons.answered : messages.campaigns.states[state]
+}
+
 /** Each task's state and result, failed tasks first. */
-export function TaskList({
-  tasks,
-  onReplace,
-}: {
-  tasks: readonly Task[]
-  onReplace: ReplaceInput
-}): JSX.Element {
-  const [filter, setFilter] = useState<Filter>(null)
-  const [rows, setRows] = useState(FIRST_ROWS)
+export function TaskList({ work, query, onQuery, onReplace }: TaskListProps): JSX.Element {
+  const { tasks, matches, counts, picture } = work
+  const { filter = null, square, limit } = query
   const text = messages.campaigns
+  const section = useRef<HTMLElement>(null)
+  useEffect(() => {
+    if (square !== undefined) section.current?.scrollIntoView({ block: 'center' })
+  }, [square, matches])
   const filters: [Filter, string][] = [
     [null, text.all],
-    ...TASK_STATES.map((state): [Filter, string] => [state, text.states[state]]),
-    ['answered', text.reasons.answered],
+    ...JOB_TASK_STATES.filter((state) => counts[state] > 0 || state === filter).map(
+      (state): [Filter, string] => [state, nameState(state)],
+    ),
     ['corrected', text.list.corrected],
   ]
-  const shown = tasks
-    .filter((task) =>
-      filter === 'corrected'
-        ? task.corrected || task.withdrawn
-        : filter === null || (task.answered ? 'answered' : task.state) === filter,
-    )
-    .sort((a, b) => Number(b.state === 'failed') - Number(a.state === 'failed'))
+  if (square !== undefined) filters.push(['square', nameRange(picture, square)])
+  const rest = matches - tasks.length
+  const sum = sumAnswers(work)
   return (
-    <section class="part">
+    <section class="part job-tasks" ref={section}>
       <div class="head">
-        <h2>{text.list.title}</h2>
+        <h2>{isRunning(work) || counts.accepted === 0 ? text.list.title : messages.squares.results}</h2>
         <span class="pick filter">
           <label class="unseen" for="filter">
             {text.list.filter}
           </label>
-          <Dropdown id="filter" value={filter} options={filters} onChange={setFilter} />
+          <Dropdown
+            id="filter"
+            value={square === undefined ? filter : 'square'}
+            options={filters}
+            onChange={(next) => next !== 'square' && onQuery({ ...FIRST_TASKS, filter: next ?? undefined })}
+          />
         </span>
       </div>
-      {shown.length === 0 && <p class="quiet">{text.list.none}</p>}
+      {matches === 0 && <p class="quiet">{text.list.none}</p>}
       <ul class="rows task-list">
-        {shown.slice(0, rows).map((task) => (
-          <TaskRow key={taskName(task)} task={task} onReplace={onReplace} />
+        {tasks.map((task) => (
+          <TaskRow
+            key={`${taskName(task)} ${square}`}
+            task={task}
+            isChosen={square !== undefined && matches === 1}
+            onReplace={onReplace}
+          />
         ))}
+        {sum !== undefined && <ListRow name={<b>{messages.squares.sum}</b>} value={<b>{count(sum)}</b>} />}
       </ul>
-      {shown.length > rows && (
+      {rest > 0 && (
         <Button
-          text={
-            shown.length - rows > MORE_ROWS
-              ? text.list.more({ next: MORE_ROWS, all: shown.length - rows })
-              : text.list.rest(shown.length - rows)
-          }
+          text={rest > MORE_ROWS ? text.list.more({ next: MORE_ROWS, all: rest }) : text.list.rest(rest)}
           class="link"
-          onClick={() => setRows(rows + MORE_ROWS)}
+          onClick={() => onQuery({ ...query, limit: limit + MORE_ROWS })}
         />
       )}
     </section>
   )
 }
 
-function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): JSX.Element {
-  const [isOpen, setOpen] = useState(false)
+function TaskRow(
+  props: { task: JobTaskView; isChosen: boolean } & Pick<TaskListProps, 'onReplace'>,
+): JSX.Element {
+  const { task, isChosen, onReplace } = props
+  const [isOpen = isChosen, setOpen] = useState<boolean>()
   const name = taskName(task)
   return (
     <li>
@@ -93,9 +109,11 @@ function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): 
           onFile={(file) => onReplace(task, file)}
         />
       )}
-      <span class="number">
-        {task.answered ? messages.campaigns.reasons.answered : messages.campaigns.states[task.state]}
-      </span>
+      {task.answer === undefined ? (
+        <span class="number">{nameState(task.state)}</span>
+      ) : (
+        <bdi class="number task-answer">{task.answer}</bdi>
+      )}
       {isOpen && task.hasOutput && <ResultPreview task={task} />}
       {isOpen && <TaskStory task={task} />}
     </li>
@@ -103,7 +121,7 @@ function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): 
 }
 
 /** The beginning of a task's result. A volunteer wrote it, so it is only ever shown as text. */
-function ResultPreview({ task: { campaign, index, corrected } }: { task: Task }): JSX.Element {
+function ResultPreview({ task: { campaign, index, corrected } }: { task: JobTaskView }): JSX.Element {
   const { value, error } = usePolledQuery(
     (agent) => agent.resultPreview(campaign, index),
     `${campaign} ${index} ${corrected}`,
@@ -120,10 +138,10 @@ function ResultPreview({ task: { campaign, index, corrected } }: { task: Task })
   )
 }
 
-function noteOf({ corrected, withdrawn, provisional, cpuTimeMs }: Task): string {
+function noteOf({ corrected, withdrawn, provisional, cpuTimeMs = 0 }: JobTaskView): string {
   const { list } = messages.campaigns
   if (corrected) return list.wasCorrected
   if (withdrawn) return list.wasWithdrawn
   if (provisional) return list.provisional
-  return cpuTimeMs ? duration(cpuTimeMs) : ''
+  return cpuTimeMs >= 1000 ? duration(cpuTimeMs) : ''
 }

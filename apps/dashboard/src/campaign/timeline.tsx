@@ -31,9 +31,9 @@ export function JobTimeline({ campaign, isRunning }: { campaign: string; isRunni
   const turnPage = (by: number): void =>
     setQuery({ ...query, offset: Math.max(0, Math.min(lastOffset, offset + by * PAGE_SIZE)) })
   return (
-    <section class="part job-timeline">
+    <section class="job-timeline">
       <div class="head">
-        <h2>{text.title}</h2>
+        <p class="quiet small">{text.note}</p>
         <span class="pick filter">
           <label class="unseen" for="period">
             {text.period}
@@ -86,7 +86,6 @@ function Chart({ timeline }: { timeline: TimelineView }): JSX.Element {
   )
   return (
     <div class="small">
-      <p class="quiet">{text.note}</p>
       <div class="lane lane-axis quiet">
         <div>
           <time>{exactMoment(from)}</time>

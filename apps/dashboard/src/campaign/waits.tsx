@@ -13,12 +13,14 @@ export function JobWaits({ id }: { id: string }): JSX.Element {
   const needs = describeNeeds(value.needs)
   return (
     <>
-      <ListSection title={text.title} class="tasks volunteers">
-        {value.tasks.map(({ reason, count }) => {
-          const [name = reason, advice]: readonly string[] = text.tasks[reason]
-          return <Row key={reason} name={name} advice={advice} number={count} />
-        })}
-      </ListSection>
+      {value.tasks.length > 0 && (
+        <ListSection title={text.title} class="tasks volunteers">
+          {value.tasks.map(({ reason, count }) => {
+            const [name = reason, advice]: readonly string[] = text.tasks[reason]
+            return <Row key={reason} name={name} advice={advice} number={count} />
+          })}
+        </ListSection>
+      )}
       <ListSection title={volunteers} class="tasks volunteers">
         {value.machines.length === 0 && <Row name={text.nobody} advice={needs} number={0} />}
         {value.problems?.map((problem) => {

@@ -1,125 +1,19 @@
-import {
-  type CampaignProgressView,
-  type CompactCampaignView,
-  type ControlClient,
-  estimateRemainingTime,
-  findJobOfCampaign,
-  mergeThroughput,
-  type TaskFailureView,
-  type TaskStatusView,
-} from '@askee/client'
+import { estimateRemainingTime, type JobTasksQuery, type JobTasksView, mergeThroughput } from '@askee/client'
 
-type TaskError = CampaignProgressView['errors'][number]
-type Campaign = CompactCampaignView & CampaignProgressView
+type Campaign = JobTasksView['campaigns'][number]
 
-export const TASK_STATES = ['accepted', 'running', 'pending', 'failed', 'undecidable'] as const
-export type TaskState = (typeof TASK_STATES)[number]
+export const FIRST_TASKS: JobTasksQuery = { limit: 10 }
 
-export interface TaskFailure {
-  readonly cause: TaskFailureView['cause'] | 'output' | 'trap' | 'exit'
-  /** The error code, the trap or the exit code. */
-  readonly code: string
-  readonly cpuTimeMs?: number | undefined
-  readonly stderr?: string | undefined
+export function isRunning({ campaigns }: JobTasksView): boolean {
+  return campaigns.some(({ state }) => state === 'running')
 }
 
-export interface Task extends Pick<TaskStatusView, 'provisional' | 'answered' | 'corrected' | 'withdrawn'> {
-  readonly campaign: string
-  readonly index: number
-  /** The name of the task's result file. Only the tasks of a job have one. */
-  readonly name: string | undefined
-  readonly state: TaskState
-  readonly hasOutput: boolean
-  /** The task's latest failure. A task that is still pending or running may yet succeed. */
-  readonly failure: TaskFailure | undefined
-  readonly cpuTimeMs: number | undefined
-}
-
-/** The progress of one campaign, or of all campaigns of a job. */
-export interface CampaignsWithTasks {
-  /** The campaigns, oldest first. */
-  readonly campaigns: readonly Campaign[]
-  readonly tasks: readonly Task[]
-}
-
-const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
-  'out-of-fuel': 'time',
-  'output-too-large': 'output',
-}
-
-/**
- * Fetches the given campaigns and merges their tasks.
- * @param names a job's result names, by campaign and task index. A task without a name is left out, because it was resubmitted
- * in a later campaign
- */
-export async function loadCampaignsWithTasks(
-  agent: Pick<ControlClient, 'compactCampaign' | 'campaignProgress'>,
-  ids: readonly string[],
-  names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
-): Promise<CampaignsWithTasks> {
-  const campaigns: Campaign[] = []
-  // The campaign comes first, so that the errors cover all of its results.
-  for (const id of ids)
-    campaigns.push({ ...(await agent.compactCampaign(id)), ...(await agent.campaignProgress(id)) })
-  const tasks = campaigns.flatMap(({ id, tasks, errors }) => {
-    const errorOf = new Map(errors.map((error) => [error.index, error]))
-    return tasks.statusIndexes.map((status, index) => {
-      const task = {
-        ...(tasks.statuses[status] as TaskStatusView),
-        campaign: id,
-        index,
-        cpuTimeMs: tasks.cpuTimesMs[index] || undefined,
-      }
-      return taskOf(task, errorOf.get(index), names?.[id]?.[index])
-    })
-  })
-  return { campaigns, tasks: tasks.filter(({ name }) => names === undefined || name !== undefined) }
-}
-
-/** Fetches all campaigns of the job that a campaign belongs to. */
-export async function loadJobOfCampaign(agent: ControlClient, id: string): Promise<CampaignsWithTasks> {
-  const campaigns = findJobOfCampaign(await agent.campaigns(), id)?.campaigns ?? [{ id }]
-  const ids = campaigns.map((campaign) => campaign.id)
-  const names: Record<string, Record<string, string>> = {}
-  for (const one of ids) {
-    const own = (await agent.taskNames(one)).names
-    if (own === undefined) return loadCampaignsWithTasks(agent, ids)
-    names[one] = Object.fromEntries(own.flatMap((name, index) => (name === null ? [] : [[index, name]])))
-  }
-  return loadCampaignsWithTasks(agent, ids, names)
-}
-
-function taskOf(
-  task: TaskStatusView & Pick<Task, 'campaign' | 'index' | 'cpuTimeMs'>,
-  error: TaskError | undefined,
-  name: string | undefined,
-): Task {
-  const { trap, cpuTimeMs } = task
-  let failure: TaskFailure | undefined = task.failure
-  if (trap !== null)
-    failure = { cause: TRAP_CAUSES[trap] ?? 'trap', code: trap, cpuTimeMs, stderr: error?.stderr }
-  else if (error !== undefined)
-    failure = { cause: 'exit', code: String(error.exitCode), stderr: error.stderr }
-  const isDecided = task.state === 'accepted' || task.state === 'undecidable'
-  return {
-    ...task,
-    name,
-    failure,
-    hasOutput: task.state === 'accepted',
-    state: isDecided && failure ? 'failed' : task.state,
-  }
-}
-
-export function mayResultsStillChange({ campaigns }: CampaignsWithTasks): boolean {
-  return campaigns.some(({ state, isComplete }) => state === 'running' || !isComplete)
-}
-
-export function countTasksInStates({ tasks }: CampaignsWithTasks, ...states: TaskState[]): number {
-  return tasks.filter(({ state }) => states.includes(state)).length
+export function countOpenTasks({ counts }: JobTasksView): number {
+  return counts.pending + counts.running + counts.answered
 }
 
 /** The campaign that represents a job in the UI: the first running one, or else the last. */
-export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks): Campaign | undefined {
+export function selectRepresentativeCampaign({ campaigns }: JobTasksView): Campaign | undefined {
   return campaigns.find(({ state }) => state === 'running') ?? campaigns[campaigns.length - 1]
 }
 
@@ -128,7 +22,7 @@ export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks):
  * if all campaigns have ended.
  */
 export function countResultsPerInterval(
-  { campaigns }: CampaignsWithTasks,
+  { campaigns }: JobTasksView,
   now: number,
 ): { bucketMs: number; bars: { at: number; results: number }[] } {
   const start = Math.min(...campaigns.map(({ submitted }) => submitted))
@@ -144,10 +38,10 @@ export function countResultsPerInterval(
 }
 
 /** Estimates the remaining time of all campaigns together. Returns undefined before the first result. */
-export function estimateTimeLeft(work: CampaignsWithTasks, now: number): number | undefined {
-  const open = countTasksInStates(work, 'running', 'pending')
+export function estimateTimeLeft(work: JobTasksView, now: number): number | undefined {
+  const open = countOpenTasks(work)
   const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))
-  const done = countTasksInStates(work, 'accepted', 'failed')
+  const done = work.counts.accepted + work.counts.failed
   const series = work.campaigns.map(({ throughput }) => throughput)
   return estimateRemainingTime(series, { start, done, open }, now)
 }
@@ -160,4 +54,12 @@ export function findVolunteerInvitation<
   T extends { purpose: string; private?: { own: boolean } | undefined },
 >(invitations: readonly T[], purpose: string): T | undefined {
   return invitations.find((one) => one.purpose === purpose && !one.private?.own)
+}
+
+/** The sum of a job's answers, if all of them are at hand and each is a whole number. */
+export function sumAnswers({ tasks, counts }: Pick<JobTasksView, 'tasks' | 'counts'>): number | undefined {
+  const areNumbers = tasks.every(({ answer = '' }) => /^-?\d{1,12}$/.test(answer))
+  if (!areNumbers || tasks.length < Math.max(2, counts.all)) return undefined
+  const sum = tasks.reduce((total, { answer }) => total + Number(answer), 0)
+  return Number.isSafeInteger(sum) ? sum : undefined
 }

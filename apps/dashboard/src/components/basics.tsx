@@ -1,6 +1,6 @@
 import { errorCode } from '@askee/core'
 import type { ComponentChildren, JSX } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { messages } from '../i18n/index.ts'
 
 /** The states of Askee's mark, as in the tray, and four small signs. */
@@ -71,14 +71,15 @@ export function ListSection(props: SectionProps & { class?: string }): JSX.Eleme
   )
 }
 
-/** A section that is closed until the user opens it. */
-export function Fold(props: SectionProps & { isOpen?: boolean }): JSX.Element {
+/** A section that is closed until the user opens it. With `isLazy`, its content loads nothing while it is closed. */
+export function Fold(props: SectionProps & { isOpen?: boolean; isLazy?: boolean }): JSX.Element {
+  const [isShown, setShown] = useState(false)
   return (
-    <details class="fold" open={props.isOpen}>
+    <details class="fold" open={props.isOpen} onToggle={({ currentTarget }) => setShown(currentTarget.open)}>
       <summary>
         <span>{props.title}</span> <span class="quiet small">{props.note}</span>
       </summary>
-      <div>{props.children}</div>
+      <div>{(isShown || !props.isLazy) && props.children}</div>
     </details>
   )
 }

@@ -33,7 +33,7 @@ export function Squares(props: {
   const { picture, labels, isSmall, selected, onSelect } = props
   const { size, squares } = picture
   const text = messages.squares
-  const rows = isSmall ? 1 : Math.max(1, Math.floor(Math.sqrt(squares.length / ASPECT)))
+  const rows = isSmall ? 1 : chooseRows(squares.length)
   const columns = Math.max(1, Math.ceil(squares.length / rows))
   const countStates = (some: readonly Square[]) =>
     (Object.keys(labels) as SquareState[])
@@ -89,6 +89,12 @@ export function Squares(props: {
 export function nameRange({ size, squares }: TaskSquares<SquareState>, index: number): string {
   const [first, last] = [index * size + 1, index * size + countTasks(squares[index] ?? {})]
   return first < last ? messages.squares.range({ first, last }) : messages.campaigns.task(first)
+}
+
+/** Prefers a number of rows that leaves no gap in the last. */
+function chooseRows(squares: number): number {
+  const rows = Math.max(1, Math.floor(Math.sqrt(squares / ASPECT)))
+  return [rows, rows + 1, rows + 2].find((one) => squares % one === 0) ?? rows
 }
 
 function countTasks(square: Square): number {

@@ -1,11 +1,12 @@
 import type { CampaignView, ControlClient } from '@askee/client'
 import { fromBase64, fromUtf8 } from '@askee/core'
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
-import { countTasksInStates, loadJobOfCampaign, mayResultsStillChange } from '../campaign/work.ts'
+import { FIRST_TASKS, isRunning } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
@@ -15,15 +16,19 @@ const REASON = 'ended in the window'
 
 /** Shows a job that the command line or another client started. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
-  const query = usePolledQuery((agent) => loadJobOfCampaign(agent, id), id, mayResultsStillChange)
-  const { value: work, error, reload } = query
+  const [query, setQuery] = useState(FIRST_TASKS)
+  const {
+    value: work,
+    error,
+    reload,
+  } = usePolledQuery((agent) => agent.campaignTasks(id, query), JSON.stringify([id, query]), isRunning)
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />
   const text = messages.campaigns
   const name = campaign.job?.name ?? campaign.purpose
   const running = work.campaigns.filter(({ state }) => state === 'running')
-  const results = countTasksInStates(work, 'accepted')
+  const results = work.counts.accepted
   const save = async (agent: ControlClient): Promise<void> => {
     const file = `askee-${campaign.id.slice(0, 8)}`
     // Earlier versions did not record the format. The archive is right for both.
@@ -43,7 +48,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     <>
       <ProgressHeadline name={name} work={work} />
       <div class="acts">
-        {work.tasks.some(({ hasOutput }) => hasOutput) && (
+        {work.counts.outputs > 0 && (
           <ActionButton
             text={results > 0 ? text.save(results) : messages.jobs.saveErrors}
             class="button"
@@ -59,7 +64,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
         )}
       </div>
       <ErrorAlert error={act.error} />
-      <ProgressDetails work={work} />
+      <ProgressDetails work={work} query={query} onQuery={setQuery} />
     </>
   )
 }

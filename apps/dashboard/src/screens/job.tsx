@@ -1,6 +1,7 @@
 import {
   type ControlClient,
   type JobSettings,
+  type JobTaskView,
   type JobView,
   MAX_CAMPAIGN_NAME_LENGTH as MAX_NAME,
   omitDetails,
@@ -13,13 +14,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
-import {
-  type CampaignsWithTasks,
-  countTasksInStates,
-  loadCampaignsWithTasks,
-  mayResultsStillChange,
-  type Task,
-} from '../campaign/work.ts'
+import { FIRST_TASKS, isRunning as hasRunningCampaign } from '../campaign/work.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
 import { Choice, TextField } from '../components/controls.tsx'
@@ -27,17 +22,13 @@ import { messages } from '../i18n/index.ts'
 import { joinArguments, splitArguments } from '../job/arguments.ts'
 import { navigateTo } from '../routes.ts'
 
-async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: CampaignsWithTasks }> {
-  const job = await agent.job(id)
-  return { job, work: await loadCampaignsWithTasks(agent, job.campaigns, job.names) }
-}
-
 /** A job that was started in the window. */
 export function JobScreen({ id }: { id: string }): JSX.Element {
+  const [query, setQuery] = useState(FIRST_TASKS)
   const { value, error, reload } = usePolledQuery(
-    (agent) => load(agent, id),
-    id,
-    ({ job, work }) => job.state === 'running' || mayResultsStillChange(work),
+    async (agent) => ({ job: await agent.job(id), work: await agent.jobTasks(id, query) }),
+    JSON.stringify([id, query]),
+    ({ job, work }) => job.state === 'running' || hasRunningCampaign(work),
   )
   const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
@@ -48,7 +39,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const file = `${job.name ?? name.replace(/\.\w+$/, '')}-results`
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
-  const [accepted, failed] = [countTasksInStates(work, 'accepted'), countTasksInStates(work, 'failed')]
+  const { accepted, failed } = work.counts
   const saveText =
     job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
   // The command ended although its campaigns have more to collect, as it does on a full disk.
@@ -57,7 +48,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const mayRetry = isRunning || accepted + failed === job.tasks
   const save = async (agent: ControlClient) => saveStream(`${file}.zip`, await agent.jobResults(id))
   const saveTable = async (agent: ControlClient) => saveStream(`${file}.csv`, await agent.jobTable(id))
-  const replace = (task: Task, input: File): void =>
+  const replace = (task: JobTaskView, input: File): void =>
     void act.run((agent) => agent.replaceJobInput(id, task.name ?? '', input).finally(reload))
   const remove = async (): Promise<void> => {
     if (!confirm(text.confirmDelete(messages.quoted(name)))) return
@@ -100,16 +91,22 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
           <ActionButton text={text.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
-      {isRunning && isSent && settings !== null && (
-        <AgreementChoice id={id} settings={settings} actions={act} reload={reload} />
-      )}
       <ErrorAlert error={act.error} />
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
           <ProgramOutput title={text.log} text={omitDetails(job.log)} />
         </div>
       )}
-      <ProgressDetails work={work} onReplace={mayRetry && job.hasInputs ? replace : undefined} />
+      <ProgressDetails
+        work={work}
+        query={query}
+        onQuery={setQuery}
+        agreement={
+          isRunning &&
+          settings !== null && <AgreementChoice id={id} settings={settings} actions={act} reload={reload} />
+        }
+        onReplace={mayRetry && job.hasInputs ? replace : undefined}
+      />
       {!isRunning && settings !== null && <RepeatForm job={job} settings={settings} />}
     </>
   )
@@ -128,7 +125,7 @@ function RepeatForm({ job, settings }: { job: JobView; settings: JobSettings }):
     navigateTo('job', copy.id)
   }
   return (
-    <details class="part">
+    <details class={job.campaigns.length > 0 ? undefined : 'part'}>
       <summary>{text.repeat}</summary>
       <ActionForm submit={text.start(Math.max(1, job.tasks))} class="plain" act={start}>
         <TextField id="name" label={text.name} maxLength={MAX_NAME} value={name} onInput={setName} />

@@ -36,8 +36,7 @@ interface Form extends FileSelectionsByRole {
 type Work = Pick<JobSettings, 'purpose' | 'kind'>
 type Outcome = { readonly trial: JobTrialRunView; readonly input: string } | { readonly refusal: string }
 
-/** The form's last state. It is kept so that the user can return from another screen, or correct a job that failed. */
-let lastForm: Form = {
+const EMPTY_FORM: Form = {
   program: new Map(),
   inputs: new Map(),
   shared: new Map(),
@@ -47,6 +46,8 @@ let lastForm: Form = {
   f: 1,
   trialInput: '',
 }
+/** The form's last state, until its job starts. The user can return from another screen, or correct a job that was refused. */
+let lastForm = EMPTY_FORM
 const draft = new JobDraft()
 
 /** The form for choosing a program and its inputs, trying one input locally, and starting the job. */
@@ -113,8 +114,9 @@ export function NewJobScreen(): JSX.Element {
         if (state !== 'running') return setOutcome({ refusal: log })
         await sleep(START_POLL_MS)
       }
+      if (signal.aborted && location.hash === '#new-job') return getControlClient().deleteJob(id)
+      lastForm = { ...EMPTY_FORM, purpose: form.purpose, f: form.f }
       if (!signal.aborted) navigateTo('job', id)
-      else if (location.hash === '#new-job') await getControlClient().deleteJob(id)
     })
   }
 

@@ -80,14 +80,18 @@ export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdraw
   )
 }
 
-/** An invitation beside the progress of its job. */
+/** An invitation on the screen of its job. */
 export function InvitationCard({ invitation }: { invitation: OwnInvitationView }): JSX.Element {
   const [poster] = usePoster(invitation)
   return (
-    <div class="invitation">
-      <p>{messages.quoted(invitation.purpose)}</p>
+    <div class="own-invitation">
       <Code key={invitation.id} invitation={invitation} url={poster?.url} />
-      <Validity invitation={invitation} />
+      <div>
+        <p>
+          <b>{messages.quoted(invitation.purpose)}</b>
+        </p>
+        <Validity invitation={invitation} />
+      </div>
     </div>
   )
 }

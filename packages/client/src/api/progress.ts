@@ -59,7 +59,7 @@ const campaignProgressSchema = z.object({
   errors: z.array(
     z.object({ index: z.number().int(), exitCode: z.number().nullable(), stderr: z.string().optional() }),
   ),
-  /** False if some outputs have not been scanned for errors yet. The next request continues the scan. */
+  /** Agents up to 0.5.0 return false while they scan the outputs for errors. The next request continues the scan. */
   isComplete: z.boolean(),
 })
 export type CampaignProgressView = z.output<typeof campaignProgressSchema>

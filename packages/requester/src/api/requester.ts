@@ -76,6 +76,8 @@ export interface Requester extends Startable {
   annotate(id: CampaignId, change: CampaignAnnotation): Promise<void>
   /** Undefined if the campaign was submitted without names. */
   taskNames(id: CampaignId): TaskNames | undefined
+  /** The nonzero exit codes of the campaign's WASI programs, by output. */
+  exitCodes(id: CampaignId): ReadonlyMap<Digest, number>
   /**
    * Deletes ended campaigns with their results, evidence and cached inputs, and returns the space to the file system.
    * @param force whether to delete results that were not fetched

@@ -46,6 +46,13 @@ export class JobCatalog {
     return names === undefined ? undefined : JSON.parse(names as string)
   }
 
+  exitCodes(id: CampaignId): Map<Digest, number> {
+    const codes = this.#database
+      .prepare('SELECT digest, code FROM exit_codes WHERE campaign = ? AND code IS NOT NULL')
+      .all(id) as { digest: Digest; code: number }[]
+    return new Map(codes.map(({ digest, code }) => [digest, code]))
+  }
+
   annotate(id: CampaignId, { job, taskNames, fetched }: CampaignAnnotation): void {
     const write = (sql: string, value: unknown) => this.#database.prepare(sql).run(JSON.stringify(value), id)
     this.#database.transaction(() => {
@@ -93,14 +100,11 @@ export class JobCatalog {
     const { job, ended, fetched } = this.#database
       .prepare("SELECT coalesce(labels, config -> 'job') AS job, ended, fetched FROM campaigns WHERE id = ?")
       .get(id) as { job: string | null; ended: Timestamp | null; fetched: number }
-    const codes = this.#database
-      .prepare('SELECT digest, code FROM exit_codes WHERE campaign = ? AND code IS NOT NULL')
-      .all(id) as { digest: Digest; code: number }[]
     return {
       ...(job !== null && { job: JSON.parse(job) }),
       ...(ended !== null && { ended }),
       ...(fetched === 1 && { fetched: true }),
-      exitCodes: new Map(codes.map(({ digest, code }) => [digest, code])),
+      exitCodes: this.exitCodes(id),
       replaced: new Set(this.taskNames(id)?.flatMap((name, index) => (name === null ? index : []))),
     }
   }

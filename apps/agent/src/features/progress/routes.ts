@@ -1,20 +1,37 @@
-import { packTasks, type progressRoutes } from '@askee/client'
+import { findJobOfCampaign, type jobTaskRoutes, packTasks, type progressRoutes } from '@askee/client'
+import type { CampaignSummary } from '@askee/compute'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
 import { previewResult } from '../campaigns/archive.ts'
+import { createJobTaskReader } from './job-tasks.ts'
 import { createProgramErrorFinder } from './program-errors.ts'
 
 export function createProgressHandlers(
-  components: Uses<'requester' | 'throughput' | 'worker'>,
-): RouteHandlers<typeof progressRoutes> {
-  const { requester, worker, throughput } = components
+  components: Uses<'jobs' | 'requester' | 'throughput' | 'worker'>,
+): RouteHandlers<typeof progressRoutes & typeof jobTaskRoutes> {
+  const { jobs, requester, worker, throughput } = components
   const findErrors = createProgramErrorFinder(requester)
+  const readTasks = createJobTaskReader(requester, throughput, findErrors)
+  const pick = (all: readonly CampaignSummary[], ids: readonly string[]): CampaignSummary[] => {
+    const byId = new Map<string, CampaignSummary>(all.map((campaign) => [campaign.id, campaign]))
+    return ids.flatMap((id) => byId.get(id) ?? [])
+  }
   return {
+    campaignTasks: ({ params, query }) => {
+      const all = requester.list()
+      const ids = findJobOfCampaign(all, requester.find(params.id))?.campaigns.map(({ id }) => id)
+      return readTasks(pick(all, ids ?? []), query)
+    },
+    jobTasks: async ({ params, query }) => {
+      const { campaigns, names } = await jobs.get(params.id).view()
+      return readTasks(pick(requester.list(), campaigns), query, names)
+    },
     campaignProgress: async ({ params }) => {
       const id = requester.find(params.id)
-      return { ...(await findErrors(id)), throughput: throughput.of(id) }
+      const errors = await findErrors(await requester.overview(id))
+      return { errors, isComplete: true, throughput: throughput.of(id) }
     },
     compactCampaign: async ({ params }) => {
       const overview = withTransfers(

@@ -101,9 +101,12 @@ async function runExample(client: ControlClient, name: string): Promise<void> {
   const { tasks, collected, failed, log, names } = await client.job(id)
   if (tasks === 0 || collected - failed < tasks)
     throw new AskeeError('job/failed', `the example failed:\n${log}`)
+  let total = 0
   for (const [campaign, ranges] of Object.entries(names))
     for (const [index, range] of Object.entries(ranges)) {
       const { files } = await client.resultPreview(campaign, Number(index))
       printToStdout(`  ${range}: ${escapeTerminalText(files[0]?.text ?? '')} primes`)
+      total += Number(files[0]?.text)
     }
+  printToStdout(`There are ${total} primes below 100 million.`)
 }
