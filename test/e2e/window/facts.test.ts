@@ -34,6 +34,7 @@ it.skipIf(!isChromiumInstalled || 'missing' in locateNativeBinaries())(
     const mesh = new AgentMeshFixture({}, { ...systemEnvironment, scriptedActivity })
     onTestFinished(() => mesh.stop())
     const [modules, browser] = await Promise.all([compileModules(['echo']), openChromium()])
+    onTestFinished(modules.remove)
     onTestFinished(() => browser.close())
     const project = await mesh.host('project')
     const { link } = await project.client.createInvitation({

@@ -171,7 +171,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
       await home.waitForSelector('.project .face img')
       await home.waitForSelector('.project .total:has-text("In all: 3 tasks")')
       await home.waitForSelector('.project .running-task:has-text("Computed for")')
-      await home.waitForSelector('.project progress')
+      await home.waitForSelector('.project .squares')
       await home.waitForSelector('.project .news:has-text("The northern reef is counted.")')
     }
     await saveScreenshot(prompt, 'prompt-working')
