@@ -4,10 +4,8 @@ import { EXIT_CODES } from './exit.ts'
 import { withNpxPrefix } from './terminal/hints.ts'
 import { printNote } from './terminal/output.ts'
 
-/** The commands that most people need, in the order of use. */
+/** The commands that most people need, in the order of use. With the next prompt, it fits 80 columns and 24 rows. */
 const OVERVIEW = `Usage: askee <command> [options]
-
-Volunteer computing that asks first.
 
 To begin:
   start             run Askee in the background, until askee stop
@@ -15,7 +13,7 @@ To begin:
   doctor            check this computer, and show how to fix what is missing
 
 To lend this computer:
-  join CODE         read an invitation from its code or link, then agree or decline
+  join CODE         read a project's invitation, then agree or decline
   why               show whether it works now, and why or why not
   pause             stop all work until askee resume
   leave             end all consents, and stop the agent
@@ -28,8 +26,8 @@ To run your program on other computers:
   jobs              show your jobs; hold, cancel or delete them
   results JOB       fetch a job's results later
 
-askee help COMMAND shows a command's options, and askee help --all every command.
-askee help manual opens the manual. Other words search it: askee help only at night
+A command's options: askee help COMMAND. All commands: askee help --all
+The manual: askee help manual. To search it: askee help only at night
 `
 
 /**

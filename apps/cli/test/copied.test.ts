@@ -10,9 +10,12 @@ import { askForSecret } from '../src/commands/copied.ts'
 import { formatAdoptionLine, readShareFile, recoverRootFromShares } from '../src/commands/keys/shares.ts'
 import { createRecoveryCheckCommand, readRecoverySecret } from '../src/commands/recovery/recovery-code.ts'
 import { resolveInvitation } from '../src/commands/volunteer/join.ts'
-import { printWrapped } from '../src/terminal/wrap.ts'
+import { printNote } from '../src/terminal/output.ts'
 
-vi.mock('../src/terminal/wrap.ts')
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+}))
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-copied-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -41,7 +44,7 @@ it('KEY-1 takes shares from a picture and standard input, and names a damaged sp
   typeIn(second)
   const share = [save('a.png', renderQrPng(first)), '-', save('torn.txt', third.slice(0, -9))]
   expect((await recoverRootFromShares({ share })).root.id).toBe(root.id)
-  expect(printWrapped).toHaveBeenCalledWith(expect.stringContaining('torn.txt is mistyped'))
+  expect(printNote).toHaveBeenCalledWith(expect.stringContaining('torn.txt is mistyped'))
 })
 
 it('PER-8 names a format that it cannot read', async () => {

@@ -33,7 +33,7 @@ async function inFolder(files: Record<string, string> = {}) {
   const commands = async (line: string): Promise<string[]> => {
     vi.mocked(printToStdout).mockClear()
     await run(`--dry-run ${line}`)
-    const lines = vi.mocked(printToStdout).mock.calls.flat()
+    const lines = vi.mocked(printToStdout).mock.calls.map(([line]) => line)
     return process.platform === 'win32' ? lines.map(toPosixCommand) : lines
   }
   /** The inputs of the last campaign. */

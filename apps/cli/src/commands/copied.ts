@@ -5,8 +5,7 @@ import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
-import { escapeTerminalText } from '../terminal/output.ts'
-import { printWrapped } from '../terminal/wrap.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
 import { createUnreadableFileError } from './files.ts'
 
 /** Matches a recovery code, a share or a key, or the first group of one, which was given in place of a file's name. */
@@ -81,5 +80,5 @@ export async function askForSecret(prompt: string, length: number): Promise<stri
 }
 
 export function printCopyWarnings(warnings: readonly { text: string }[] = []): void {
-  for (const { text } of warnings) printWrapped(`warning: ${escapeTerminalText(text)}`)
+  for (const { text } of warnings) printNote(`warning: ${escapeTerminalText(text)}`)
 }

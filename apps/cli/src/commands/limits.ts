@@ -54,7 +54,7 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
     limit('--wall-seconds <seconds>', 'the same as --time, in seconds', seconds, 'see --time'),
     new Option(
       '--deep-stack',
-      'allow a call stack eight times as deep; older nodes do not accept such tasks',
+      'allow a call stack eight times as deep; older computers do not accept such tasks',
     ),
   ]
 }

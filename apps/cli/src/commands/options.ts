@@ -83,7 +83,7 @@ export function createFaultToleranceOption(): Option {
 export function createEnginesOption(): Option {
   return new Option(
     '--engines <policy>',
-    'diverse: every result must come from nodes with at least two engines (askee help reference/protocol/verification#engine-diversity)',
+    'diverse: every result must come from computers with at least two engines (askee help reference/protocol/verification#engine-diversity)',
   )
     .choices(['any', 'diverse'] satisfies EnginePolicy[])
     .default('any')
@@ -109,7 +109,7 @@ export function addRefereeOptions(command: Command): Command {
   const percent = createDecimalParser(0, 100)
   const budget = new Option(
     '--referee-budget <percent>',
-    'share of the computations that the requester may do itself, to settle disagreements and audit results; checks that no volunteer can do may exceed it (default: 3)',
+    'share of the computations that your computer may do itself, to settle disagreements and audit results; checks that no volunteer can do may exceed it (default: 3)',
   )
   return command
     .addOption(budget.argParser((text) => percent(text.replace(/%$/, ''))).conflicts('referee'))

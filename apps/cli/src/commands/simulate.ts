@@ -86,12 +86,14 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
 
 export function createSimulateCommand(): Command {
   const tolerated = createFaultToleranceOption()
-  tolerated.description += ' (default: the number of faulty nodes, at least 1; with --virtual 1)'
+  tolerated.description += ' (default: the number of faulty computers, at least 1; with --virtual 1)'
   const simulating = new Command('simulate')
-    .description('start real agents on this machine, let some of them cheat, and check every accepted result')
+    .description(
+      'start real agents on this computer, let some of them cheat, and check every accepted result',
+    )
     .option(
       '--nodes <count>',
-      `number of workers, not counting the requester (default: ${DEFAULT_AGENTS}, with --virtual ${DEFAULT_VIRTUAL_NODES})`,
+      `number of volunteers (default: ${DEFAULT_AGENTS}, with --virtual ${DEFAULT_VIRTUAL_NODES})`,
       createIntegerParser(1, MAX_NODES),
     )
     .option(
@@ -117,16 +119,16 @@ export function createSimulateCommand(): Command {
     )
     .option(
       '--virtual',
-      'many nodes without agents: the requester and workers on a virtual clock and network, with churn and many faults; from 10000 nodes on, a light model of them',
+      'many computers without agents: the project and its volunteers on a virtual clock and network, with churn and many faults; from 10000 computers on, a light model of them',
     )
     .option(
       '--requesters <count>',
-      'with --virtual: number of projects among which the nodes are divided (default: one for every 20 nodes)',
+      'with --virtual: number of projects among which the computers are divided (default: one for every 20 computers)',
       createIntegerParser(1, MAX_NODES),
     )
     .option(
       '--max-connections <count>',
-      "with --virtual: each requester's connection limit (default: that of an agent with 16 GiB of memory)",
+      "with --virtual: each project's connection limit (default: that of an agent with 16 GiB of memory)",
       createIntegerParser(1, MAX_NODES),
     )
     .option(
@@ -142,7 +144,7 @@ export function createSimulateCommand(): Command {
     .addOption(
       new Option(
         '--scenario <name>',
-        "instead of workloads: each mechanism of the design is shown and checked; consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a node. The last two run on a virtual clock, without agents",
+        "instead of workloads: each mechanism of the design is shown and checked; consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a volunteer. The last two run on a virtual clock, without agents",
       ).choices(['design', 'revoke', 'day', 'impostor']),
     )
     .option('--keep', 'run --scenario design, then keep its mesh running for your commands until Ctrl-C')

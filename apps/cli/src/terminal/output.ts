@@ -3,6 +3,7 @@ import { isatty } from 'node:tty'
 import { fileErrorReason } from '@askee/core'
 import { EXIT_CODES } from '../exit.ts'
 import { escapeTerminalControls } from './controls.ts'
+import { terminalColumns, wrapText } from './wrap.ts'
 
 export { escapeTerminalText } from '@askee/core/text'
 
@@ -14,12 +15,15 @@ const terminals = new Map([1, 2].filter(isatty).map((fd) => [fd, new TextDecoder
 /** Aborted when writing to standard output fails, so that commands that print indefinitely can stop. */
 export const stdoutFailureSignal: AbortSignal = stdoutFailure.signal
 
+/** `prose` is wrapped to fit a terminal. `verbatim` is for pictures, and for text that is copied as a whole. */
+type Layout = 'prose' | 'verbatim'
+
 /** Writes a line to standard output. The write is synchronous, so an immediate exit cuts nothing off. */
-export function printToStdout(text: string): void {
-  writeStdout(`${text}\n`)
+export function printToStdout(text: string, layout: Layout = 'prose'): void {
+  writeStdout(`${layout === 'prose' ? wrapText(text, terminalColumns(process.stdout)) : text}\n`)
 }
 
-/** Like {@link printToStdout}, without the line break. */
+/** Like {@link printToStdout}, without wrapping or a line break. */
 export function writeStdout(text: string | Uint8Array): void {
   if (stdoutFailureSignal.aborted) return
   const error = writeAll(1, escapeIfTerminal(1, text))
@@ -28,7 +32,10 @@ export function writeStdout(text: string | Uint8Array): void {
 
 /** Writes one JSON value on a line of its own, with bigints as decimal strings. */
 export function printJson(value: unknown): void {
-  printToStdout(JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)))
+  printToStdout(
+    JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? item.toString() : item)),
+    'verbatim',
+  )
 }
 
 export interface JsonOption {
@@ -42,11 +49,11 @@ export function printResult<T>({ json }: JsonOption, value: T, text: string | ((
 }
 
 /** Writes a line of progress, a note or an error to standard error. Write failures are ignored. */
-export function printNote(text: string): void {
-  writeStderr(`${text}\n`)
+export function printNote(text: string, layout: Layout = 'prose'): void {
+  writeStderr(`${layout === 'prose' ? wrapText(text, terminalColumns(process.stderr)) : text}\n`)
 }
 
-/** Like {@link printNote}, without the line break. */
+/** Like {@link printNote}, without wrapping or a line break. */
 export function writeStderr(text: string | Uint8Array): void {
   writeAll(2, escapeIfTerminal(2, text))
 }

@@ -15,7 +15,7 @@ export async function printPaged(text: string): Promise<void> {
     for (const pager of PAGER === undefined ? defaults : [PAGER])
       if (await runPager(pager, pager === PAGER, text)) return
   }
-  printToStdout(text)
+  printToStdout(text, 'verbatim')
 }
 
 /** Returns whether the pager ran. */

@@ -10,7 +10,10 @@ const TURN_MS = 3000
 /** If a line is too wide, its parts between semicolons take turns. */
 function fitLine(line: string, width: number, now: number): string {
   const parts = line.length <= width ? [line] : line.split(SEPARATOR)
-  return (parts[Math.floor(now / TURN_MS) % parts.length] ?? line).slice(0, width)
+  const part = parts[Math.floor(now / TURN_MS) % parts.length] ?? line
+  if (part.length <= width) return part
+  const space = part.lastIndexOf(' ', width - 2)
+  return `${part.slice(0, space > 0 ? space : width - 2)} …`
 }
 
 /** Shows progress on standard error: as one redrawn line on a terminal, and as periodic new lines otherwise. */

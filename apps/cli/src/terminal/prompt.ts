@@ -1,12 +1,15 @@
 import { createInterface } from 'node:readline'
 import { isatty } from 'node:tty'
 import { usageError } from '../exit.ts'
+import { terminalColumns, wrapText } from './wrap.ts'
 
 /** Asks a question on standard error. Returns the line that the user types, or `undefined` after Ctrl-C or Ctrl-D. */
 export async function ask(question: string): Promise<string | undefined> {
+  // The last row leaves room for the answer.
+  const text = wrapText(question, terminalColumns(process.stderr) - ' yes'.length)
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   const answer = await new Promise<string | undefined>((resolve) => {
-    terminal.once('close', () => resolve(undefined)).question(question, resolve)
+    terminal.once('close', () => resolve(undefined)).question(text, resolve)
   })
   terminal.close()
   if (answer === undefined) process.stderr.write('\n')

@@ -67,7 +67,7 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
 
 export function createAgentCommand(): Command {
   return addAgentOptions(new Command('agent'))
-    .description('run a node; it computes for nobody until you grant a consent')
+    .description('run Askee in this terminal; it computes for nobody until you grant a consent')
     .action(async (options: AgentCommandOptions, command: Command) => {
       await actAsOwner(options.data, options)
       const words = addSavedOptions(command, readSavedOptions(options.data))
@@ -107,15 +107,15 @@ export function addAgentOptions(command: Command): Command {
     )
     .addOption(createNetworkKindOption())
     .option('--no-mdns', 'do not look for peers on the local network')
-    .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')
+    .option('--relay', 'help computers behind routers reach each other; needs a public address')
     .option(
       '--max-connections <count>',
-      "peers connected at once (default: as many as this machine's memory and file descriptors allow)",
+      "peers connected at once (default: as many as this computer's memory and file descriptors allow)",
       createIntegerParser(1, 1_000_000),
     )
     .option(
       '--unattended',
-      'nobody uses this machine: do not check whether a person or other programs need it (also: ASKEE_UNATTENDED=1)',
+      'nobody uses this computer: do not check whether a person or other programs need it (also: ASKEE_UNATTENDED=1)',
     )
     .option(
       '--slots <count>',
@@ -137,7 +137,7 @@ export function addAgentOptions(command: Command): Command {
     .addOption(
       new Option(
         '--behavior <policy>',
-        "detect impostors that have a partner node's keys but behave differently: watch reports them, enforce also ends their conversations (askee help operators/behavior)",
+        "detect impostors that have a partner computer's keys but behave differently: watch reports them, enforce also ends their conversations (askee help operators/behavior)",
       )
         .choices(['watch', 'enforce', 'off'])
         .default('watch'),
@@ -155,7 +155,7 @@ export function addAgentOptions(command: Command): Command {
     )
     .addOption(new Option('--lifeline', 'stop when standard input closes').hideHelp())
     .addOption(new Option('--try <copy>', 'only open a copy of the data directory, then exit').hideHelp())
-    .option('--json', 'when ready, print one object with node id, addresses and socket')
+    .option('--json', 'when ready, print one object with the id, addresses and socket')
 }
 
 /** How the agent starts `askee simulate` and `update`. `update` needs the keys that verify releases. */

@@ -24,7 +24,7 @@ export function createStatusCommand(): Command {
     .description('show consents, tasks, jobs, peers and credit of the agent')
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-    .option('--id', "print only the node's id, for others to name as --requester")
+    .option('--id', "print only this computer's id, for others to name as --requester")
     .addOption(createDetailsOption())
     .option('--json', 'print one object')
     .action(async (options: ClientOptions & { id?: boolean }) => {

@@ -91,7 +91,11 @@ async function update(options: UpdateOptions): Promise<void> {
   }
   const command = manualInstallCommand(installation, path)
   if (options.json === true) printJson({ ...found, file: file === undefined ? null : path, command })
-  else printToStdout(`Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`)
+  else
+    printToStdout(
+      `Its signatures are valid. Install it, then start the agent again:\n\n  ${command}`,
+      'verbatim',
+    )
 }
 
 function newVersion(found: { newest: string; bytes: number | null; notes: string }): string {

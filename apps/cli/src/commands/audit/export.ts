@@ -92,9 +92,9 @@ async function checkRemoval(client: ControlClient, index: number): Promise<void>
 
 export function createVerifyExportCommand(): Command {
   return new Command('verify-export')
-    .description('check that an export is intact and signed by its node; needs no agent')
+    .description('check that an export is intact and signed by its computer; needs no agent')
     .argument('<file>', 'file written by askee audit export')
-    .option('--node <id>', 'the node whose log it must be (default: the node that the file names)')
+    .option('--node <id>', 'the computer whose log it must be (default: the computer that the file names)')
     .option('--entries', 'with --json: also print all entries')
     .option(...JSON_OPTION)
     .action(async (path: string, options: { node?: string; entries?: boolean; json?: boolean }) => {

@@ -24,7 +24,7 @@ import { createAuditExportCommand, createVerifyExportCommand } from './export.ts
 import { createAuditVerifyCommand, createProveEntryCommand } from './verify.ts'
 
 export function auditCommand(): Command {
-  return createCommandGroup('audit', 'read, verify and export the audit log of this node', [
+  return createCommandGroup('audit', 'read, verify and export the audit log of this computer', [
     createAuditLogCommand(),
     createAuditVerifyCommand(),
     createAcceptAlarmCommand(),
@@ -44,7 +44,7 @@ function createAuditLogCommand(): Command {
   const position = createIntegerParser(0, Number.MAX_SAFE_INTEGER)
   return createClientCommand('log')
     .description('show the newest entries, oldest first')
-    .option('--about <subject>', 'only entries about this consent or node, by its full id')
+    .option('--about <subject>', 'only entries about this consent or computer, by its full id')
     .option(
       '--limit <n>',
       `number of entries (default 100, at most ${MAX_AUDIT_PAGE_ENTRIES})`,
@@ -90,7 +90,7 @@ function contentCell({ state, content }: AuditEntryView): string {
 function createAcceptAlarmCommand(): Command {
   return createClientCommand('accept')
     .description(
-      "accept this machine's state although peers know a newer one: starts a new log, signed by the owner, and tells peers which log it follows",
+      "accept this computer's state although peers know a newer one: starts a new log, signed by the owner, and tells peers which log it follows",
     )
     .requiredOption('--reason <text>', 'why, in one line; peers read it')
     .action(async (options: ClientOptions & { reason: string }) => {
@@ -190,7 +190,7 @@ type SubjectOptions = ClientOptions & { reason: string }
 
 function subjectCommand(name: string): Command {
   return createClientCommand(name)
-    .argument('<subject>', 'a consent or a node, by its full id')
+    .argument('<subject>', 'a consent or a computer, by its full id')
     .requiredOption('--reason <text>', 'the reason, recorded in the log')
 }
 

@@ -11,11 +11,11 @@ import { type ClientOptions, createClient, createClientCommand } from '../client
 export function createAuditVerifyCommand(): Command {
   return createClientCommand('verify')
     .description(
-      'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this machine confirms the log',
+      'check the log against its checkpoints and against those that connected witnesses keep; exit code 1 if something was changed, 4 if nothing outside of this computer confirms the log',
     )
     .option(
       '--key <key>',
-      'an audit key of this node that you noted elsewhere; shows which entries it proves',
+      'an audit key of this computer that you noted elsewhere; shows which entries it proves',
     )
     .action(async (options: ClientOptions & { key?: string }) => {
       // A key copied from paper may be in upper case or split into groups.

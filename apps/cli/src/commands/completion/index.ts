@@ -7,10 +7,14 @@ import { COMPLETION_SCRIPTS } from './scripts.ts'
 
 const SETUP = `
 To load it in every new shell:
-  bash        echo 'eval "$(askee completion bash)"' >> ~/.bashrc
-  zsh         echo 'source <(askee completion zsh)' >> ~/.zshrc
-  fish        askee completion fish > ~/.config/fish/completions/askee.fish
-  PowerShell  askee completion powershell | Out-String | Add-Content $PROFILE`
+  # bash
+  echo 'eval "$(askee completion bash)"' >> ~/.bashrc
+  # zsh
+  echo 'source <(askee completion zsh)' >> ~/.zshrc
+  # fish
+  askee completion fish > ~/.config/fish/completions/askee.fish
+  # PowerShell
+  askee completion powershell | Out-String | Add-Content $PROFILE`
 
 export function completionCommand(program: Command): Command {
   return new Command('completion')
@@ -22,10 +26,10 @@ export function completionCommand(program: Command): Command {
     )
     .addHelpText('after', SETUP)
     .action((shell: keyof typeof COMPLETION_SCRIPTS, options: { word?: string; before?: string[] }) => {
-      if (options.word === undefined) return printToStdout(COMPLETION_SCRIPTS[shell])
+      if (options.word === undefined) return printToStdout(COMPLETION_SCRIPTS[shell], 'verbatim')
       const { fallback, candidates } = suggestCompletions(program, options.before ?? [], options.word)
       const lines = candidates.map(({ value, description }) => `${value}\t${description}`)
-      printToStdout([fallback, ...lines].join('\n'))
+      printToStdout([fallback, ...lines].join('\n'), 'verbatim')
     })
 }
 

@@ -4,7 +4,6 @@ import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
@@ -60,8 +59,8 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
   printNote(`${text}\n`)
   printNote(`Hash of these terms: ${hash}\n`)
   // The summary at the top has scrolled away by now.
-  if (process.stderr.isTTY) printWrapped(`In short (the full terms are above):\n${text.split('\n\n')[0]}`)
-  for (const note of notes) printWrapped(note)
+  if (process.stderr.isTTY) printNote(`In short (the full terms are above):\n${text.split('\n\n')[0]}`)
+  for (const note of notes) printNote(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
       `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,

@@ -5,7 +5,6 @@ import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { collectOptionValues, createDecimalParser } from '../options.ts'
@@ -35,12 +34,12 @@ interface OfferOptions extends ClientOptions, ConsentTermOptions {
 
 export function createConsentGrantCommand(): Command {
   return addConsentTermOptions(createClientCommand('grant'))
-    .description('show the terms and ask; if you agree, the requester may use this machine within them')
-    .option('--manifest <file>', 'the terms as the requester signed them; other options narrow them')
-    .option('--requester <node id>', 'without a manifest: the node that may send work')
+    .description('show the terms and ask; if you agree, the project may use this computer within them')
+    .option('--manifest <file>', 'the terms as the project signed them; other options narrow them')
+    .option('--requester <id>', 'without a manifest: the project that may send work')
     .option(
       '--purpose <text>',
-      'the purpose, as the requester stated it; with a manifest: each purpose that you agree to, repeatable',
+      'the purpose, as the project stated it; with a manifest: each purpose that you agree to, repeatable',
       collectOptionValues,
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
@@ -75,7 +74,7 @@ export function createConsentOfferCommand(): Command {
       const validForMs = Math.round(options.validHours * 3_600_000)
       const manifest = await createClient(options).signManifest({ ...terms, name, domain, validForMs })
       for (const note of restrictiveTermsWarnings(terms)) printNote(note)
-      if (options.json !== true) printWrapped(describeProjectFragments())
+      if (options.json !== true) printNote(describeProjectFragments())
       printResult(options, { manifest }, manifest)
     })
 }

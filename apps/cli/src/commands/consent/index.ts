@@ -42,7 +42,7 @@ export function consentCommand(): Command {
 
 function createConsentListCommand(): Command {
   return createClientCommand('list')
-    .description('list the consents of this machine')
+    .description('list the consents of this computer')
     .option('--all', 'also list unanswered invitations')
     .action(async (options: ClientOptions & { all?: boolean }) => {
       const consents = await createClient(options).consents(options.all === true ? 'all' : 'given')
@@ -101,7 +101,7 @@ function createConsentHistoryCommand(): Command {
 function createConsentVerifyCommand(): Command {
   return createClientCommand('verify')
     .description(
-      'check a consent: signatures, time, and revocations known to this node; exit code 1 if it is not valid',
+      'check a consent: signatures, time, and revocations known to this computer; exit code 1 if it is not valid',
     )
     .argument('<what>', 'the id of one of your consents, or a file with a token')
     .action(async (what: string, options: ClientOptions) => {
@@ -175,8 +175,8 @@ function createConsentRevokeCommand(): Command {
   return createClientCommand('revoke')
     .description('end a consent now: kill its work, erase its data and tell the mesh')
     .argument('[consent]', 'its id, or a prefix of it')
-    .option('--all', 'every consent that you ever granted on this machine')
-    .option('--reason <text>', 'kept in the history on this machine, never sent', 'no longer wanted')
+    .option('--all', 'every consent that you ever granted on this computer')
+    .option('--reason <text>', 'kept in the history on this computer, never sent', 'no longer wanted')
     .action(async (id: string | undefined, options: ReasonOptions & { all?: boolean }) => {
       if ((id === undefined) === (options.all !== true)) throw usageError('give a consent, or --all')
       const client = createClient(options)
@@ -197,7 +197,7 @@ function createConsentSuspendCommand(): Command {
   return createClientCommand('suspend')
     .description('stop all work under a consent until you resume it')
     .argument('<consent>', 'its id, or a prefix of it')
-    .option('--reason <text>', 'kept in the history on this machine', 'suspended by its owner')
+    .option('--reason <text>', 'kept in the history on this computer', 'suspended by its owner')
     .action(async (id: string, options: ReasonOptions) => {
       const consent = await withDelayNote(createClient(options).suspend(id, options.reason))
       if (options.json === true) return printJson(consent)
@@ -215,10 +215,10 @@ function createConsentSuspendCommand(): Command {
 function createRefuseCommand(): Command {
   return createClientCommand('refuse')
     .description(
-      'refuse an invitation for good (consent list --all shows them); the requester can sign a new one',
+      'refuse an invitation for good (consent list --all shows them); the project can sign a new one',
     )
     .argument('<consent>', 'its id, or a prefix of it')
-    .option('--reason <text>', 'kept in the history on this machine, never sent', 'declined')
+    .option('--reason <text>', 'kept in the history on this computer, never sent', 'declined')
     .action(async (id: string, options: ReasonOptions) => {
       const consent = await createClient(options).refuseConsent(id, options.reason)
       printResult(options, consent, `refused (consent ${consent.id})`)

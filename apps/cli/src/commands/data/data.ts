@@ -44,7 +44,7 @@ function createAcceptRestoredCommand(): Command {
     .description('accept the databases that you restored from a backup')
     .option('--data <directory>', 'data directory', defaultDataDirectory())
     .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
-    .option('--reason <text>', 'recorded in the audit log of this machine', 'restored from a copy')
+    .option('--reason <text>', 'recorded in the audit log of this computer', 'restored from a copy')
     .option('--yes', 'do not ask')
     .option(...JSON_OPTION)
     .action(async (options: AcceptOptions, command: Command) => {

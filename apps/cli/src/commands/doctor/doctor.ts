@@ -22,6 +22,7 @@ interface DoctorOptions extends ClientOptions {
   data: string
   executor: ExecutorPolicy
   layers?: boolean
+  details?: boolean
   buildSqlite?: boolean
 }
 
@@ -65,7 +66,7 @@ const PROTECTION: Readonly<Record<string, string>> = {
 
 export function createDoctorCommand(): Command {
   return new Command('doctor')
-    .description('say what protects this machine from tasks, what is missing, and how to get it')
+    .description('say what protects this computer from tasks, what is missing, and how to get it')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createExecutorOption())
@@ -77,7 +78,7 @@ export function createDoctorCommand(): Command {
       if (options.buildSqlite === true) return (await import('./build-sqlite.ts')).buildSqlite(options)
       const diagnosis = await diagnose(options)
       if (options.json === true) printJson(diagnosis)
-      else printDiagnosis(diagnosis, options.layers === true)
+      else printDiagnosis(diagnosis, options)
       process.exitCode = diagnosis.executor === null ? EXIT_CODES.failure : EXIT_CODES.ok
     })
 }
@@ -182,7 +183,8 @@ function describeSandbox({ executor, isolated, node, agent }: Diagnosis): string
   return `Tasks run in a sandbox that Askee's launcher for ${system} starts: ${protection}.`
 }
 
-function printDiagnosis(diagnosis: Diagnosis, listsLayers: boolean): void {
+function printDiagnosis(diagnosis: Diagnosis, options: DoctorOptions): void {
+  const listsLayers = options.layers === true
   const { node, executor, missing, dataDirectory, agent } = diagnosis
   printToStdout(`${describeSandbox(diagnosis)}\n`)
   printToStdout(`node        ${node.version} on ${node.platform} ${node.arch}`)
@@ -193,7 +195,9 @@ function printDiagnosis(diagnosis: Diagnosis, listsLayers: boolean): void {
   printToStdout(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
   const isDetailed = listsLayers || showsDetails('stdout')
-  for (const { command, remedy } of isDetailed ? diagnosis.fortran : [])
+  // Most people compile no Fortran, so only those who ask are told to install its compiler.
+  const fortran = diagnosis.fortran.filter(({ remedy }) => options.details || (isDetailed && remedy === null))
+  for (const { command, remedy } of fortran)
     printToStdout(`fortran     ${remedy === null ? `${command} is ready` : `to use ${command}, ${remedy}`}`)
   if (executor === null) {
     printToStdout(`executor    none: ${diagnosis.problem}`)

@@ -25,7 +25,8 @@ import { createFleetMachinesCommand } from './overview.ts'
 import { createFleetPolicyCommand } from './policy.ts'
 
 export function fleetCommand(): Command {
-  const description = 'manage many machines of one organisation: one policy says when they work, and for whom'
+  const description =
+    'manage many computers of one organisation: one policy says when they work, and for whom'
   return createCommandGroup('fleet', description, [
     createFleetInitCommand(),
     createFleetServeCommand(),
@@ -50,7 +51,7 @@ function createFleetInitCommand(): Command {
   return createAuthoritySubcommand('init')
     .description('make a fleet: a folder with its certificate authority and its key')
     .requiredOption('--name <text>', 'name of the organisation, at most 40 characters')
-    .requiredOption('--at <host:port>', 'where machines reach this service', hostAndPort)
+    .requiredOption('--at <host:port>', 'where computers reach this service', hostAndPort)
     .action(async (directory: string, options: AuthorityOptions & { name: string; at: string }) => {
       const { initFleet } = await import('@askee/agent/fleet')
       const { name, at } = options
@@ -92,10 +93,10 @@ function createFleetServeCommand(): Command {
 function createFleetAlertCommand(): Command {
   return createAuthoritySubcommand('alert')
     .description(
-      'put all machines into paranoid mode, in which they replace their keys and do no work, or end it',
+      'put all computers into paranoid mode, in which they replace their keys and do no work, or end it',
     )
     .addArgument(new Argument('<action>', 'enter or leave paranoid mode').choices(['enter', 'leave']))
-    .requiredOption('--reason <text>', 'why; each machine shows it and records it in its audit log')
+    .requiredOption('--reason <text>', 'why; each computer shows it and records it in its audit log')
     .action(
       async (
         directory: string,
@@ -118,9 +119,9 @@ function createFleetAlertCommand(): Command {
 
 function createJoinCodeCommand(): Command {
   return new Command('code')
-    .description('print a join code for machines; anyone who has it can join')
+    .description('print a join code for computers; anyone who has it can join')
     .argument('<directory>', 'directory of the fleet')
-    .option('--machines <count>', 'how many machines may join with it', createIntegerParser(1, 10_000), 1)
+    .option('--machines <count>', 'how many computers may join with it', createIntegerParser(1, 10_000), 1)
     .option('--hours <count>', 'how long it is valid', createIntegerParser(1, 720), 24)
     .option(...JSON_OPTION)
     .action(async (directory: string, options: { machines: number; hours: number; json?: true }) => {
@@ -154,7 +155,7 @@ function createListCodesCommand(): Command {
 
 function createRevokeCodeCommand(): Command {
   return new Command('revoke')
-    .description('revoke a join code; machines that joined with it stay')
+    .description('revoke a join code; computers that joined with it stay')
     .argument('<directory>', 'directory of the fleet')
     .argument('<code>', 'the code, or its id from askee fleet codes')
     .option(...JSON_OPTION)
@@ -167,9 +168,9 @@ function createRevokeCodeCommand(): Command {
 
 function createFleetRemoveCommand(): Command {
   return new Command('remove')
-    .description('remove a machine: at its next sync it ends the consents that the policy gave')
+    .description('remove a computer: at its next sync it ends the consents that the policy gave')
     .argument('<directory>', 'directory of the fleet')
-    .argument('<node>', 'its name, its id, or a suffix of the id')
+    .argument('<computer>', 'its name, its id, or a suffix of the id')
     .option(...JSON_OPTION)
     .action(async (directory: string, node: string, options: JsonOption) => {
       const { removeMachine } = await import('@askee/agent/fleet')
@@ -181,7 +182,7 @@ function createFleetRemoveCommand(): Command {
 function createChangeAddressCommand(): Command {
   return new Command('move')
     .description(
-      'announce a new address for the service; each machine switches once the service answers there',
+      'announce a new address for the service; each computer switches once the service answers there',
     )
     .argument('<directory>', 'directory of the fleet')
     .argument('<host:port>', 'the new address', hostAndPort)

@@ -10,7 +10,7 @@ import { isFileArgument, readSecretFile } from '../copied.ts'
 
 export function createFleetJoinCommand(): Command {
   return createClientCommand('join')
-    .description('join a fleet: its operator decides from then on when this machine works, and for whom')
+    .description('join a fleet: its operator decides from then on when this computer works, and for whom')
     .argument('<code...>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
     .action(async (words: string[], options: ClientOptions & { yes?: boolean }) => {
@@ -42,7 +42,7 @@ You can still pause the work, end each consent, and leave: ${makeCommandsPasteab
 export function createFleetShowCommand(): Command {
   return createClientCommand('show')
     .description(
-      'say which fleet this machine belongs to, and which parts of its policy are not in effect here',
+      'say which fleet this computer belongs to, and which parts of its policy are not in effect here',
     )
     .action(async (options: ClientOptions) => show(await createClient(options).fleet(), options))
 }
@@ -50,7 +50,7 @@ export function createFleetShowCommand(): Command {
 export function createFleetSyncCommand(): Command {
   return createClientCommand('sync')
     .description(
-      'ask for a new policy now, which a machine also does every minute; exit code 1 if the service does not answer',
+      'ask for a new policy now, which a computer also does every minute; exit code 1 if the service does not answer',
     )
     .action(async (options: ClientOptions) => {
       const client = createClient(options)

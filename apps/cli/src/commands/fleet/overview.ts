@@ -15,7 +15,7 @@ import { JSON_OPTION } from '../options.ts'
 
 export function createFleetMachinesCommand(): Command {
   return new Command('machines')
-    .description('list the machines: which are working, and where each departs from the policy')
+    .description('list the computers: which are working, and where each departs from the policy')
     .argument('<directory>', 'directory of the fleet')
     .option(...JSON_OPTION)
     .action(async (directory: string, options: JsonOption) => {

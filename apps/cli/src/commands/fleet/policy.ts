@@ -35,11 +35,11 @@ export function createFleetPolicyCommand(): Command {
     .description(
       'sign the next policy: a whole one with --invitation or --nobody, otherwise only the named parts change',
     )
-    .option('--rules <file>', 'when and how hard the machines work, as for askee rules set')
-    .option('--no-rules', 'the machines keep the rules that they have')
+    .option('--rules <file>', 'when and how hard the computers work, as for askee rules set')
+    .option('--no-rules', 'the computers keep the rules that they have')
     .option(
       '--invitation <link>',
-      'the machines work for its requester; any form that askee join takes; repeatable',
+      'the computers work for the project that sent it; any form that askee join takes; repeatable',
       collectOptionValues,
     )
     .option('--add-invitation <link>', 'add an invitation to the policy; repeatable', collectOptionValues)
@@ -50,11 +50,11 @@ export function createFleetPolicyCommand(): Command {
     )
     .option(
       '--peer <multiaddr>',
-      'the machines stay connected to this node, for example a relay; repeatable',
+      'the computers stay connected to this address, for example of a relay; repeatable',
       (text: string, previous: PolicyOptions['peer']) => parsePeer(text, previous || []),
     )
     .option('--no-peer', 'remove all peers from the policy')
-    .option('--nobody', 'the machines work for nobody')
+    .option('--nobody', 'the computers work for nobody')
     .option('--show', 'print the current policy, and sign nothing')
     .option('--data <directory>', 'for an invitation given by id: data directory of the agent that opened it')
     .action(runPolicyCommand)

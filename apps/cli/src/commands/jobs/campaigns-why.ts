@@ -11,7 +11,7 @@ import { formatLostBlocks, formatUnsentTasks, shortId } from './waiting.ts'
 /** @internal */
 export function createJobsWhyCommand(): Command {
   return createClientCommand('why')
-    .description('explain what the open tasks of jobs wait for, why machines are idle, and what would help')
+    .description('explain what the open tasks of jobs wait for, why computers are idle, and what would help')
     .argument('[job...]', `${JOBS_HELP} (default: all that have not ended)`)
     .action(async (words: string[], options: ClientOptions) => {
       const client = createClient(options)

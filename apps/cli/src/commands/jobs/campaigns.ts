@@ -54,7 +54,7 @@ export function createCampaignsCommand(): Command {
   const cancelling = createClientCommand('cancel')
     .description('end jobs now: volunteers stop, accepted results stay')
     .argument('<job...>', JOBS_HELP)
-    .option('--reason <text>', 'kept with the job on this machine, never sent', 'no longer wanted')
+    .option('--reason <text>', 'kept with the job on this computer, never sent', 'no longer wanted')
     .option('--only', 'end only the parts with these ids, not the rest of their jobs')
     .action(cancel)
   const deleting = createClientCommand('delete')

@@ -37,7 +37,7 @@ interface RunCommandOptions extends ParsedRunOptions, ClientOptions {
 export function runProgramCommand(): Command {
   const running = new Command('run')
     .description(
-      'run a program or a Python script on the machines of volunteers, once for each input, or once if there is none',
+      'run a program or a Python script on the computers of volunteers, once for each input, or once if there is none',
     )
     .argument(
       '<program>',
@@ -205,7 +205,7 @@ function printTaskCommands(planned: PlannedJob): void {
       ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
       ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
     ]
-    printToStdout(words.join(' '))
+    printToStdout(words.join(' '), 'verbatim')
   }
   printNote('Volunteers would receive these commands, and these files (bytes):')
   for (const { source, target, size } of listSentFiles(planned))

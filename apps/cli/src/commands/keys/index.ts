@@ -21,7 +21,7 @@ import { createKeysBackupCommand, createKeysRestoreCommand, createPassphraseComm
 import { ownerRootCommand } from './root.ts'
 
 export function keysCommand(): Command {
-  return createCommandGroup('keys', 'show, change, void, back up and restore the keys of a node', [
+  return createCommandGroup('keys', 'show, change, void, back up and restore the keys of a computer', [
     createKeysListCommand(),
     createKeysRotateCommand(),
     createEmergencyRotationCommand(),
@@ -36,9 +36,9 @@ export function keysCommand(): Command {
 
 function createKeysListCommand(): Command {
   return createClientCommand('list')
-    .description('list the keys of this node with their states, or the known keys of another node')
-    .option('--node <id>', 'another node: show the keys that this node would encrypt to now')
-    .option('--ask', 'with --node: ask that node first')
+    .description('list the keys of this computer with their states, or the known keys of another computer')
+    .option('--node <id>', 'another computer: show the keys that this computer would encrypt to now')
+    .option('--ask', 'with --node: ask that computer first')
     .action(async (options: ClientOptions & { node?: string; ask?: boolean }) => {
       const client = createClient(options)
       if (options.node === undefined) return printKeys(await client.keys(), options)
@@ -101,7 +101,7 @@ function createEmergencyRotationCommand(): Command {
   return createClientCommand('emergency')
     .description('for stolen keys: void them at once, tell the mesh, and make new ones')
     .addArgument(useArgument())
-    .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this machine')
+    .requiredOption('--reason <text>', 'what happened; recorded in the audit log of this computer')
     .option('--yes', 'do not ask')
     .action(async (use: KeyChainPurpose | undefined, options: EmergencyOptions) => {
       if (options.yes !== true) await confirmEmergency(use)
@@ -148,7 +148,7 @@ type RequestOptions = ClientOptions & { capabilities: NodeCapability[]; hours: n
 
 function createCertificateRequestCommand(): Command {
   return createClientCommand('request')
-    .description('write a signed request for a certificate of this node, valid for five minutes')
+    .description('write a signed request for a certificate of this computer, valid for five minutes')
     .argument('<file>', 'file to write, for askee authority issue')
     .requiredOption(
       '--capabilities <names>',

@@ -29,7 +29,7 @@ import {
 
 export function ownerRootCommand(): Command {
   const description =
-    'a recovery key for all your nodes, split into shares: certify nodes, and void a lost one'
+    'a recovery key for all your computers, split into shares: certify computers, and void a lost one'
   return createCommandGroup('root', description, [
     createRootCreateCommand(),
     createRootCertifyCommand(),
@@ -42,7 +42,7 @@ type CreateOptions = SplitOptions & { print?: true }
 
 function createRootCreateCommand(): Command {
   return createClientCommand('create')
-    .description('make the root of all your nodes, split it into shares, and put this node under it')
+    .description('make the root of all your computers, split it into shares, and put this computer under it')
     .argument('[folder]', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--print', 'print the shares instead, to be copied onto paper; they are not written to disk')
     .option('--shares <n>', 'number of shares', createIntegerParser(2, 16), 5)
@@ -81,8 +81,8 @@ function createRootCreateCommand(): Command {
 
 function createRootCertifyCommand(): Command {
   return addShareOption(createClientCommand('certify'))
-    .description('put another node under the root; keep the resulting file with the shares')
-    .argument('<file>', 'file to create; the root needs it to declare this node void')
+    .description('put another computer under the root; keep the resulting file with the shares')
+    .argument('<file>', 'file to create; the root needs it to declare this computer void')
     .action(async (file: string, options: ClientOptions & SharesOptions) => {
       const client = createClient(options)
       const { node } = await client.keys()
@@ -114,12 +114,12 @@ interface VoidOptions extends SharesOptions, JsonOption {
 
 function createRevokeIdentityCommand(): Command {
   return addShareOption(new Command('void'))
-    .description('declare a node permanently void, for instance when its machine is lost; needs no agent')
+    .description('declare a computer permanently void, for instance when it is lost; needs no agent')
     .argument('<file>', 'file to create, for askee keys root publish')
-    .option('--node <id>', 'the node to void, if the root has several')
+    .option('--node <id>', 'the computer to void, if the root has several')
     .option(
       '--adoption <file>',
-      'the file that certify wrote; not needed for the first node, whose adoption is in the share files',
+      'the file that certify wrote; not needed for the first computer, whose adoption is in the share files',
       collectOptionValues,
       [],
     )
@@ -170,7 +170,7 @@ async function choose(
 
 function createRootPublishCommand(): Command {
   return createClientCommand('publish')
-    .description('tell the mesh that a node is void; this agent keeps announcing it')
+    .description('tell the mesh that a computer is void; this agent keeps announcing it')
     .argument('<file>', 'written by askee keys root void')
     .action(async (file: string, options: ClientOptions) => {
       const found = await createClient(options).publishVoid(await readFileArgument(file))

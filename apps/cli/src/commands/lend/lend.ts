@@ -66,7 +66,7 @@ export function createLendCommand(): Command {
     .option('--slots <count>', "tasks run at once (default: the job's CPUs)", createIntegerParser(1, 256))
     .option(
       '--memory-mb <MiB>',
-      "memory of the node and its tasks (default: the job's)",
+      "memory of the agent and its tasks (default: the job's)",
       createIntegerParser(1, 2 ** 24),
     )
     .option(
@@ -79,7 +79,7 @@ export function createLendCommand(): Command {
       createIntegerParser(0, 255),
       0,
     )
-    .option('--no-cache', "do not share prepared runtimes with this user's other nodes")
+    .option('--no-cache', "do not share prepared runtimes with this user's other agents")
     .addOption(createNetworkKindOption())
     .addOption(createExecutorOption())
     .action((invitation: string, options: LendOptions) =>

@@ -10,7 +10,7 @@ import { createAttachCommand, createDetachCommand, createSourcesCommand } from '
 
 export function monitorCommand(): Command {
   return new Command('monitor')
-    .description('report odd behavior of your web sites and of the nodes that you work with')
+    .description('report odd behavior of your web sites and of the computers that you work with')
     .addCommand(createMonitorWatchCommand())
     .addCommand(createAttachCommand())
     .addCommand(createSourcesCommand())
@@ -53,7 +53,7 @@ function weights(text: string): ScoreWeights {
 
 function createPartnersCommand(): Command {
   return createClientCommand('partners')
-    .description('show whether your partner nodes behave as usual, or somebody else may have their keys')
+    .description('show whether your partner computers behave as usual, or somebody else may have their keys')
     .action(async (options: ClientOptions) => {
       const partners = await createClient(options).behavior()
       const none = 'this node has worked with nobody yet'
@@ -63,8 +63,10 @@ function createPartnersCommand(): Command {
 
 function createDismissAlarmCommand(): Command {
   return createClientCommand('accept')
-    .description('dismiss a false alarm about a node, after you checked with its owner over another channel')
-    .argument('<node>', 'its id, or a part of it that is unique among the suspects')
+    .description(
+      'dismiss a false alarm about a computer, after you checked with its owner over another channel',
+    )
+    .argument('<computer>', 'its id, or a part of it that is unique among the suspects')
     .action(async (node: string, options: ClientOptions) => {
       const partners = await createClient(options).acceptBehavior(node)
       printResult(

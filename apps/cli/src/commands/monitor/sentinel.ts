@@ -17,12 +17,12 @@ interface Mapping {
 export function createAttachCommand(): Command {
   return createClientCommand('attach')
     .description(
-      'let the agent watch a folder of telemetry, and demote a node while its source stays very odd',
+      'let the agent watch a folder of telemetry, and demote a computer while its source stays very odd',
     )
     .argument('<folder>', 'folder with .json and .jsonl files; it replaces the earlier folder and mappings')
     .requiredOption(
-      '--map <source=node>',
-      'a source, and the id of the node on its machine; repeatable',
+      '--map <source=id>',
+      'a source, and the id of the computer that it describes; repeatable',
       collectMappings,
     )
     .action(async (folder: string, options: ClientOptions & { map: Mapping[] }) =>
@@ -35,7 +35,7 @@ export function createAttachCommand(): Command {
 
 export function createSourcesCommand(): Command {
   return createClientCommand('sources')
-    .description('show the sources that the agent watches, and which nodes they demote')
+    .description('show the sources that the agent watches, and which computers they demote')
     .action(async (options: ClientOptions) => show(await createClient(options).telemetry(), options))
 }
 

@@ -34,7 +34,7 @@ export function createWasmCommand(): Command {
     'check and instrument WebAssembly modules (askee help reference/determinism)',
   )
   addWasmOptions(wasm.command('check <file>'))
-    .description('say whether nodes accept a module; if not, what is wrong and at which byte')
+    .description('say whether computers accept a module; if not, what is wrong and at which byte')
     .action(async (file: string, options: WasmOptions) => {
       const { admission } = await prepareAndCheck(file, options)
       if (options.json === true) return printJson({ admitted: true, ...admission })
@@ -45,7 +45,7 @@ export function createWasmCommand(): Command {
       )
     })
   addWasmOptions(wasm.command('instrument <input> <output>'))
-    .description('write the module as nodes run it: with fuel, a stack limit and canonical NaN')
+    .description('write the module as computers run it: with fuel, a stack limit and canonical NaN')
     .action(async (input: string, output: string, options: WasmOptions) => {
       const { instrument } = await import('@askee/wasm')
       const { module: original } = await prepareAndCheck(input, options)

@@ -24,7 +24,7 @@ export function createAnnounceCommand(): Command {
     .argument('<domain>', 'your domain, for example example.org')
     .option(
       '--peer <address>',
-      'a bootstrap peer or relay for the nodes that find you; repeatable',
+      'a bootstrap peer or relay for the computers that find you; repeatable',
       createMultiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…'),
     )
     .option(
@@ -46,10 +46,10 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   printNote('Publish both, or one of them. Only the website confirms that this computer is yours.\n')
   if (options.output === undefined) {
     printNote(`1. On the website, in the file ${file.url}, this line:`)
-    printToStdout(file.line)
+    printToStdout(file.line, 'verbatim')
   } else printNote(`1. On the website, as ${file.url}, the file ${options.output}, which was just written.`)
   printNote('\n2. In DNS, this record:')
-  printToStdout(formatZoneFileLine(record))
+  printToStdout(formatZoneFileLine(record), 'verbatim')
   printHint(
     invitation === null
       ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`

@@ -10,6 +10,7 @@ import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command, Option } from 'commander'
 import { usageError } from '../../exit.ts'
+import { createDetailsOption, showsDetails } from '../../terminal/details.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -22,7 +23,6 @@ import {
 import { ask } from '../../terminal/prompt.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { formatBootstrapPeers } from '../agent/bootstrap-peers.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import {
@@ -58,8 +58,7 @@ interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
 
 const { ramMbMax, maxDurationHours, storageGbMax } = INVITATION_LIMITS
 const DEFAULTS = `
-By default it asks for a whole processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
-and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each, and their rules say how many tasks run.`
+By default it asks for a whole processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task, and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each, and their rules say how many tasks run.`
 
 export function createInviteCommand(): Command {
   return new Command('invite')
@@ -89,14 +88,14 @@ function createCommand(): Command {
     )
     .option(
       '--max-machines <count>',
-      'like --private, for at most this many machines',
+      'like --private, for at most this many computers',
       createIntegerParser(1, 100_000),
     )
-    .option('--own', 'like --private, for your own machines: they compute each task once')
+    .option('--own', 'like --private, for your own computers: they compute each task once')
     .addOption(
       new Option(
         '--site <name>',
-        'like --private, for the short-lived nodes of one cluster: they count as one volunteer with this label',
+        'like --private, for the short-lived agents of one cluster: they count as one volunteer with this label',
       ).conflicts('maxMachines'),
     )
     .option('--png <file>', 'write the code as a picture for screens and messages')
@@ -113,6 +112,7 @@ function createCommand(): Command {
       collectOptionValues,
     )
     .option('--no-tab', 'with --page: do not offer to help in a browser tab')
+    .addOption(createDetailsOption())
     .addHelpText('after', DEFAULTS)
     .action(create)
 }
@@ -165,22 +165,29 @@ async function create(options: CreateOptions): Promise<void> {
     site === undefined && invitation.page !== undefined && invitation.private === undefined
       ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
+  // A relay that the user has set up, and that fails, is worth its explanation.
+  const hasRelayProblem =
+    invitation.route === 'relay' || status.firstPeers?.some(({ state }) => state === 'failed')
+  const isBrief = !showsDetails('stderr') && !hasRelayProblem
   const summary = [
     ...Object.values(files).map((file) => `The code is in ${file}.`),
     ...(site === undefined ? [] : [`Publish the folder ${page} at ${url}${poster}.`]),
     ...warnings,
-    ...(reach === undefined ? [] : ['How to change that is explained above the code.']),
+    ...(reach === undefined
+      ? []
+      : [isBrief ? withNpxPrefix(REACH_HELP) : 'How to change that is explained above the code.']),
     makeCommandsPasteable(next),
   ]
-  // The full link alone fills a screen, so a terminal gets it first, and the short one last.
-  const isShortened = process.stdout.isTTY && pageUrl === undefined
-  if (isShortened)
-    printNote(`The full link, which opens even while this computer is off:\n${invitation.link}\n`)
-  printWrapped([...reachAdvice.map((line) => line.trim()), describeProjectFragments()].join('\n'))
-  printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
+  // The full link alone fills a screen.
+  const isShortened = !showsDetails('stdout') && pageUrl === undefined
+  if (isShortened) summary.push(makeCommandsPasteable(FULL_LINK))
+  printNote(
+    [...(isBrief ? [] : reachAdvice.map((line) => line.trim())), describeProjectFragments()].join('\n'),
+  )
+  printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'), 'verbatim')
   if (wasOpen) await warnOfRefusedVolunteers(client)
-  printWrapped(summary.join('\n'))
-  printWrapped(
+  printNote(summary.join('\n'))
+  printNote(
     `\nVolunteers scan the code above, or open this link, until ${formatUtcMinute(invitation.expires)}:`,
   )
   printToStdout(isShortened ? code : (pageUrl ?? invitation.link))
@@ -200,6 +207,8 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   ].map((note) => makeCommandsPasteable(note))
 }
 
+const REACH_HELP = 'To change that: askee help operators/reaching-each-other'
+const FULL_LINK = 'A longer link opens even while this computer is off: askee invite list --links'
 const NO_NAME = 'Without --name, volunteers read that a project without a name asks for their idle computer.'
 const MAX_NAME_LENGTH = 100
 
@@ -252,10 +261,13 @@ function reachWarning(
 function listCommand(): Command {
   return createClientCommand('list')
     .description('list your valid invitations')
-    .action(async (options: ClientOptions) => {
+    .option('--links', 'print the full link of each, which opens even while this computer is off')
+    .action(async (options: ClientOptions & { links?: true }) => {
       const invitations = await createClient(options).invitations()
       if (options.json === true) return printJson(invitations)
-      printToStdout(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
+      if (invitations.length === 0) return printToStdout('no valid invitations')
+      if (options.links === undefined) return printToStdout(invitationTable(invitations))
+      for (const { id, link } of invitations) printToStdout(`${id.slice(0, 8)}\n${link}`)
     })
 }
 

@@ -53,12 +53,12 @@ const DECISIONS: Readonly<Record<string, Decision>> = {
     done: 'is not excluded',
   },
   forget: {
-    description: 'remove machines that are gone from the list, and free their places in an invitation',
+    description: 'remove computers that are gone from the list, and free their places in an invitation',
     change: { decision: 'forgotten' },
     done: 'is forgotten',
   },
   own: {
-    description: 'mark machines as your own: their results need one computation, and random audits',
+    description: 'mark computers as your own: their results need one computation, and random audits',
     change: { own: true },
     done: 'is marked as your own',
   },
@@ -124,7 +124,7 @@ function createAdmitCommand(): Command {
     )
     .option(
       '--fleet-root <file>',
-      'root.pem from the folder of a fleet, whose machines then count as your own',
+      'root.pem from the folder of a fleet, whose computers then count as your own',
     )
     .option('--no-fleet-root', 'forget the fleet')
     .action(

@@ -67,7 +67,7 @@ export function createVolunteersCommand(): Command {
       )
     })
   const command = new Command('volunteers')
-    .description('list the volunteers of this node, and decide who may take part')
+    .description('list your volunteers, and decide who may take part')
     .addCommand(list, { isDefault: true })
   for (const subcommand of createAdmissionCommands()) command.addCommand(subcommand)
   return command

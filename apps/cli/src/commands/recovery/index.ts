@@ -49,7 +49,7 @@ async function resolveAgentTarget(name: string, client: ControlClient): Promise<
 function createAddTargetCommand(): Command {
   return createClientCommand('use')
     .description('back up to a place now, and automatically from then on')
-    .argument('<place>', 'a folder on another disk, or the id or address of a node whose owner agreed')
+    .argument('<place>', 'a folder on another disk, or the id or address of a computer whose owner agreed')
     .action(async (place: string, options: ClientOptions) => {
       const client = createClient(options)
       const view = await client.useBackupPlace(await resolveAgentTarget(place, client))
@@ -78,8 +78,8 @@ function createRecoveryStatusCommand(): Command {
 
 function createHostBackupsCommand(): Command {
   return createClientCommand('keep-for')
-    .description('keep backups of another node on this machine; nobody here can read them')
-    .argument('<node>', 'its id: askee status --id prints it there')
+    .description('keep backups of another computer on this one; nobody here can read them')
+    .argument('<computer>', 'its id: askee status --id prints it there')
     .option(
       '--storage-gb <size>',
       'disk space for the backups; 0 erases them',
@@ -223,10 +223,10 @@ Fewer reveal nothing. On paper, the line that begins with "share" is enough.
 
 function createAppointStandbyCommand(): Command {
   return createClientCommand('appoint')
-    .description('appoint a standby: another machine takes this node over automatically if this one fails')
+    .description('appoint a standby: another computer takes over automatically if this one fails')
     .option(
       '--minutes <n>',
-      'how long this machine may be cut off from the backup places before it stops all activity',
+      'how long this computer may be cut off from the backup places before it stops all activity',
       createDecimalParser(0.1, 60),
       2,
     )
@@ -243,7 +243,7 @@ function createAppointStandbyCommand(): Command {
 
 function createDismissStandbyCommand(): Command {
   return createClientCommand('dismiss')
-    .description('dismiss the standby, so that no other machine takes this node over')
+    .description('dismiss the standby, so that no other computer takes over')
     .option('--alone', 'for a waiting agent: confirm that no standby is running or has taken over')
     .action(async (options: ClientOptions & { alone?: boolean }) => {
       if (options.alone !== true)

@@ -4,9 +4,8 @@ import { type Command, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { printHint } from '../../terminal/hints.ts'
-import { escapeTerminalText, printResult } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { hideExcessArguments, printCopyWarnings, readSecretFile } from '../copied.ts'
 import { readShareFile, writeNewPrivateFile } from '../keys/shares.ts'
@@ -70,11 +69,11 @@ export function createRecoveryCodeCommand(): Command {
         await writeNewPrivateFile(file, formatSheetFile({ ...fragment, code, computer, now: Date.now() }))
       printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
       if (options.replace)
-        printWrapped(
+        printNote(
           'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
         )
-      for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printWrapped(note)
-      printWrapped(
+      for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printNote(note)
+      printNote(
         'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
       )
       printHint('On a new computer: askee personality restore --code FILE')

@@ -41,10 +41,10 @@ interface RestoreOptions extends DeviceKeyOptions, JsonOption {
 
 export function createRecoveryRestoreCommand(): Command {
   return addDeviceKeyOptions(new Command('restore'))
-    .description('bring back the agent of a lost machine from its newest backup')
+    .description('bring back the agent of a lost computer from its newest backup')
     .argument(
       '<place...>',
-      'folders and addresses of nodes with its backups; data missing in one place may come from another',
+      'folders and addresses of computers with its backups; data missing in one place may come from another',
     )
     .option('--key-file <path>', 'file with the recovery key; without it you are asked to type it')
     .option(
@@ -107,8 +107,8 @@ async function readRecoveryKey(keyFile?: string, share: string[] = []): Promise<
 
 export function createStandbyCommand(): Command {
   return new Command('standby')
-    .description('wait until the agent of another machine is gone, then take over its node')
-    .argument('<place...>', 'folders and nodes where its backups are, then any options of askee agent')
+    .description('wait until the agent of another computer is gone, then take its place')
+    .argument('<place...>', 'folders and computers where its backups are, then any options of askee agent')
     .requiredOption('--key-file <path>', 'file with the recovery key')
     .allowUnknownOption()
     .action(async (words: string[], { keyFile }: { keyFile: string }) => {

@@ -12,10 +12,10 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 
 export function createServeCommand(): Command {
   const command: Command = new Command('serve')
-    .description("run your project's server: requester, relay and invitation page on port 443")
+    .description("run your project's server: its jobs, relay and invitation page on port 443")
     .option(
       '--domain <domain>',
-      "this machine's DNS name; without it, the stored settings apply (askee help operators/server)",
+      "this computer's DNS name; without it, the stored settings apply (askee help operators/server)",
     )
     .option('--agree-tos', "agree to the certificate authority's terms of service; a terminal asks")
     .option('--email <address>', 'contact address for the certificate authority; expect no mail about expiry')

@@ -14,7 +14,7 @@ import { readFileArgument, readTextArgument, writeFileArgument } from '../files.
 import { createCommaListParser, createCommandGroup, JSON_OPTION } from '../options.ts'
 
 export function authorityCommand(): Command {
-  const description = 'run a certificate authority: issue, revoke and verify certificates of nodes'
+  const description = 'run a certificate authority: issue, revoke and verify certificates of computers'
   return createCommandGroup('authority', description, [
     createAuthorityInitCommand(),
     createIssueCertificateCommand(),
@@ -65,7 +65,7 @@ function createAuthorityInitCommand(): Command {
 
 function createIssueCertificateCommand(): Command {
   return createAuthoritySubcommand('issue')
-    .description('sign the certificate that a node asks for')
+    .description('sign the certificate that a computer asks for')
     .argument('<request>', 'file written by askee keys request, at most five minutes ago')
     .argument('<certificate>', 'file to write')
     .requiredOption(
@@ -90,7 +90,7 @@ function createIssueCertificateCommand(): Command {
 
 function createRevokeCertificateCommand(): Command {
   return createAuthoritySubcommand('revoke')
-    .description('revoke a certificate, of a node or an intermediate, and write the new list')
+    .description('revoke a certificate, of a computer or an intermediate, and write the new list')
     .argument('<serial>', 'serial number in hexadecimal, as printed by issue and verify')
     .addArgument(new Argument('<reason>', 'why').choices(REASONS))
     .option('--any-serial', 'also accept a serial number that this authority has no record of')
@@ -164,7 +164,9 @@ function createAuthorityRecoverCommand(): Command {
 function createAuthorityVerifyCommand(): Command {
   const capability = new Option('--capability <name>', 'a capability that the certificate must have')
   return new Command('verify')
-    .description("verify a node's certificate against an authority's root and its current revocation lists")
+    .description(
+      "verify a computer's certificate against an authority's root and its current revocation lists",
+    )
     .argument(
       '<directory>',
       'directory with root.pem, the intermediate certificates and all revocation lists',

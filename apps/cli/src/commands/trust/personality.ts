@@ -23,7 +23,6 @@ import {
 import { ask, isInteractive } from '../../terminal/prompt.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { printCopyWarnings } from '../copied.ts'
 import { assertEmptyFolder, type SplitOptions, writeShareFiles } from '../keys/shares.ts'
@@ -53,8 +52,8 @@ export function personalityCommand(): Command {
 
 function showCommand(): Command {
   return createClientCommand('show')
-    .description("show this agent's traits and fragments, or what another node announced")
-    .argument('[node]', 'id of another node')
+    .description("show this agent's traits and fragments, or what another computer announced")
+    .argument('[computer]', 'id of another computer')
     .action(async (node: string | undefined, options: ClientOptions) => {
       const client = createClient(options)
       if (node === undefined) return showPersonality(await client.personality(), options)
@@ -65,8 +64,8 @@ function showCommand(): Command {
 
 function partnersCommand(): Command {
   return createClientCommand('partners')
-    .description("list this agent's partners, most recent first; with a node, show their interactions")
-    .argument('[node]', 'its id, or a unique part of it')
+    .description("list this agent's partners, most recent first; with a computer, show their interactions")
+    .argument('[computer]', 'its id, or a unique part of it')
     .action(async (node: string | undefined, options: ClientOptions) => {
       const client = createClient(options)
       if (node !== undefined) {
@@ -118,7 +117,7 @@ function placeCommand(): Command {
 
 function createPersonalitySharesCommand(): Command {
   return createClientCommand('shares')
-    .description('split the personality into shares; enough of them bring it back on another machine')
+    .description('split the personality into shares; enough of them bring it back on another computer')
     .argument('<folder>', 'folder for the shares; give each to a different keeper, then delete it here')
     .option('--shares <n>', 'number of shares', createIntegerParser(2, 16), 5)
     .option('--threshold <n>', 'number of shares needed to restore it', createIntegerParser(2, 16), 3)
@@ -152,7 +151,7 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
 function createPersonalityRestoreCommand(): Command {
   return addRecoverySecretOptions(createClientCommand('restore'))
     .description(
-      'bring a lost personality, its rules and its projects back on this machine; the agent here must be running, and have no partners yet unless the personality is its own',
+      'bring a lost personality, its rules and its projects back on this computer; the agent here must be running, and have no partners yet unless the personality is its own',
     )
     .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
     .option('--widen-rules', 'apply the saved rules even if they allow more than those of this computer')
@@ -202,7 +201,7 @@ async function offerWiderRules(
 ): Promise<void> {
   const wider =
     names.length > 0 ? `, because the saved ones allow more (${escapeTerminalText(names.join(', '))})` : ''
-  printWrapped(`This computer keeps its rules${wider}.`)
+  printNote(`This computer keeps its rules${wider}.`)
   if (mayAsk) {
     printNote(`\n${text.split('\n').map(escapeTerminalText).join('\n')}`)
     if (/^y(es)?$/i.test((await ask('Use these saved rules instead? [y/N] '))?.trim() ?? ''))
@@ -214,7 +213,7 @@ async function offerWiderRules(
 function showPersonality(view: PersonalityView, options: JsonOption): void {
   printResult(options, view, () => personalityLines(view).join('\n'))
   const { lasting } = view.fragments
-  if (lasting && !options.json) for (const warning of listCodeWarnings(lasting)) printWrapped(warning)
+  if (lasting && !options.json) for (const warning of listCodeWarnings(lasting)) printNote(warning)
 }
 
 const SETTING_EXPLANATIONS: Readonly<Record<FragmentExchangeSettingRequest['setting'], string>> = {

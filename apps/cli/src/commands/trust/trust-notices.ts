@@ -26,7 +26,7 @@ const EFFECTS = {
 
 export function createNoticesCommand(): Command {
   return createClientCommand('notices')
-    .description('list the requesters that you follow, and the nodes that requesters have excluded')
+    .description('list the projects that you follow, and the computers that projects have excluded')
     .action(async (options: ClientOptions) => {
       const view = await createClient(options).zoneNotices(options.json === true ? MAX_IN_JSON : MAX_PRINTED)
       printResult(options, view, () => makeCommandsPasteable(formatNotices(view)))
@@ -70,7 +70,7 @@ async function expandRequesterId(client: ControlClient, given: string): Promise<
 
 export function createDismissCommand(): Command {
   return createClientCommand('dismiss')
-    .description("hide other requesters' present warnings about your volunteers")
+    .description("hide other projects' present warnings about your volunteers")
     .action(async (options: ClientOptions) => {
       await createClient(options).dismissWarnings()
       const text = 'the warnings are hidden. Their notices keep their effect: askee trust notices'
@@ -80,8 +80,8 @@ export function createDismissCommand(): Command {
 
 export function createFollowCommand(): Command {
   return createClientCommand('follow')
-    .description('quarantine the nodes that another requester finds lying, until they pass audits here')
-    .argument('<requester>', REQUESTER)
+    .description('quarantine the computers that another project finds lying, until they pass audits here')
+    .argument('<project>', REQUESTER)
     .action(async (given: string, options: ClientOptions) => {
       const client = createClient(options)
       const requester = await expandRequesterId(client, given)
@@ -93,8 +93,8 @@ export function createFollowCommand(): Command {
 
 export function createUnfollowCommand(): Command {
   return createClientCommand('unfollow')
-    .description('stop following a requester, and end the quarantines that it caused')
-    .argument('<requester>', REQUESTER)
+    .description('stop following a project, and end the quarantines that it caused')
+    .argument('<project>', REQUESTER)
     .action(async (given: string, options: ClientOptions) => {
       const client = createClient(options)
       const requester = await expandRequesterId(client, given)

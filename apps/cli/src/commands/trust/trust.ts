@@ -42,7 +42,7 @@ const MAX_LISTED = 50
 
 export function createTrustCommand(): Command {
   return new Command('trust')
-    .description('show which nodes computed for this one, and how far each is trusted (default: list)')
+    .description('show which computers computed for this one, and how far each is trusted (default: list)')
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(showCommand())
     .addCommand(historyCommand())
@@ -57,8 +57,8 @@ export function createTrustCommand(): Command {
 
 function listCommand(): Command {
   return createClientCommand('list')
-    .description('list the nodes that computed for this one, most recent first')
-    .option('--all', `list all nodes, even if there are more than ${MAX_LISTED}`)
+    .description('list the computers that computed for this one, most recent first')
+    .option('--all', `list all computers, even if there are more than ${MAX_LISTED}`)
     .action(async (options: ClientOptions & { all?: boolean }) => {
       const client = createClient(options)
       if (options.json !== true && options.all !== true) {
@@ -93,8 +93,8 @@ const NODE = 'its id, or a unique part of it'
 
 function showCommand(): Command {
   return createClientCommand('show')
-    .description("show one node's zone and the reason for it")
-    .argument('<node>', NODE)
+    .description("show one computer's zone and the reason for it")
+    .argument('<computer>', NODE)
     .action(async (node: string, options: ClientOptions) => {
       const known = await createClient(options).trustHistory(node)
       printResult(options, known, () => makeCommandsPasteable(formatTrustHistory(known).join('\n')))
@@ -103,8 +103,8 @@ function showCommand(): Command {
 
 function historyCommand(): Command {
   return createClientCommand('history')
-    .description("show one node's zone changes, oldest first")
-    .argument('<node>', NODE)
+    .description("show one computer's zone changes, oldest first")
+    .argument('<computer>', NODE)
     .action(async (node: string, options: ClientOptions) => {
       const { changes } = await createClient(options).trustHistory(node)
       printResult(options, changes, () => makeCommandsPasteable(historyTable(changes)))
@@ -229,8 +229,8 @@ function taskName(task: string, purpose: string | null): string {
 
 function createExportProofCommand(): Command {
   return createClientCommand('proof')
-    .description('write a proof, which anybody can check, that a node gave a wrong result')
-    .argument('<node>', 'its id, or a unique part of it')
+    .description('write a proof, which anybody can check, that a computer gave a wrong result')
+    .argument('<computer>', 'its id, or a unique part of it')
     .argument('<file>', 'where to write it')
     .action(async (node: string, file: string, options: ClientOptions) => {
       const proof = await createClient(options).fraudProof(node)
@@ -248,7 +248,7 @@ const JSON_START = '{'.charCodeAt(0)
 function createVerifyProofCommand(): Command {
   return new Command('verify')
     .description(
-      'check a proof that a node lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
+      'check a proof that a computer lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
     )
     .argument('<file>', 'file written by `askee trust proof`, or a result of a job with --prove')
     .option('--data <directory>', 'data directory in which o1js was installed', defaultDataDirectory())

@@ -45,7 +45,7 @@ export function createInboxCommand(): Command {
     )
   const unblock = createClientCommand('unblock')
     .description('take invitations from a blocked sender again')
-    .argument('<node>', "the sender's id")
+    .argument('<computer>', "the sender's id")
     .action(async (node: string, options: ClientOptions) =>
       printResult(
         options,
@@ -72,11 +72,8 @@ async function openInbox(options: ClientOptions & { png?: string }): Promise<voi
     })
   }
   if (options.json === true) return printJson({ code, png })
-  printNote(
-    png === undefined
-      ? renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain')
-      : `The code is in ${png}.`,
-  )
+  if (png !== undefined) printNote(`The code is in ${png}.`)
+  else printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'), 'verbatim')
   printHint(
     "Anyone who has this code learns this computer's address, and can send you an invitation. Nothing runs until you agree.\nTo see who asks: askee inbox list\n",
   )

@@ -4,9 +4,8 @@ import { completeWebAddress, formatPairingCode, listPairingCodes } from '@askee/
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
-import { escapeTerminalText, printResult } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { waitForDirectPath } from '../agent/peer-paths.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { askForAgreement, buildConsentPrompt } from '../consent/agreement.ts'
@@ -71,12 +70,12 @@ async function join(words: string[], options: JoinOptions): Promise<void> {
   const answer = blocked === undefined ? await waitForAdmission(client, requester, isRestricted) : undefined
   const { status: admission, standing } = answer ?? {}
   printResult(options, { consent: id, until: expires, admission, standing }, makeCommandsPasteable(agreed))
-  if (blocked !== undefined) return printWrapped(blocked)
+  if (blocked !== undefined) return printNote(blocked)
   const status = standing?.status ?? admission
-  if (status === undefined && isRestricted) printWrapped(NO_ANSWER)
+  if (status === undefined && isRestricted) printNote(NO_ANSWER)
   if (status === undefined || status === 'admitted') return
   const end = standing?.until ? `The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
-  printWrapped(makeCommandsPasteable(formatReason(`admission/${status}`, end)))
+  printNote(makeCommandsPasteable(formatReason(`admission/${status}`, end)))
   if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
 }
 

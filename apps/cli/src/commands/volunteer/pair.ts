@@ -5,7 +5,6 @@ import { usageError } from '../../exit.ts'
 import { makeCommandsPasteable, printHint, withNpxPrefix } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { confirm, isInteractive } from '../../terminal/prompt.ts'
-import { printWrapped } from '../../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { describeProjectFragments } from '../project/fragments-note.ts'
 import { readAdmissionMode, warnOfRefusedVolunteers } from '../project/volunteers-admit.ts'
@@ -34,9 +33,9 @@ async function pair(options: PairOptions): Promise<void> {
   const offer = await client.startPairing({ name: options.name }).catch(explainOldAgent)
   if (options.json === true) return printJson(offer)
   if ((await readAdmissionMode(client)) === 'anyone')
-    printWrapped(makeCommandsPasteable(`warning: ${describeAdmission('anyone')}`))
+    printNote(makeCommandsPasteable(`warning: ${describeAdmission('anyone')}`))
   else await warnOfRefusedVolunteers(client)
-  printWrapped(`${describeProjectFragments()}\n`)
+  printNote(`${describeProjectFragments()}\n`)
   printOffer(offer)
   const name = await waitForComputer(client, offer)
   printToStdout(`"${name}" has joined.`)
@@ -55,7 +54,7 @@ export function explainOldAgent(error: unknown): never {
 function printOffer({ code, longCodes, name }: PairingOfferView): void {
   printNote('On your other computer, in the same network, run:\n')
   printToStdout(withNpxPrefix(`  askee join ${code}`))
-  printWrapped(
+  printNote(
     `\nOr enter the code in its window, under "Add my other computer". It will say that "${escapeTerminalText(name ?? '')}" asks. The code admits one computer within an hour. Keep it secret: that computer can read your jobs.`,
   )
   if (longCodes.length > 0) printNote('If this computer is not found, use a long code:')
@@ -92,7 +91,7 @@ async function waitForComputer(client: ControlClient, { code }: PairingOfferView
 
 async function runExample(client: ControlClient, name: string): Promise<void> {
   const { id } = await client.startExampleJob({})
-  printWrapped(
+  printNote(
     withNpxPrefix(
       `Counting the primes below 100 million. "${name}" waits until it is idle. To start at once, run there: askee resume --for 10m`,
     ),

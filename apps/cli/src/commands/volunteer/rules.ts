@@ -51,6 +51,7 @@ export async function readRulesFile(file: string): Promise<string> {
 async function show(view: RulesView, { json }: ClientOptions, outcome?: string): Promise<void> {
   const { formatRules } = await import('./rules-lines.ts')
   if (json === true) return printJson(view)
-  printToStdout(formatRules(view).join('\n'))
+  // A rule must stay on one line, but a comment may continue on the next.
+  for (const line of formatRules(view)) printToStdout(line, line.startsWith('#') ? 'prose' : 'verbatim')
   if (outcome !== undefined) printHint(outcome)
 }
