@@ -47,6 +47,7 @@ it('CLI-1 the help says job, project and computer', () => {
 
 it.each([
   ['a label', 'tasks     3 completed, none failed since the start', '|          the start'],
+  ['the longest label', 'Who:   you\nWhere: in a sandbox of the operating system', '|       system'],
   ['a list item', '- landlock: a kernel that has it among its modules', '|  its modules'],
   ['a comment', '# No activity is recorded yet for these new rules', '|# new rules'],
   ['an error', 'askee: no agent answers in the folder that you gave', '|  that you gave'],

@@ -25,12 +25,16 @@ export function displayWidth(text: string): number {
  */
 export function wrapText(text: string, columns: number): string {
   if (columns === Number.POSITIVE_INFINITY) return text
-  const wrap = (line: string): string => (displayWidth(line) > columns ? wrapLine(line, columns) : line)
+  const wrap = (line: string, i: number, lines: readonly string[]): string => {
+    if (displayWidth(line) <= columns) return line
+    // The longest label of a list has only one space after it, so the line above shows the column.
+    const above = continuationOf(lines[i - 1] ?? '', columns)
+    return wrapLine(line, columns, line.endsWith(': ', above.length) ? above : continuationOf(line, columns))
+  }
   return text.split('\n').map(wrap).join('\n')
 }
 
-function wrapLine(line: string, columns: number): string {
-  const indent = continuationOf(line, columns)
+function wrapLine(line: string, columns: number, indent: string): string {
   const rows: string[] = []
   let used = 0
   for (const unit of splitUnits(line)) {
