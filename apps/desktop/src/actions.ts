@@ -1,6 +1,6 @@
 import type { ControlClient } from '@askee/client'
 import type { DesktopBridge } from '@askee/dashboard/desktop'
-import { DEMONSTRATION } from '@askee/dashboard/work-now'
+import { WORK_NOW } from '@askee/dashboard/work-now'
 import type { AgentMonitor } from './agent/monitor.ts'
 import type { TrayAction } from './tray/model.ts'
 import type { AgentWindow } from './window.ts'
@@ -30,7 +30,7 @@ export async function performAction(components: ActionComponents, act: TrayActio
     case 'resume':
       return client.resumeWork()
     case 'run-anyway':
-      return client.runAnyway(DEMONSTRATION)
+      return client.runAnyway(WORK_NOW)
     case 'finish':
       return client.finish()
     case 'rules':

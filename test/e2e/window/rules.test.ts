@@ -134,7 +134,7 @@ describe.skipIf(!isChromiumInstalled)(
       await saveScreenshot(page, 'rules-german-small')
     })
 
-    it('GOV-4 explains why the agent is not computing and when it will start, and offers to run anyway', async () => {
+    it('GOV-4 explains why the agent is not computing and when it will start, and offers to work now', async () => {
       await grantTestConsent(volunteer, volunteer)
       const begin = new Date(Date.now() + 3 * HOUR).getHours()
       await volunteer.client.setRules({ text: `daily: ${begin}:00-${(begin + 2) % 24}:00` })
@@ -143,7 +143,7 @@ describe.skipIf(!isChromiumInstalled)(
       await page.waitForSelector(`text=/It is outside the hours you allow. Work resumes at .*${begin}:00/`)
       await page.waitForSelector('text=2 h 00 min of work')
       await page.click('text=Work now for 30 minutes')
-      await page.waitForSelector('text=You let it run anyway.')
+      await page.waitForSelector('text=You chose “Work now”.')
       expect((await volunteer.client.state()).reasons.map(({ code }) => code)).toContain('person/run-anyway')
       await page.click('text=Keep to the rules')
       await page.waitForSelector('li:has-text("It is outside the hours you allow.") >> text=Change the rule')

@@ -8,7 +8,7 @@ import { Button } from '../components/controls.tsx'
 import { messages, requesterName, span } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
 import { ProjectHomes } from '../project/helped.tsx'
-import { canDemonstrate, DEMONSTRATION } from '../status/demonstration.ts'
+import { canWorkNow, WORK_NOW } from '../status/work-now.ts'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
 import { WindowLink } from './window-link.tsx'
 
@@ -25,8 +25,8 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
   const [state, all] = value
   const expiring = all.find(({ id }) => id === consent.id)
   const { say, because } = describeWorkState(state, messages)
-  const offersWork = consent.live && (expiring?.isTrial ?? true) && canDemonstrate(state)
-  const work = (agent: ControlClient) => agent.runAnyway(DEMONSTRATION).then(reload)
+  const offersWork = consent.live && (expiring?.isTrial ?? true) && canWorkNow(state)
+  const work = (agent: ControlClient) => agent.runAnyway(WORK_NOW).then(reload)
   return (
     <>
       <ProjectHeading face={consent.live ? {} : face} say={describeConsent(consent, expiring)} />

@@ -6,7 +6,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
+import { canWorkNow, WORK_NOW } from './work-now.ts'
 
 const PAUSES = {
   quarter: { forMs: 15 * MINUTE },
@@ -33,11 +33,11 @@ export function WorkControls(props: {
     <ActionButton class={style} text={name} actions={actions} act={(agent) => act(agent).then(reload)} />
   )
   const isPaused = work.state === 'paused' || work.state === 'finishing'
-  const offersWork = canDemonstrate(work)
+  const offersWork = canWorkNow(work)
   return (
     <>
       <div class="acts">
-        {offersWork && button(messages.prompt.workNow, (agent) => agent.runAnyway(DEMONSTRATION), 'button')}
+        {offersWork && button(messages.prompt.workNow, (agent) => agent.runAnyway(WORK_NOW), 'button')}
         <span class="pair-act">
           {/* Pause and Resume are one element, so that it keeps the keyboard focus. */}
           {isPaused

@@ -9,7 +9,7 @@ import {
   type Messages,
   type StatusText,
 } from '@askee/dashboard/i18n'
-import { canDemonstrate } from '@askee/dashboard/work-now'
+import { canWorkNow } from '@askee/dashboard/work-now'
 import { type AgentStatus, listDamage, needsRepair } from '../agent/status.ts'
 import type { Question } from './questions.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
@@ -192,7 +192,7 @@ function resumeItem(status: AgentStatus, { tray, now, why, damage, prompt }: Mes
   if (state === 'paused' || state === 'finishing') return item(now.resume, { type: 'resume' })
   if (reasons.some(({ code }) => code === 'person/run-anyway'))
     return item(why.helps.obey, { type: 'resume' })
-  return canDemonstrate(status.state) ? item(prompt.workNow, { type: 'run-anyway' }) : text(now.resume)
+  return canWorkNow(status.state) ? item(prompt.workNow, { type: 'run-anyway' }) : text(now.resume)
 }
 
 function pauseItems(status: AgentStatus, { now: { pauses }, tray }: Messages): TrayItem[] {

@@ -135,7 +135,7 @@ export function createPauseCommand(): Command {
 export function createResumeCommand(): Command {
   return createClientCommand('resume')
     .description('work again after a pause, or after askee finish; with --for, even when the rules say no')
-    .option('--for <time>', 'run anyway for this long, a day at most: 30m, 2h', parsePauseDuration)
+    .option('--for <time>', 'work now for this long, a day at most: 30m, 2h', parsePauseDuration)
     .action(async (options: ClientOptions & { for?: number }) => {
       const client = createClient(options)
       const { for: forMs } = options

@@ -54,5 +54,5 @@ export async function showRevocation(
   )
   await laptop.client.resumeWork()
   bed.facts = { ms: Math.ceil(killMs) }
-  return `${laptop.name} chose "Run anyway", then revoked in mid task: the task was killed in ${Math.ceil(killMs)} ms, and ${follower.name} refuses the consent`
+  return `${laptop.name} chose "Work now", then revoked in mid task: the task was killed in ${Math.ceil(killMs)} ms, and ${follower.name} refuses the consent`
 }

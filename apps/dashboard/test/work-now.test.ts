@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { canDemonstrate } from '../src/status/demonstration.ts'
+import { canWorkNow } from '../src/status/work-now.ts'
 
 const RULE = {
   source: 'rules',
@@ -17,5 +17,5 @@ it.each([
   ['rules/battery-low', false],
 ])('DSK-4 offers "Work now for 30 minutes" only if work would start (%s)', (second, isOffered) => {
   const reasons = ['rules/user-active', second].map((code) => ({ ...RULE, code }))
-  expect(canDemonstrate({ state: 'waiting', reasons })).toBe(isOffered)
+  expect(canWorkNow({ state: 'waiting', reasons })).toBe(isOffered)
 })
