@@ -98,6 +98,15 @@ const trimLinkReader: Plugin = {
   },
 }
 
+/** Removes the downloads before a campaign's first lease. A tab does not list that feature. */
+const trimPrefetch: Plugin = {
+  name: 'trim-prefetch',
+  load: {
+    filter: { id: /worker.src.data.campaign-prefetcher\.ts$/ },
+    handler: () => 'export class CampaignPrefetcher { open() { return () => {} } update() {} idle() {} }',
+  },
+}
+
 /** Removes libp2p's debug messages, which a tab cannot turn on. */
 const trimLogs: Plugin = {
   name: 'trim-logs',
@@ -139,6 +148,7 @@ export async function bundleForWorker(
       // The tests of the mesh run whole DHT nodes in a browser.
       !input.includes('/test/') && trimDhtServer,
       trimLinkReader,
+      trimPrefetch,
       trimLogs,
       trimZod,
     ],

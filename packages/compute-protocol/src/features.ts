@@ -44,6 +44,8 @@ export const PROTOCOL_FEATURES = [
   'resumable-transfers',
   /** A worker reports a full disk as `blocks/disk-full` instead of `blocks/full`, which also stands for its storage limit. */
   'disk-full',
+  /** The worker downloads a campaign's program and shared data while it waits for a partner. */
+  'prefetch',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

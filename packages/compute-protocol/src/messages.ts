@@ -240,3 +240,12 @@ export type LostWorkReport = z.output<typeof lostWorkReportSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
 export type AssignmentResponse = z.output<typeof assignmentResponseSchema>
 export type RevealResponseMessage = z.output<typeof revealResponseSchema>
+
+/** The interval in milliseconds at which a requester repeats a prefetch notice while the worker should keep downloading. */
+export const PREFETCH_NOTICE_PERIOD = 20_000
+/** A requester's notice that the worker will probably get a task of the campaign. */
+export const prefetchNoticeSchema = z.strictObject({
+  v: z.literal(1),
+  manifest: assignFields.manifest,
+  consent: assignFields.consent,
+})

@@ -66,6 +66,8 @@ export const COMPUTE_PROTOCOL_IDS = {
   programSources: '/askee/compute/program-sources/1',
   /** Like `chunks`, for the program. Feature `resumable-transfers`. */
   programChunks: '/askee/compute/program-chunks/1',
+  /** requester → worker: a request to download a campaign's program and shared data before any lease. Feature `prefetch`. */
+  prefetch: '/askee/compute/prefetch/1',
 } as const satisfies Record<string, ProtocolName>
 
 /** Maximum number of entries in any batch. */
@@ -116,6 +118,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
   resumeAssign: BATCHES,
   progress: { maxRequestBytes: 1024, maxResponseBytes: 256, ratePerSecond: 100, burst: 200, concurrency: 64 },
   paused: { ...OCCASIONAL, maxRequestBytes: 16 * 1024, maxResponseBytes: 256 },
+  prefetch: { ...OCCASIONAL, maxRequestBytes: 16 * 1024, maxResponseBytes: 256 },
   heartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   frozen: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   pacedHeartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },

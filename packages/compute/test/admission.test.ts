@@ -296,6 +296,7 @@ describe('a node that is not admitted', () => {
       assign: { v: 1, ...assign },
       savedAssign: { v: 2, ...assign },
       resumeAssign: { v: 3, ...assign },
+      prefetch: { v: 1, manifest: job.gossip[0], consent },
       recall: leases,
       reveal: leases,
       settle: { v: 1, document: ticket },

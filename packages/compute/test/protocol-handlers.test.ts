@@ -406,7 +406,7 @@ describe('handling of invalid messages', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
-      const ofWorker = /(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice)$/i
+      const ofWorker = /(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice|prefetch)$/i
       const to = ofWorker.test(name) ? volunteer.id : cluster.requesterIdentity.id
       // Messages from an unknown peer are not even decoded.
       const open = [

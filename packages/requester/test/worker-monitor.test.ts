@@ -30,7 +30,7 @@ it('CMP-4 the time that events wait for a slow disk counts against no lease and 
   const loop = { post: (_: Campaign, event: CoordinatorEvent) => pending.push({ event }), touch() {} }
   const monitor = new WorkerMonitor(
     { clock: time, timers: time, init, loop, mesh: { peers: () => [] } } as unknown as RequesterContext,
-    { running: () => [campaign] } as unknown as CampaignRegistry,
+    { running: () => [campaign], byUrgency: () => [] } as unknown as CampaignRegistry,
   )
   monitorLease(liveness, LEASE, NODE, time.monotonic(), time.monotonic() + MINUTE)
   time.every(1000, () => recordHeartbeat(liveness, NODE, [LEASE], time.monotonic()))

@@ -19,6 +19,7 @@ import { LostWorkReporter } from './checkpoints/lost-work.ts'
 import { SavedTaskStore } from './checkpoints/saved-tasks.ts'
 import type { WorkerComponents, WorkerJob } from './components.ts'
 import type { WorkerContext } from './context.ts'
+import { CampaignPrefetcher } from './data/campaign-prefetcher.ts'
 import { ImageSwarm } from './data/image-swarm.ts'
 import { LeaseDataStore, permitOf } from './data/lease-data.ts'
 import { ModuleCache } from './data/module-cache.ts'
@@ -111,16 +112,16 @@ class VolunteerWorker implements Worker {
     const swarm = new ImageSwarm(context)
     const diskBudget = new DiskWriteBudget(context.clock, context.init.checkpointBytesPerDay)
     const lostWork = new LostWorkReporter(context)
+    const caches = { modules: new ModuleCache(context), images: new SharedImageCache({ ...context, swarm }) }
     this.#context = {
       ...context,
+      ...caches,
       lostWork,
       journal: new LeaseJournal(context),
-      prefetcher: new Prefetcher(context),
+      prefetcher: new Prefetcher(context, new CampaignPrefetcher({ ...context, ...caches })),
       exchange: new CheckpointExchange(context),
       diskBudget,
       saved: new SavedTaskStore({ ...context, lostWork }, (bytes) => diskBudget.spend(bytes)),
-      modules: new ModuleCache(context),
-      images: new SharedImageCache({ ...context, swarm }),
       throttle: new CpuThrottle(context),
       cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
@@ -163,6 +164,7 @@ class VolunteerWorker implements Worker {
     })
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
+      context.prefetcher.campaigns.open(this.#offers.offeredTo),
       this.#finder.listings.add((requester, manifests) => this.#partialFiles.onListing(requester, manifests)),
       ...this.#swarms.map((swarm) => swarm.open()),
       registerWorkerHandlers(mesh, {

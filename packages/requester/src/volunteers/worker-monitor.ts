@@ -13,6 +13,7 @@ import {
   restartTimeouts,
 } from '../coordinator/liveness.ts'
 import { heartbeatIntervalOf } from '../protocol/heartbeats.ts'
+import { PrefetchNotifier } from '../transfers/prefetch-notifier.ts'
 
 /** The loss reason for leases under a revoked consent. */
 const REVOKED = 'consent/revoked'
@@ -32,6 +33,7 @@ const RECONNECT_TIME_PER_NODE = 0.02
 export class WorkerMonitor {
   readonly #ctx: RequesterContext
   readonly #campaigns: CampaignRegistry
+  readonly #prefetch: PrefetchNotifier
   readonly #waits = new Set<() => void>()
   readonly #peers: Set<NodeId>
   /** The campaigns that this node has kept waiting since their last `sweep` event. */
@@ -45,6 +47,7 @@ export class WorkerMonitor {
   constructor(ctx: RequesterContext, campaigns: CampaignRegistry) {
     this.#ctx = ctx
     this.#campaigns = campaigns
+    this.#prefetch = new PrefetchNotifier(ctx, campaigns)
     this.#peers = new Set(ctx.mesh.peers())
   }
 
@@ -139,6 +142,7 @@ export class WorkerMonitor {
       // The waiting events may include the very commitments and results that seem overdue.
       if (!isBehind) this.#checkTimeouts(campaign, now)
     }
+    this.#prefetch.check()
   }
 
   #checkTimeouts(campaign: Campaign, now: Timestamp): void {

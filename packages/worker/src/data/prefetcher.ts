@@ -4,6 +4,7 @@ import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/gated-work.ts'
 import { isRetained } from '../protocol/admitted.ts'
 import { PREFETCH_RETRY_DELAY } from '../timing.ts'
+import type { CampaignPrefetcher } from './campaign-prefetcher.ts'
 import { permitOf } from './lease-data.ts'
 
 /** Prefetching stops when less than this fraction of the consent's disk limit is left for checkpoints and results. */
@@ -17,6 +18,8 @@ interface Block {
 
 /** Downloads and pins the modules and inputs of retained leases, one at a time, so that they run without their requester. */
 export class Prefetcher {
+  /** Downloads for a campaign of which this node has no lease yet. `update` and `idle` cover it too. */
+  readonly campaigns: CampaignPrefetcher
   readonly #context: WorkerContext
   /** The unpin function of each block, by consent and digest. */
   readonly #pins = new Map<string, () => void>()
@@ -28,7 +31,8 @@ export class Prefetcher {
     readonly done: Promise<void>
   } | null = null
 
-  constructor(context: WorkerContext) {
+  constructor(context: WorkerContext, campaigns: CampaignPrefetcher) {
+    this.campaigns = campaigns
     this.#context = context
   }
 
@@ -41,11 +45,13 @@ export class Prefetcher {
   async idle(consents?: readonly string[]): Promise<void> {
     if (this.#download !== null && (consents?.includes(this.#download.consent) ?? true))
       await this.#download.done
+    await this.campaigns.idle(consents)
   }
 
   /** Unpins the blocks that no lease needs any more, and starts or aborts a download. */
   update(): void {
     const { isPaused, clock } = this.#context
+    this.campaigns.update()
     const wanted = this.#wanted()
     for (const [key, unpin] of this.#pins) if (!wanted.has(key) && this.#pins.delete(key)) unpin()
     for (const [key, at] of this.#retryAt) if (clock.monotonic() >= at) this.#retryAt.delete(key)

@@ -297,7 +297,10 @@ export class OfferService {
     }
     this.#pending.push(requester)
     try {
-      const own = PROTOCOL_FEATURES.filter((name) => name !== 'work-buffer' || hasWorkBuffer(init))
+      // A worker without a buffer, such as a tab, downloads nothing in advance.
+      const own = PROTOCOL_FEATURES.filter(
+        (name) => hasWorkBuffer(init) || (name !== 'work-buffer' && name !== 'prefetch'),
+      )
       const canProve = prover?.hindrance() === null
       const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
       if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)

@@ -37,6 +37,16 @@ const REASON_OF_REFUSAL = {
   paused: 'paused',
 } as const
 
+/** Surroundings only refine the reasons of tasks and of busy nodes. */
+const NO_SURROUNDINGS: Surroundings = {
+  hasStorageProblem: false,
+  turnedAway: new Map(),
+  transferring: new Set(),
+  inOtherJobs: new Set(),
+  inThisJob: new Set(),
+  refereeWaitOf: () => 'referee',
+}
+
 interface WaitListener {
   /** Called for `count` consecutive tasks. */
   onTasks(first: number, count: number, explanation: Explanation<TaskReason>): void
@@ -51,8 +61,7 @@ export function explainCampaign(
   maxTests: number,
   { onTasks, onMachine }: WaitListener,
 ): void {
-  const verification = verificationPolicyOf(state.config)
-  const ctx = { state, now: event.now, effects: [], changes: new Set(), verification }
+  const ctx = createPreviewContext(state, event)
   const placement = new PlacementPreview(ctx, event, outside, maxTests)
   const next = state.tasks[state.nextFresh]
   const ofNewTasks = next?.status === 'open' && (state.isHeld ? 'held' : placement.explainNewTask(next))
@@ -72,6 +81,28 @@ export function explainCampaign(
     )
   for (const [node, refusal] of outside.turnedAway)
     if (!Object.hasOwn(state.nodes, node)) onMachine(node, { reason: REASON_OF_REFUSAL[refusal] })
+}
+
+/**
+ * The nodes that will probably start the next new task, as soon as enough others have capacity. None if more wait than that task
+ * has replicas, as when they all have the same engine.
+ */
+export function findNodesWithoutPartner(state: CoordinatorState, event: EventOf<'assign'>): NodeRecord[] {
+  const next = state.tasks[state.nextFresh]
+  if (next?.status !== 'open' || state.isHeld) return []
+  const placement = new PlacementPreview(createPreviewContext(state, event), event, NO_SURROUNDINGS, 0)
+  placement.explainNewTask(next)
+  const waiting = [...placement.rejections].flatMap(([id, { reason }]) =>
+    reason === 'no-partner' ? (state.nodes[id] ?? []) : [],
+  )
+  return waiting.length <= next.wanted ? waiting : []
+}
+
+function createPreviewContext(
+  state: CoordinatorState,
+  { now }: EventOf<'assign'>,
+): ConstructorParameters<typeof PlacementPreview>[0] {
+  return { state, now, effects: [], changes: new Set(), verification: verificationPolicyOf(state.config) }
 }
 
 function explainTask(
