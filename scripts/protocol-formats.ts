@@ -45,6 +45,7 @@ import * as records from '../packages/network/src/records/codec.ts'
 import * as announcement from '../packages/personality/src/announcement.ts'
 import * as greeting from '../packages/personality/src/greeting.ts'
 import * as replacement from '../packages/personality/src/lasting/replacement.ts'
+import * as credit from '../packages/projects/src/credit-protocol.ts'
 import * as project from '../packages/projects/src/protocol.ts'
 import * as backups from '../packages/recovery/src/protocol.ts'
 import * as notices from '../packages/trust/src/notices/exchange.ts'
@@ -109,6 +110,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     compute('trace', m.traceRequestSchema, m.traceResponseSchema),
   ],
   sources: [
+    compute('prefetch', m.prefetchNoticeSchema, EMPTY_MAP),
     compute('sources', image.imageSourcesRequestSchema, image.imageSourcesResponseSchema),
     compute('directedSources', image.imageSourcesRequestSchema, image.directedSourcesResponseSchema),
     compute('programSources', image.imageSourcesRequestSchema, image.directedSourcesResponseSchema),
@@ -160,6 +162,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['discovery/pairing/1', pairing.PAIRING_LIMITS, pairing.requestSchema, pairing.responseSchema],
     ['discovery/inbox/1', INBOX_LIMITS, deliverySchema, NOTHING],
     ['project/update/1', project.UPDATE_LIMITS, project.updateRequestSchema, project.updateResponseSchema],
+    ['project/credit/1', credit.CREDIT_LIMITS, credit.creditRequestSchema, credit.creditResponseSchema],
     ['project/picture/1', project.PICTURE_LIMITS, "the picture's SHA-256", 'the picture'],
   ],
   trust: [

@@ -53,6 +53,7 @@ export const STATE_FILES = {
   'audit-logs': irreplaceable('the names of the audit logs'),
   backups: irreplaceable('the places of your backups'),
   contributions: irreplaceable('your totals for each project'),
+  'credit-names': irreplaceable('the names under which projects may thank you'),
   habits: irreplaceable('the traits from before a recovery code was replaced'),
   'lasting-fragment': irreplaceable('whether your recovery code is in use'),
   project: irreplaceable('your project’s profile and news'),

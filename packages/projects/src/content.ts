@@ -5,6 +5,8 @@ export const PROJECT_LIMITS = {
   aboutLength: 2000,
   websiteLength: 200,
   newsLength: 500,
+  /** The name under which a volunteer is thanked. */
+  creditNameLength: 100,
   /** Publishing more removes the oldest. */
   newsItems: 10,
   /** A published picture is a JPEG of at most this size. */

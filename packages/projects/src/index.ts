@@ -3,6 +3,8 @@
  * `@askee/projects/poster` are separate entry points, because they load image codecs.
  */
 export { Contributions, contributionsSchema } from './contributions.ts'
+export { CreditNames, creditNamesSchema } from './credit-names.ts'
+export { createCreditNameReceiver } from './credit-protocol.ts'
 export { ProjectFollower } from './follower.ts'
 export { listOwnTasks, type OwnTask } from './own-tasks.ts'
 export type { VolunteerReport } from './protocol.ts'

@@ -57,6 +57,35 @@ it('DSK-5 a volunteer sees the profile, news and thanks of a project, and its to
   expect((await (await mesh.host('requester')).client.ownProject()).news).toHaveLength(1)
 })
 
+it('CMP-24 a name for the thanks is shown with the credit, and is withdrawn after a revocation while the project is off', async () => {
+  let [lab, ada] = await Promise.all([mesh.host('lab'), mesh.host('ada')])
+  const { link } = await lab.client.createInvitation({
+    purpose: TEST_CONSENT_PURPOSE,
+    kinds: ['scientific-compute'],
+  })
+  const { id } = await ada.client.join(link)
+  await expect(ada.client.setCreditName(id, { name: 'Ada' })).rejects.toMatchObject({ code: 'consent/phase' })
+  await ada.client.agree(id, (await ada.client.review(id, {})).textDigest)
+  const campaign = await submitPrimesCampaign(lab)
+  await waitForCondition('the job', async () => (await lab.client.campaign(campaign)).state === 'finished')
+  const shown = async () => (await lab.client.campaign(campaign)).attribution?.[ada.node]
+  expect(await shown()).toEqual({ name: null, mayShowId: true })
+  await ada.client.setCreditName(id, { name: 'Ada' })
+  await waitForCondition('the name', async () => (await shown())?.name === 'Ada')
+
+  await lab.stop()
+  await ada.client.revoke(id, 'done')
+  expect(await ada.client.setCreditName(id, { name: null })).toEqual({ name: null, isDelivered: false })
+  await ada.stop()
+  lab = await mesh.host('lab')
+  expect((await shown())?.name).toBe('Ada')
+  ada = await mesh.host('ada')
+  // The project has a new port, so it makes the connection.
+  await lab.mesh.dial(ada.mesh.addresses()[0] as string)
+  await waitForCondition('the withdrawal', async () => (await ada.client.creditName(id)).isDelivered)
+  expect(await shown()).toEqual({ name: null, mayShowId: true })
+})
+
 it('DSK-5 a volunteer may share its public invitation or the successor, but nothing after a withdrawal', async () => {
   const [project, helper] = await Promise.all([mesh.host('project'), mesh.host('helper')])
   const invite = (purpose: string) => project.client.createInvitation({ purpose, kinds: ['data-processing'] })

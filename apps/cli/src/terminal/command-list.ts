@@ -39,6 +39,7 @@ export const COMMANDS: readonly string[] = [
   'campaigns why --data --control --host',
   'cc',
   'completion',
+  'consent credit --data --control',
   'consent grant --data --control',
   'consent history --data --control',
   'consent list --data --control',

@@ -6,6 +6,7 @@ import { ActionButton, ProofButton, useActionRunner } from '../components/action
 import { ErrorAlert, Headline, ListRow, ListSection, Section } from '../components/basics.tsx'
 import { count, delay, lookUp, messages, moment, requesterName } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
+import { CreditNameForm } from './credit-name.tsx'
 
 /** Shows a granted or refused consent, with its limits, its history and a button to revoke it. */
 export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: () => void }): JSX.Element {
@@ -41,6 +42,9 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
       )}
       <ErrorAlert error={act.error} />
       <Limits consent={consent} />
+      {consent.textDigest !== null && !consent.isPractice && (
+        <CreditNameForm key={consent.id} consent={consent.id} />
+      )}
       {history.value !== undefined && <History entries={history.value} />}
       {consent.textDigest !== null && (
         <p class="part quiet small">

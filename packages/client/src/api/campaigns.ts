@@ -220,6 +220,10 @@ export const campaignSchema = z.object({
   tasks: z.array(taskSchema),
   accused: z.array(z.object({ node: z.string(), task: z.string(), lease: z.string(), offence })),
   credit: z.record(z.string(), decimalStringSchema),
+  /** How a publication may identify each node of `credit` now. A name is untrusted text. Agents up to 0.5.0 omit it. */
+  attribution: z
+    .record(z.string(), z.object({ name: z.string().nullable(), mayShowId: z.boolean() }))
+    .optional(),
 })
 export type CampaignView = z.output<typeof campaignSchema>
 

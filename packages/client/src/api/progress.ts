@@ -109,7 +109,7 @@ export function packTasks(tasks: readonly PackableTask[]): z.output<typeof packe
 }
 
 const compactCampaignSchema = campaignSchema
-  .omit({ credit: true, accused: true })
+  .omit({ credit: true, attribution: true, accused: true })
   .extend({ tasks: packedTasksSchema })
 export type CompactCampaignView = z.output<typeof compactCampaignSchema>
 

@@ -78,6 +78,14 @@ const projectSchema = z.object({
 })
 export type ProjectView = z.output<typeof projectSchema>
 
+const creditNameSchema = z.object({
+  /** Null if the volunteer has chosen none, or has withdrawn it. */
+  name: z.string().nullable(),
+  /** Whether the project has confirmed this. Until then the agent keeps sending it. */
+  isDelivered: z.boolean(),
+})
+export type CreditNameView = z.output<typeof creditNameSchema>
+
 /** Routes for the profile and news of this node's project, and for the projects that this computer helps. */
 export const projectRoutes = {
   ownProject: get('/v1/project', {
@@ -148,5 +156,16 @@ export const projectRoutes = {
       /** Why `profile` is null: the project has `none`, or it was `not-asked` or `unreachable`. */
       missing: z.enum(['none', 'not-asked', 'unreachable']).nullable(),
     }),
+  }),
+  /** @throws AskeeError `consent/unknown`, `consent/phase` if the consent was never granted */
+  creditName: get('/v1/consents/:id/credit', {
+    summary: "The name under which a consent's project may thank this volunteer",
+    response: creditNameSchema,
+  }),
+  /** A published record cannot be recalled. @throws AskeeError `project/name`, and as `creditName` does */
+  setCreditName: post('/v1/consents/:id/credit', {
+    summary: 'Chooses that name, or withdraws it with null',
+    body: z.strictObject({ name: z.string().max(PROJECT_LIMITS.creditNameLength).nullable() }),
+    response: creditNameSchema,
   }),
 }

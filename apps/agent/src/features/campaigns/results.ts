@@ -123,8 +123,11 @@ export async function sendCampaignJson(
   outputs: 'whole' | 'omitted' = 'whole',
 ): Promise<FastifyReply> {
   const { tasks, ...rest } = withTransfers(await requester.overview(id), requester.transfers())
+  const attribution = Object.fromEntries(
+    rest.credit.keys().map((node) => [node, requester.attributions.of(node)]),
+  )
   const pieces = async function* (): AsyncGenerator<string> {
-    yield `${JSON.stringify(toCampaignOverviewView(rest)).slice(0, -1)},"tasks":[`
+    yield `${JSON.stringify({ ...toCampaignOverviewView(rest), attribution }).slice(0, -1)},"tasks":[`
     for (const [i, task] of tasks.entries()) {
       if (i > 0) yield ','
       const view = toTaskOverviewView(task)

@@ -1,7 +1,10 @@
 import { projectRoutes } from '@askee/client'
 import {
   Contributions,
+  CreditNames,
   contributionsSchema,
+  createCreditNameReceiver,
+  creditNamesSchema,
   ProjectFollower,
   ProjectPublisher,
   ProjectReader,
@@ -51,9 +54,19 @@ export const projectsFeature = defineFeature({
     worker.onCompleted((task) => projectFollower.addTask(task))
     worker.onSettled((task) => projectFollower.addVerdict(task))
     worker.onInherited((project, inherited) => contributions.setInherited(project, inherited))
-    return { projectPublisher, projectReader, projectFollower, contributions }
+    const stored = openDisposableStateFile(context, 'credit-names', creditNamesSchema)
+    const creditNames = new CreditNames({ ...context, mesh, stored })
+    const creditReceiver = createCreditNameReceiver(mesh, (node, choice) =>
+      requester.attributions.setName(node, choice),
+    )
+    return { creditNames, creditReceiver, projectPublisher, projectReader, projectFollower, contributions }
   },
-  services: ({ projectPublisher, projectFollower }) => [projectPublisher, projectFollower],
+  services: ({ projectPublisher, projectFollower, creditNames, creditReceiver }) => [
+    projectPublisher,
+    projectFollower,
+    creditReceiver,
+    creditNames,
+  ],
   routes: projectRoutes,
   handlers: createProjectHandlers,
 })

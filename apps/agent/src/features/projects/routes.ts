@@ -3,6 +3,7 @@ import { verifyConsentManifest } from '@askee/consent'
 import { AskeeError, fromBase64, type NodeId, toBase64 } from '@askee/core'
 import {
   type Contributions,
+  type CreditNames,
   listOwnTasks,
   type OwnTask,
   type ProjectFollower,
@@ -19,6 +20,7 @@ interface ProjectComponents extends Uses<'consents' | 'invitations' | 'requester
   readonly projectReader: ProjectReader
   readonly projectFollower: ProjectFollower
   readonly contributions: Contributions
+  readonly creditNames: CreditNames
 }
 
 const OWN_STATES = {
@@ -37,6 +39,11 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
     projectReader,
     projectFollower,
   } = components
+  const projectOf = (consent: string): NodeId => {
+    const { tokens, manifest } = consents.show(consent)
+    if (tokens.length > 0) return manifest.requester
+    throw new AskeeError('consent/phase', 'You have not agreed to this invitation.')
+  }
   const findPicture = (id: string): string | undefined => {
     const picture = publisher.picture(id) ?? projectReader.picture(id)
     return picture && toPictureDataUrl(toBase64(picture))
@@ -94,6 +101,17 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
       const dataUrl = findPicture(params.id)
       if (dataUrl === undefined) throw new AskeeError('project/unknown', 'There is no such picture.')
       return { dataUrl }
+    },
+    creditName: ({ params }) => components.creditNames.get(projectOf(params.id)),
+    setCreditName({ params, body }) {
+      const project = projectOf(params.id)
+      const given = consents
+        .list()
+        .filter((one) => one.manifest.requester === project && one.tokens.length > 0)
+      const addresses = given
+        .toSorted((a, b) => b.changed - a.changed)
+        .flatMap(({ id }) => invitations.peersOf(id))
+      return components.creditNames.set(project, body.name, addresses)
     },
     invitationProfile({ params, body }) {
       const consent = consents.show(params.id)

@@ -22,6 +22,7 @@ import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { createCommandGroup } from '../options.ts'
+import { createConsentCreditCommand } from './credit.ts'
 import { createConsentGrantCommand, createConsentOfferCommand, createConsentRenewCommand } from './grant.ts'
 
 export function consentCommand(): Command {
@@ -34,6 +35,7 @@ export function consentCommand(): Command {
     createConsentRevokeCommand(),
     createConsentSuspendCommand(),
     createConsentResumeCommand(),
+    createConsentCreditCommand(),
     createConsentHistoryCommand(),
     createConsentVerifyCommand(),
     createConsentOfferCommand(),
