@@ -91,6 +91,17 @@ describe('a volunteer that waits for a partner', () => {
     expect(downloadedChunks(third)).toBe(before)
   })
 
+  it('CMP-11 leaves most of a slow uplink to the volunteers with tasks, even if they cannot pass data on', async () => {
+    const { pair } = await startJob()
+    const third = await join()
+    for (const { id } of [...pair, third]) cluster.uplink(id).mbps = 0.001
+    const isRunning = ({ worker }: Volunteer) =>
+      worker.status().leases.some(({ state }) => state === 'running')
+    await cluster.eventually(() => pair.every(isRunning), 10 * MINUTE).toBe(true)
+    // The pair needs two copies. An equal share for the third would make it three.
+    expect(cluster.uplink().sent / IMAGE.length).toBeLessThan(2.6)
+  })
+
   it('CMP-11 downloads nothing if the others hold all tasks', async () => {
     const { notified } = await startJob(2)
     const others = await Promise.all([join(), join(), join()])

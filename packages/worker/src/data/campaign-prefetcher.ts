@@ -4,6 +4,7 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/n
 import {
   AskeeError,
   BoundedMap,
+  type CampaignId,
   decode,
   encode,
   errorCode,
@@ -11,6 +12,7 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
+import { SECOND } from '@askee/core/units'
 import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/gated-work.ts'
 import { consentRefusal } from '../limits/consent-admission.ts'
@@ -20,6 +22,8 @@ import type { SharedImageCache } from './shared-images.ts'
 /** A download outlasts one lost notice. */
 const NOTICE_LIFETIME: Milliseconds = 2.5 * PREFETCH_NOTICE_PERIOD
 const MAX_FINISHED = 64
+/** Each piece adds this multiple of the time that it took to the download's rest, up to `max`. */
+const REST = { factor: 2, max: 30 * SECOND, checkPeriod: SECOND } as const
 
 type Context = WorkerContext & { readonly modules: ModuleCache; readonly images: SharedImageCache }
 
@@ -56,7 +60,12 @@ export class CampaignPrefetcher {
       const { id: campaign, manifest } = verifyManifest(notice.manifest)
       if (manifest.requester !== from)
         throw new AskeeError('compute/not-requester', 'the job belongs to another requester')
-      this.#onNotice({ consent: notice.consent, campaign, manifest })
+      this.#onNotice({
+        consent: notice.consent,
+        campaign,
+        manifest,
+        throttle: this.#createThrottle(campaign),
+      })
       return encode({})
     })
   }
@@ -94,6 +103,25 @@ export class CampaignPrefetcher {
       return false
     const isFree = leases.state.live.values().every((lease) => lease.campaign === campaign)
     return isFree && consentRefusal(this.#context, manifest, consent) === null
+  }
+
+  /**
+   * Leaves most of a slow requester's uplink to the volunteers that have tasks. On a fast one, the rests are shorter than the waits
+   * for the consent's bandwidth. A task that joins the download ends them.
+   */
+  #createThrottle(campaign: CampaignId): NonNullable<Permit['throttle']> {
+    const { clock, timers, leases } = this.#context
+    const hasTask = (): boolean => leases.state.live.values().some((lease) => lease.campaign === campaign)
+    let restUntil = 0
+    return async (signal) => {
+      while (clock.monotonic() < restUntil && !hasTask())
+        await timers.sleep(Math.min(REST.checkPeriod, restUntil - clock.monotonic()), signal)
+      const started = clock.monotonic()
+      return () => {
+        const now = clock.monotonic()
+        restUntil = Math.min(now + REST.max, Math.max(restUntil, now) + REST.factor * (now - started))
+      }
+    }
   }
 
   /** Never rejects: a task fetches what is missing. */

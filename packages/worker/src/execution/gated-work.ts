@@ -77,6 +77,8 @@ export interface Permit {
   readonly consent: string
   readonly campaign: CampaignId
   readonly manifest: Manifest
+  /** Delays a request for a piece from the requester. The function that it returns is called when the piece has arrived. */
+  readonly throttle?: (signal: AbortSignal) => Promise<() => void>
 }
 
 export interface FetchOptions {
@@ -225,7 +227,7 @@ export class ConsentCheckedOperations {
             reservedOutputBytes(manifest),
           )
         },
-        pace: (bytes, until = signal) => this.#pace(permit, bytes, until),
+        pace: (bytes, until = signal) => this.#pace(permit, from, bytes, until),
       })
       this.#unproven.delete(key)
       if (skipLocal) this.#unmark(consent, digest)
@@ -256,16 +258,26 @@ export class ConsentCheckedOperations {
     }
   }
 
-  async #pace(permit: Permit, bytes: number, signal: AbortSignal): Promise<(received: number) => void> {
+  async #pace(
+    permit: Permit,
+    from: NodeId,
+    bytes: number,
+    signal: AbortSignal,
+  ): Promise<(received: number) => void> {
     const { bandwidth, isPaused } = this.#components
     await bandwidth.takePiece(permit.consent, bytes, { signal }).catch((error: unknown) => {
       // A task that may only finish would wait for its data until the rules change, so it is handed back.
       if (errorCode(error) !== 'mesh/paused' || !isPaused?.()) throw error
       throw new AskeeError(WORKER_PAUSED_CODE, errorText(error))
     })
+    const onArrival =
+      permit.throttle && from === permit.manifest.requester ? await permit.throttle(signal) : undefined
     // The consent may have ended during the wait.
     this.check(permit)
-    return (received) => bandwidth.correct(permit.consent, bytes, received)
+    return (received) => {
+      onArrival?.()
+      bandwidth.correct(permit.consent, bytes, received)
+    }
   }
 
   /**
