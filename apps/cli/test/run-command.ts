@@ -45,11 +45,11 @@ export async function createResearcherFixture(files: Readonly<Record<string, str
   }
   const run = (inputs: readonly string[], ...words: string[]) =>
     call(runProgramCommand(), '--each', ...inputs.map(at), '--output-dir', at('out'), ...words)
-  /** The visible files of the output folder, with their content. */
+  /** The visible files of the output folder, with their content, except `results.csv`. */
   const results = (): Record<string, string> =>
     Object.fromEntries(
       readdirSync(at('out'), { recursive: true, withFileTypes: true })
-        .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
+        .filter((entry) => entry.isFile() && !entry.name.startsWith('.') && entry.name !== 'results.csv')
         .map(({ parentPath, name }) => join(parentPath, name))
         .map((path) => [relative(at('out'), path).replaceAll(sep, '/'), readFileSync(path, 'utf8')]),
     )

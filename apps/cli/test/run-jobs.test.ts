@@ -245,18 +245,15 @@ describe('a run with parameters', () => {
     expect(new Set(inputs().map((input) => input.toString('hex', 4, 12))).size).toBe(2)
     write('t.csv', 'id,k\nb,2\na,1\na,1\n')
     await run('--params t.csv --output-dir out -- {k}')
-    expect([inputs().length, Object.keys(results())]).toEqual([
-      1,
-      ['a.out', 'a~2.out', 'b.out', 'results.csv'],
-    ])
+    expect([inputs().length, Object.keys(results())]).toEqual([1, ['a.out', 'a~2.out', 'b.out']])
   })
 
   it('CMP-9 writes each task’s parameters and outcome to results.csv', async () => {
-    const { run, results, agent } = await inFolder({ 't.csv': 'id;status\n007;=1+1\n008;-2,5 "x"\n' })
+    const { run, agent } = await inFolder({ 't.csv': 'id;status\n007;=1+1\n008;-2,5 "x"\n' })
     const codes = [0, 3]
     agent.answer = () => ({ output: encodeProgramOutput('', codes.shift()) })
     await run('--params t.csv --output-dir out -- {id}')
-    expect(results()['results.csv']?.split('\n')).toEqual([
+    expect(readFileSync('out/results.csv', 'utf8').split('\n')).toEqual([
       'id,status,askee_status,exit_code,cpu_seconds,output,error',
       "007,'=1+1,ok,0,1.500,007.out,",
       `008,"'-2,5 ""x""",failed,3,1.500,008.failed/stdout,exit code 3`,
@@ -294,9 +291,23 @@ describe('a run with parameters', () => {
     await run('--sweep n=1 --output-dir out -- {n}')
     expect(results()).toEqual({
       'n=1.out': '',
-      'results.csv': 'mine',
       'results-2.csv': expect.stringContaining('1,ok'),
     })
+    expect(readFileSync('out/results.csv', 'utf8')).toBe('mine')
+  })
+
+  it('CMP-9 writes a table for --each too, which a later job gets only if it names it', async () => {
+    const { run, inputs } = await inFolder({ '=a': '1' })
+    await run('--each =a --output-dir out')
+    expect(readFileSync('out/results.csv', 'utf8')).toBe(
+      "input,status,exit_code,cpu_seconds,output,error\n'=a,ok,0,1.500,'=a.out,\n",
+    )
+    const sendsTable = async (line: string): Promise<boolean[]> => {
+      await run(line)
+      return inputs().map((input) => input.includes('cpu_seconds'))
+    }
+    expect(await sendsTable('--input-dir out --files out')).toEqual([false])
+    expect(await sendsTable('--files out/results.csv')).toEqual([true])
   })
 })
 
@@ -342,7 +353,7 @@ describe('a table or sweep', () => {
       agent.answer = () => ({ output: encodeProgramOutput(String(count++)) })
       const sweep = (list: string) => run(`--params t.csv --sweep s=${list} --output-dir out -- {k} {s}`)
       await sweep(values)
-      const { 'results.csv': _table, ...before } = results()
+      const before = results()
       const log = 'out/.askee-run.jsonl'
       if (!recordsRows) write(log, readFileSync(log, 'utf8').replace(/"row":"\w+",/g, ''))
       write('t.csv', longer)

@@ -80,8 +80,10 @@ export {
   readOutcome,
   withOutcome,
 } from './results/fetch.ts'
+export { fetchFunctionResults, type ItemResult, isFunctionJob } from './results/function-results.ts'
 export { describeFailure, ignoreAcceptedExitCode } from './results/outputs.ts'
 export { RunRecord } from './results/record.ts'
+export { writeTable } from './results/table.ts'
 export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'
 export { runJobLocally, runJobOnMesh } from './run/job.ts'
 export { planRun, submitRun } from './run/submission.ts'

@@ -17,6 +17,7 @@ import { isDefaultRuntime } from '../program/python-runtime.ts'
 import { readModule } from '../program/read.ts'
 import { CopyRecord } from '../results/copy-record.ts'
 import { ResultDestinations } from '../results/destinations.ts'
+import { isPlainResultsTable } from '../results/table.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
 
@@ -73,6 +74,7 @@ export async function planJob(
   const inputs = listOwnPaths(jobs)
   const started = await findProgram(program, options, context, inputs)
   const module = await readModule(started.module)
+  const isCopy = copies.createFilter(jobs)
   const files = {
     names: options.files ?? [],
     absolute: options.absoluteFiles,
@@ -80,7 +82,7 @@ export async function planJob(
     library: started.library,
     outputDir,
     inputs,
-    isOwnOutput: copies.createFilter(jobs),
+    isOwnOutput: (file: string) => isCopy(file) || isPlainResultsTable(file),
     followLinks: options.followLinks,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
     inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,

@@ -11,6 +11,7 @@ import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
 import { decodeOutcome, existingResultPaths, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
+import { hasResultsTable, type ResultsTableRow, writeResultsTable } from './table.ts'
 import { detectFileChange, detectResultChange, isResultLost, warnAboutChanges } from './verify.ts'
 
 /** One campaign of a job. */
@@ -109,11 +110,8 @@ export async function fetchJobResults(
     names,
   } of named) {
     for (const [index, name] of names) {
+      assertNameIsFree(outputDir, name, record, own)
       const entry = record.entries.get(name)
-      if (entry === undefined ? existingResultPaths(outputDir, name).length > 0 : !own.has(entry.campaign))
-        throw usageError(
-          escapeTerminalText(`${outputDir} has another job's result ${name}: name a new or empty folder`),
-        )
       if (entry?.campaign !== id) due.push([name, { key: '', campaign: id, index }])
       else if (isResultLost(outputDir, name, entry.written))
         due.push([name, { ...entry, failure: undefined }])
@@ -134,12 +132,51 @@ export async function fetchJobResults(
       names,
     )
   }
+  await writeFetchedTable(client, named, { record, outputDir }, emit)
   warnAboutChanges(changes, emit)
   await confirmFetched(client, record, changes)
   return {
     record,
     changed: [...changes].map(([name, change]) => `${escapeTerminalText(name)}.out ${change}`),
   }
+}
+
+/**
+ * @param own the job's campaigns
+ * @throws AskeeError `cli/usage` if the folder has another job's result, or a file of the user's, with this name
+ */
+export function assertNameIsFree(
+  outputDir: string,
+  name: string,
+  record: RunRecord,
+  own: ReadonlySet<string>,
+): void {
+  const entry = record.entries.get(name)
+  if (entry === undefined ? existingResultPaths(outputDir, name).length > 0 : !own.has(entry.campaign))
+    throw usageError(
+      escapeTerminalText(`${outputDir} has another job's result ${name}: name a new or empty folder`),
+    )
+}
+
+/** A table of `askee run` stays, because it has the inputs and parameters, which the agent lacks. */
+async function writeFetchedTable(
+  client: ControlClient,
+  parts: readonly JobPart[],
+  { record, outputDir }: { readonly record: RunRecord; readonly outputDir: string },
+  emit: Emit,
+): Promise<void> {
+  if (record.entries.values().some(({ key }) => key !== '') && hasResultsTable(outputDir)) return
+  const rows: ResultsTableRow[] = []
+  for (const { campaign, names } of parts) {
+    const isComplete = names.values().every((name) => record.entries.get(name)?.failure !== undefined)
+    const tasks = isComplete ? [] : (await client.overview(campaign.id)).tasks
+    for (const [index, name] of names) {
+      const entry = record.entries.get(name)
+      const abortReason = entry?.failure === undefined ? tasks[index]?.failure?.message : undefined
+      rows.push({ job: { input: { path: null }, cells: [{ text: name }] }, name, entry, abortReason })
+    }
+  }
+  writeResultsTable(outputDir, ['task'], rows, parts.at(-1)?.campaign.job?.okExit, { root: outputDir, emit })
 }
 
 /** The folder of an earlier version's `askee run` has the names that the agent lacks. */

@@ -2,7 +2,7 @@ import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'n
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { type JobContext, warning } from '../events.ts'
+import { type Emit, type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
 import { ignoreAcceptedExitCode, PART_FILE, writeResultFile } from './outputs.ts'
 import type { RunRecordEntry } from './record.ts'
@@ -33,6 +33,23 @@ export function isResultsTable(path: string): boolean {
   }
 }
 
+/** Whether the file is a generated table without parameters. A program that reads a whole folder of results does not expect one. */
+export function isPlainResultsTable(path: string): boolean {
+  return (
+    isResultsTable(path) &&
+    /^\ufeff?(?:(?:input|task|item),)?status,(?!askee_)/.test(readFileSync(path, 'utf8'))
+  )
+}
+
+/** Whether the folder has a table that a run generated, under any name. */
+export function hasResultsTable(directory: string): boolean {
+  for (let n = 1; ; n++) {
+    const path = join(directory, n === 1 ? 'results.csv' : `results-${n}.csv`)
+    if (!existsSync(path)) return false
+    if (isResultsTable(path)) return true
+  }
+}
+
 /** Returns the content of `results.csv`, with the paths of inputs relative to `root`. */
 export function formatResultsTable(
   parameters: readonly string[],
@@ -40,6 +57,15 @@ export function formatResultsTable(
   okExit: readonly number[] | undefined,
   root: string,
 ): Buffer {
+  return formatCsv(listCells(parameters, rows, okExit, root))
+}
+
+function listCells(
+  parameters: readonly string[],
+  rows: readonly ResultsTableRow[],
+  okExit: readonly number[] | undefined,
+  root: string,
+): string[][] {
   const hasInputs = rows.some(({ job }) => job.input.path !== null)
   const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
   const header = [
@@ -54,21 +80,29 @@ export function formatResultsTable(
       ? outcomeCells(name.replaceAll(sep, '/'), entry, okExit)
       : ['failed', '', '', '', abortReason]),
   ])
-  const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
+  return [header, ...lines]
+}
+
+function formatCsv(lines: readonly (readonly string[])[]): Buffer {
+  const text = lines.map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.
   return Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
 }
 
-/** Writes `results.csv` for a run with parameters: one row for each task, in the order of the tasks. */
+/** Writes a run's `results.csv`: one row for each task, in the order of the tasks. */
 export function writeResultsTable(
   directory: string,
   parameters: readonly string[],
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
-  { root, emit }: JobContext,
+  { root, emit }: Pick<JobContext, 'root' | 'emit'>,
 ): void {
-  if (parameters.length === 0) return
-  const bytes = formatResultsTable(parameters, rows, okExit, root)
+  writeTable(directory, listCells(parameters, rows, okExit, root), emit)
+}
+
+/** Writes a header and rows to `results.csv`, or to `results-2.csv` and so on if that file is the user's. */
+export function writeTable(directory: string, lines: readonly (readonly string[])[], emit: Emit): void {
+  const bytes = formatCsv(lines)
   const defaultPath = join(directory, 'results.csv')
   let path = defaultPath
   for (let n = 2; existsSync(path) && !(isResultsTable(path) && isWritable(path)); n++)

@@ -152,7 +152,7 @@ export async function runLocally(
   await record.sync(tasks.slice(first, first + chosen.length).map(({ name }) => name))
   if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
   // The table of another command stays with its results.
-  if (outputDir === undefined || hasOtherResults) return exitCode
+  if (outputDir === undefined || hasOtherResults || plan.options.isStaging) return exitCode
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
   writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   return exitCode

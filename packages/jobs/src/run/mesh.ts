@@ -67,6 +67,8 @@ export async function runOnMesh(
   const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
   const run = new MeshRun(client, plan, record, tasks, context.emit)
   const writeTable = (folder: string): void => {
+    // The agent builds the table of its own jobs on request.
+    if (plan.options.isStaging) return
     const rows = tasks.map((task) => ({
       ...task,
       entry: run.entryOf(task),

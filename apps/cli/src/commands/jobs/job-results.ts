@@ -5,6 +5,7 @@ import {
   collectCampaignResults,
   describeFailure,
   formatUndecidedReasons,
+  type ItemResult,
   ignoreAcceptedExitCode,
   type JobPart,
   type RunRecord,
@@ -75,7 +76,8 @@ export async function readFetchedPart(
   const endings = new Map<number, TaskEnding>()
   for (const [name, { campaign, index, failure }] of record.entries) {
     const error = ignoreAcceptedExitCode(failure, job?.okExit)
-    if (campaign === id && error !== undefined)
+    // A task of a Python function has an entry for each item, and has failed if any has.
+    if (campaign === id && error !== undefined && !endings.get(index)?.error)
       endings.set(index, { error, preview: `${name}.${error === null ? 'out' : 'failed'}` })
   }
   return { ...part, endings, view: await client.overview(id) }
@@ -96,12 +98,17 @@ export function listTasks(
     .sort((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed'))
 }
 
-export function printJobTable(id: string, parts: readonly EndedPart[]): void {
-  const tasks = listTasks(parts)
+/** @param items the results of a Python function, which are listed instead of its tasks */
+export function printJobTable(id: string, parts: readonly EndedPart[], items?: readonly ItemResult[]): void {
+  const noun = items === undefined ? 'task' : 'item'
+  const tasks =
+    items
+      ?.map((item) => ({ ...item, preview: formatPreview(Buffer.from(item.value)) }))
+      .sort((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed')) ?? listTasks(parts)
   const rows = tasks
     .slice(0, MAX_ROWS)
     .map(({ name, status, error, preview }) => [name, status, error, preview].map(escapeTerminalText))
-  printToStdout(formatTable(['task', 'status', 'error', 'output'], rows))
+  printToStdout(formatTable([noun, 'status', 'error', 'output'], rows))
   if (tasks.length > MAX_ROWS) printToStdout(`… ${tasks.length - MAX_ROWS} more`)
   for (const { view, names } of parts) {
     const own = view.tasks.filter(({ index }) => names.has(index))
@@ -112,9 +119,9 @@ export function printJobTable(id: string, parts: readonly EndedPart[]): void {
   }
   const { ok = [], failed = [] } = Object.groupBy(tasks, ({ status }) => status)
   printNote(
-    `${shortId(id)}: ${ok.length} of ${formatCount(tasks.length, 'task')} succeeded, ${failed.length} failed`,
+    `${shortId(id)}: ${ok.length} of ${formatCount(tasks.length, noun)} succeeded, ${failed.length} failed`,
   )
-  if (failed[0] !== undefined)
+  if (failed[0] !== undefined && items === undefined)
     printNpxHint(
       `To see a task's error output: askee results ${shortId(id)} --stderr ${escapeTerminalText(shellQuote(failed[0].name))}${extractAgentOptions(process.argv)}`,
     )

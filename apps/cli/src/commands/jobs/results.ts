@@ -5,12 +5,17 @@ import {
   collectCampaignResults,
   explainTraps,
   type FailureAdviceContext,
+  fetchFunctionResults,
   fetchJobResults,
   formatLostWork,
   formatTaskList,
   formatUndecidedReasons,
+  type ItemResult,
+  isFunctionJob,
   loadJobPart,
+  type RunRecord,
   reportVolunteerWarnings,
+  writeTable,
 } from '@askee/jobs'
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../../exit.ts'
@@ -55,7 +60,7 @@ export function createResultsCommand(): Command {
     .description('wait for jobs and show their results')
     .option(
       '--output-dir <directory>',
-      'write each result to a file named after its task; several jobs get a folder each',
+      'write each result to a file named after its task, and results.csv; several jobs get a folder each',
     )
     .addOption(
       new Option('--stdout <task>', "print one task's output").conflicts(['json', 'outputDir', 'stderr']),
@@ -103,16 +108,17 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
     const folder = outputDir === undefined ? undefined : await OutputFolder.open(outputDir, id)
     return showResults(client, awaited, options, notice, folder)
   }
-  const { record } = outputDir
-    ? await reporting(fetchJobResults(client, parts, outputDir, createTerminalContext().emit))
-    : { record: undefined }
+  const fetch = isFunctionJob(parts) ? fetchFunctionResults : fetchJobResults
+  const { record, items }: { record?: RunRecord; items?: readonly ItemResult[] } = outputDir
+    ? await reporting<{ record: RunRecord }>(fetch(client, parts, outputDir, createTerminalContext().emit))
+    : {}
   const ended = await reporting(
     Array.fromAsync(parts, (part) =>
       record ? readFetchedPart(client, part, record) : waitForPart(client, part),
     ),
   )
   notice.onEvent({ type: 'step-ended' })
-  if (options.json !== true) printJobTable(job.id, ended)
+  if (options.json !== true) printJobTable(job.id, ended, items)
   for (const part of ended) {
     if (options.json === true && job.named.includes(part.campaign))
       await printCampaign(client, withEndings(part))
@@ -124,7 +130,7 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))
-  if (isPartial || listTasks(ended).some(({ status }) => status !== 'ok'))
+  if (isPartial || (items ?? listTasks(ended)).some(({ status }) => status !== 'ok'))
     process.exitCode = EXIT_CODES.failure
 }
 
@@ -157,6 +163,7 @@ export async function showResults(
     cells.delete(index)
     await folder?.remove(index)
   }
+  if (folder !== undefined) writeTable(folder.path, listTableCells(view), createTerminalContext().emit)
   if (options.json === true) await printCampaign(client, view)
   else printTable(view, cells, folder)
   const printReason = options.json === true ? printNote : printToStdout
@@ -175,6 +182,23 @@ export async function showResults(
     await client.annotateCampaign(id, { fetched: true }).catch(() => undefined)
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
     process.exitCode = EXIT_CODES.failure
+}
+
+/** The header and rows of `results.csv` for tasks that have numbers instead of names. */
+function listTableCells({ tasks }: CampaignOverviewView): string[][] {
+  const rows = tasks.map(({ index, result, failure, cpuTimeMs }) => {
+    const error = result === null ? failure?.message : result.trap
+    const status = error === null ? 'ok' : error === undefined ? 'no result' : 'failed'
+    const output = result === null ? '' : `${index}.${error === null ? 'out' : 'failed'}`
+    return [
+      `${index}`,
+      status,
+      cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3),
+      output,
+      error ?? '',
+    ]
+  })
+  return [['task', 'status', 'cpu_seconds', 'output', 'error'], ...rows]
 }
 
 /** Formats how sure the campaign's results are, and which results were corrected or withdrawn after delivery. */

@@ -78,7 +78,7 @@ export function runProgramCommand(): Command {
     .option('--follow-links', 'also send what links lead to outside the named files and folders')
     .option(
       '--output-dir <directory>',
-      'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
+      'writes NAME.out for each input as its result is accepted, and the table results.csv',
     )
     .option(
       '--results <file>',
