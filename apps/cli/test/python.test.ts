@@ -16,14 +16,14 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 
 const PACKAGE = fileURLToPath(new URL('../../../packages/python/', import.meta.url))
 const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
-/** A copy with bytecode, so that hundreds of processes need not compile the package. */
+/** A copy with bytecode, so that hundreds of processes need not compile the package. Hashes keep it valid for a task's copies. */
 const PYTHONPATH = buildOnce('python-package', (folder) => {
   cpSync(join(PACKAGE, 'src'), folder, { recursive: true })
-  spawnSync('python3', ['-m', 'compileall', folder])
+  spawnSync('python3', ['-m', 'compileall', '--invalidation-mode', 'checked-hash', folder])
 })
 
 async function python(cwd: string, code: string): Promise<string[]> {
-  const env = { PATH: process.env.PATH, PYTHONPATH }
+  const env = { PATH: process.env.PATH, PYTHONPATH, ASKEE_CACHE: join(cwd, 'cache') }
   const { stdout } = await promisify(execFile)('python3', ['-B', '-c', `import askee, pathlib\n${code}`], {
     cwd,
     env,
@@ -50,6 +50,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['runs calls as a process pool would', 'test_pool'],
     ["caches a snapshot of a job's imports", 'test_snapshot'],
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
+    ['CMP-24 continues the job of an earlier run, and reads it by its name', 'test_resume'],
     ['CMP-23 sends files, models and packages', 'test_travel'],
     ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
@@ -71,7 +72,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   it('CMP-2 repeats a submission whose response is lost, without a second campaign', async () => {
     const { at, agent } = await createResearcherFixture()
     agent.loseNextResponse()
-    const code = 'print(next(askee.map("p.wasm", ["1"], data=".")).text)'
+    const code = 'print(next(askee.map("p.wasm", ["1"], data=".", resume=False)).text)'
     expect([await python(at('.'), code), agent.requests.length]).toEqual([['1'], 1])
     await python(at('.'), code)
     expect(agent.requests).toHaveLength(2)
@@ -96,6 +97,23 @@ askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
       counts.push(agent.requests.length)
     }
     expect(counts).toEqual([1, 1, 2, 3])
+  })
+
+  it("CMP-24 sends only a program's new and failed inputs when the script runs again", async () => {
+    const { at, agent } = await createResearcherFixture()
+    const run = (inputs: string) =>
+      python(
+        at('.'),
+        `print(sorted((one.index, one.input, one.text) for one in askee.map("p.wasm", ${inputs}, data=".") if not one.error))`,
+      )
+    agent.answer = (stdin) => ({
+      output: encodeProgramOutput(stdin, Number(agent.requests.length < 3 && stdin === 'b')),
+    })
+    await run('["a", "b"]')
+    expect(await run('["c", "b", "a"]')).toEqual(["[(0, 'c', 'c'), (1, 'b', 'b'), (2, 'a', 'a')]"])
+    expect(agent.requests.slice(1)).toMatchObject(
+      ['0', '1'].map((name) => ({ taskNames: [name], job: { id: '0'.repeat(64) } })),
+    )
   })
 
   it('OPS-9 reports a suspended, a starting and a dead agent', async () => {

@@ -12,6 +12,7 @@ AGENT = """
     state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:
+        can_continue = False
         plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
         agent = types.SimpleNamespace(ask=lambda *_: {"peers": [1]}, control=None)
         def __init__(self, options): pass

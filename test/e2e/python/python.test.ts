@@ -84,6 +84,21 @@ print(*(result.error for result in waiting))
     ])
   })
 
+  it('CMP-24 a script that runs again continues its job, whose results another process reads by its name', async () => {
+    const send = (inputs: string) =>
+      python(`import askee\nprint(askee.map("my-task/task.wasm", ${inputs}, name="means").id)`)
+    const first = await send('["1", "2"]')
+    const second = await send('["3", "2"]')
+    expect(second).toMatchObject({
+      stdout: first.stdout,
+      stderr: expect.stringContaining('1 of 2 items were sent before'),
+    })
+    const { stdout } = await python(
+      'import askee\nprint(*(one.text.split()[3] for one in askee.results("means")))',
+    )
+    expect(stdout).toBe('3.000000, 2.000000,\n')
+  })
+
   it('CLI-1 the Python API raises exceptions with readable messages', async () => {
     writeFileSync(at('component.wasm'), Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0))
     const { stdout } = await python(`

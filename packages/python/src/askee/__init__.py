@@ -7,6 +7,7 @@ from ._files import File
 from ._guest_model import Model
 from ._map import map, starmap
 from ._results import Results
+from ._stored import StoredResults, results
 
 __all__ = [
     "AskeeError",
@@ -19,7 +20,9 @@ __all__ = [
     "ResultDiffers",
     "ResultDiffersWarning",
     "Results",
+    "StoredResults",
     "TaskFailed",
     "map",
+    "results",
     "starmap",
 ]

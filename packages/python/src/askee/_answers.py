@@ -13,7 +13,7 @@ from . import _codec
 from ._campaign import Result
 from ._errors import RemoteError, escape_controls
 from ._guest_files import CALLS_FOLDER
-from ._guest_main import ANSWER_FILE
+from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 
 #: The only built-in classes that an answer can choose for its exception. Others affect control flow, exit or read files.
 _EXCEPTIONS = {
@@ -29,6 +29,22 @@ _EXCEPTIONS = {
 _LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
 #: Returns advice for the summary of an exception.
 _Adviser = Callable[[str], "str | None"]
+
+
+class MissingClass(ImportError):
+    """An answer holds an instance of a class that the reader of a stored job has not named."""
+
+
+def has_answers(task: Result) -> bool:
+    """Whether a task has run a function's calls to their end."""
+    return task.files.get(ANSWER_FILE, RUN_SEPARATELY) != RUN_SEPARATELY and (task.error is None or task._exit_code == CALL_RAISED)
+
+
+def count_answers(made: Mapping[str, bytes]) -> int:
+    """Returns 1 for a failure of the whole batch."""
+    with contextlib.suppress(ValueError, TypeError, ImportError):
+        return max(1, len(_codec.expect(_codec.loads(made[ANSWER_FILE]), list)))
+    return 1
 
 
 def read_answers(
@@ -48,30 +64,38 @@ def read_answers(
             by_call.setdefault(index, {})[name] = content
         elif path != ANSWER_FILE:
             common[path] = content
-    files = [{**common, **by_call[str(index)]} if str(index) in by_call else common for index, _ in items]
+
+    def files_of(index: int, answer: Any) -> Mapping[str, bytes]:
+        # An answer has the index with which its call was sent, except from releases up to 0.5.0.
+        folder = str(_codec.expect(answer[6], int) if len(_codec.expect(answer, tuple)) > 6 else index)
+        return {**common, **by_call[folder]} if folder in by_call else common
+
     try:
         answers = _codec.loads(made.get(ANSWER_FILE, b""))
         if type(answers) is dict:
             answers = [(answers, "", "", [], [])] * len(items)
         if len(_codec.expect(answers, list)) != len(items):
             raise ValueError(f"expected {len(items)} answers")
-        return [_result(*item, answer, own, classes, advise) for item, answer, own in zip(items, answers, files)]
+        return [_result(*item, answer, files_of(item[0], answer), classes, advise) for item, answer in zip(items, answers)]
     except (ValueError, TypeError, KeyError, ImportError) as error:
         return [Result(*item, error=_malformed(error)) for item in items]
 
 
 def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], classes: Mapping[str, type], advise: _Adviser) -> Result:
-    outcome, *printed, warned, streams = _codec.expect(answer, tuple)
+    outcome, *printed, warned, streams = answer[:5]
+    draws = _codec.expect(answer[5], int) if len(answer) > 5 else 0
     stdout, stderr = (_codec.expect(text, str).encode(errors="replace") for text in printed)
     warnings = tuple(_warning(classes, *_codec.expect(one, tuple)) for one in _codec.expect(warned, list))
     drawn = frozenset(_codec.expect(streams, list))
-    result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn)
+    result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn, _draws=draws)
     if type(outcome) is dict:
         if advice := advise(_codec.expect(outcome["summary"], str)):
             outcome = {**outcome, "summary": f"{outcome['summary']}\n{advice}"}
         return result(printable(outcome["summary"]), _exception=_exception(index, outcome, classes))
     try:
         return result(_value=(_codec.loads(_codec.expect(outcome, bytes), classes),))
+    except MissingClass as error:
+        return result(f"its result has an instance of your class {error}: pass classes=[{error}]")
     except ImportError as error:
         return result(f"its result needs {error.name}, which is not installed here")
     except _codec.Malformed as error:

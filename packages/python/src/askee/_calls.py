@@ -4,22 +4,27 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import functools
 import math
 import threading
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import Any
 
-from ._answers import read_answers
+from ._answers import has_answers, read_answers
 from ._campaign import Campaign, Result
 from ._comparison import Comparison, Sample
+from ._continuation import Continuation, Group, Reused, notify_rejected
 from ._errors import AskeeError
 from ._files import Files, size_of, user_files
+from ._fingerprint import CallDigests, digest_files, digest_of, digest_runtime
 from ._guest import get_precision
 from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from ._history import history_of, remember
 from ._inputs import read_input
 from ._modules import Modules
+from ._positions import MAX_SCATTERED, Positions, format_positions, is_consecutive
 from ._progress import Progress
 from ._request import Options, Submitter
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
@@ -73,8 +78,10 @@ class _Round:
 class Job:
     """What all calls of one `map` or `Executor` share."""
 
-    def __init__(self, options: Options) -> None:
-        self.options = options
+    def __init__(self, options: Options, is_whole_job: bool = False) -> None:
+        """:param is_whole_job: whether all calls are known at once, as in `map`"""
+        self.options, self.is_whole_job = options, is_whole_job
+        self.continuation = Continuation(options, is_whole_job)
         self.comparison = Comparison(options)
         #: The id of the first campaign, which stands for all of them in the queue.
         self.id: str | None = None
@@ -103,7 +110,7 @@ class Job:
 class Calls:
     """A set of function calls in progress. The constructor submits them, and raises `AskeeError` if it cannot send them."""
 
-    def __init__(self, items: Sequence[Item], job: Job, progress: Progress | None = None, is_whole_job: bool = False) -> None:
+    def __init__(self, items: Sequence[Item], job: Job, progress: Progress | None = None) -> None:
         #: The campaigns so far. Batches that fail add more.
         self.campaigns: list[Campaign] = []
         self.progress = progress
@@ -111,6 +118,17 @@ class Calls:
         self.is_respread = False
         self._job = job
         self._options = options = job.options
+        is_whole_job = job.is_whole_job
+        self._items = {item.index: item for item in items}
+        #: The positions of the items that have no result yet.
+        self._open = set(self._items)
+        #: None if the job cannot be continued.
+        self._group: Group | None = None
+        #: The campaigns of earlier runs that are still to be read, and the positions of their items that are sent again.
+        self._reused: collections.deque[Reused] = collections.deque()
+        self._rejected: set[int] = set()
+        #: The positions of the results whose unseeded numbers a native run would not repeat.
+        self._incomparable: set[int] = set()
         self._sample: Sample | None = None
         #: Stored so that an interruption during the comparison loses no result.
         self._unchecked: list[Result] | None = None
@@ -149,8 +167,12 @@ class Calls:
         modules.check_integers(self._names)
         is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
         sampled = job.comparison.select(items[0].call[0], self._history, is_new, arguments, self._runtime.sampling)
-        self._send(batches, splits=0)
-        self._rounds[0].is_merged = size > self._size
+        self._continue(items)
+        if self._group is not None and self._reused:
+            self._send_items(self._group.unsent())
+        else:
+            self._send(batches, splits=0)
+            self._rounds[0].is_merged = size > self._size
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
@@ -170,9 +192,62 @@ class Calls:
                 self._sample = None
             self._record_history()
             return None
-        results = [self._job.check_streams(self._sample.check(one) if self._sample else one) for one in self._unchecked]
+        checked = (self._sample.check(one) if self._sample and one.index not in self._incomparable else one for one in self._unchecked)
+        results = list(map(self._job.check_streams, checked))
         self._unchecked = None
+        self._open.difference_update(one.index for one in results)
+        if results and not self._open and self._group is not None and not self._is_cancelled:
+            with self._job.submitting:
+                self._job.continuation.finish()
         return results
+
+    def _continue(self, items: Sequence[Item]) -> None:
+        """Finds the items that an earlier run of the script has sent."""
+        job, shipment = self._job, self._shipment
+        if self._submitter is None or not job.continuation.applies(self._submitter):
+            return
+        digests = CallDigests(shipment, [item.call for item in items])
+        calls = {item.index: digests.of_call(item.call) for item in items}
+        setup = digests.of_shared((shipment.initializer, shipment.precision))
+        files = self._shared_files(())
+        context = digest_of(setup, digest_files(files), digest_runtime(self._runtime))
+        sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]
+        self._group = Group(calls, context, digests.of_shared(items[0].call[0]).hex(), sources, shipment.seed, shipment.modules.reads_clock)
+        with job.submitting:
+            job.continuation.join(self._submitter, self._group)
+            job.id = job.continuation.id
+        self._reused += self._group.reused
+        self.campaigns += [one.campaign for one in self._reused]
+        if job.continuation.is_continued and self._options.priority is not None:
+            self.schedule({"priority": self._options.priority})
+
+    def _send_items(self, positions: Iterable[int]) -> None:
+        if items := [self._items[position] for position in positions]:
+            self._send(self._batches(items, self._batch_size(len(items))), splits=0)
+
+    def _receive_reused(self) -> list[Result]:
+        """Sends the rejected items as soon as nothing more can be learned without waiting."""
+        if self._rejected and (not self._reused or (self._reused[0].is_running and self._reused[0].is_unread)):
+            positions = sorted(self._rejected)
+            if not self._is_cancelled:
+                notify_rejected(len(positions))
+                self._send_items(positions)
+            self._rejected.clear()
+            return _failures([self._items[at] for at in positions], "cancelled", is_own=False) if self._is_cancelled else []
+        current = self._reused[0]
+        current.campaign.progress = self.progress
+        results = current.next_results(self._decode_reused)
+        if results is None:
+            self._rejected.update(self._reused.popleft().rejected)
+            return []
+        self._incomparable.update(one.index for one in results if one._draws and not current.has_same_seed)
+        return results
+
+    def _decode_reused(self, task: Result, positions: Positions) -> list[Result]:
+        items = [(-1, None) if at is None else (at, self._items[at].value) for at in positions]
+        if has_answers(task):
+            return read_answers(task.files, items, self._shipment.classes)
+        return [Result(at, value, error=task.error or "no answer", _is_own_failure=False) for at, value in items]
 
     def _record_history(self) -> None:
         if self._count:
@@ -203,6 +278,8 @@ class Calls:
             arrived.set()
 
     def _receive(self) -> list[Result] | None:
+        if self._reused or self._rejected:
+            return self._receive_reused()
         if not self._rounds:
             return None
         current = self._rounds[0]
@@ -247,16 +324,16 @@ class Calls:
         if (may_split or current.is_overdue) and not self._is_cancelled:
             current.failed.append(batch)
             return []
-        return _failures(batch, task.error, task._is_own_failure)
+        return _failures(batch.items, task.error, task._is_own_failure)
 
     def cancel(self, reason: str) -> None:
         self._is_cancelled = True
         if sample := self._sample:
             sample.stop()
-        for one in list(self._rounds):
+        for campaign in [*(one.campaign for one in list(self._reused)), *(one.campaign for one in list(self._rounds))]:
             try:
-                if one.campaign is not None:
-                    one.campaign.cancel(reason)
+                if campaign is not None:
+                    campaign.cancel(reason)
             except AskeeError as error:
                 if error.code != "compute/over":
                     raise
@@ -286,7 +363,7 @@ class Calls:
 
     def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
         """Packs batches of `size` items, and splits those with too much input of their own."""
-        batches = self._pack(items, size)
+        batches = self._pack(items, size if is_consecutive([item.index for item in items]) else min(size, MAX_SCATTERED))
         shared = self._shared_values(batches)
         return [part for batch in batches for part in self._split(batch, shared)]
 
@@ -345,20 +422,22 @@ class Calls:
             own = {name: submitter.content(read_input(self._shipment.values[name])) for name in sorted(parcel.values) if name not in shared}
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
-        def send(submitter: Submitter, refresh: bool) -> Any:
+        def send(submitter: Submitter, refresh: bool, group: Group | None = None) -> Any:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(submitter, batch.parcel) for batch in batches]
             work = [program, [batch.parcel.digest for batch in batches]]
-            names = [str(batch.items[0].index) for batch in batches]
-            args = [*runtime.args, SCRIPT]
+            positions = [[item.index for item in batch.items] for batch in batches]
+            names = list(map(format_positions, positions))
+            fields: dict[str, Any] = {"program": program, "label": label, "args": [*runtime.args, SCRIPT], "env": runtime.env, "tasks": tasks}
             with self._job.submitting:
-                response = submitter.submit(work, self._job.id, names, program=program, label=label, args=args, env=runtime.env, tasks=tasks)
+                post = functools.partial(submitter.submit, work, self._job.id, names, **fields)
+                response = post() if group is None else self._job.continuation.submit(submitter, group, positions, post)
                 self._job.id = self._job.id or response["id"]
             return response
 
         def submit(refresh: bool) -> Campaign:
-            response = send(submitter, refresh)
+            response = send(submitter, refresh, self._group)
             campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
             campaign._resend = lambda: send(submitter.for_repeating(response), refresh=True)
             return campaign
@@ -377,10 +456,10 @@ class Calls:
 
     def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
-            return _failures(batch, "cancelled", is_own=False)
+            return _failures(batch.items, "cancelled", is_own=False)
         files = self._sandbox_files(batch.parcel.values)
         made, messages = self._runtime.run_locally(files, batch.parcel.pickled, [*self._options.for_command(), f"--ok-exit={CALL_RAISED}"])
-        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
+        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch.items, messages.strip()[-1000:])
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:
         if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:
@@ -395,7 +474,7 @@ def _arguments(item: Item) -> list[Any]:
     return [part for one in values for part in (one if isinstance(one, tuple) and len(one) < 20 else [one])]
 
 
-def _failures(batch: _Batch, error: str, is_own: bool = True) -> list[Result]:
-    shared = f" (one of the {len(batch.items)} items of its batch did that; batch_size=1 finds it)" if len(batch.items) > 1 else ""
+def _failures(items: Sequence[Item], error: str, is_own: bool = True) -> list[Result]:
+    shared = f" (one of the {len(items)} items of its batch did that; batch_size=1 finds it)" if len(items) > 1 else ""
     text = error if "cancelled" in error else error + shared
-    return [Result(item.index, item.value, error=text, _is_own_failure=is_own and not shared) for item in batch.items]
+    return [Result(item.index, item.value, error=text, _is_own_failure=is_own and not shared) for item in items]

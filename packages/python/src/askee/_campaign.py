@@ -7,7 +7,7 @@ import threading
 import time
 import warnings
 import weakref
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -50,6 +50,8 @@ class Result:
     _warnings: tuple[tuple[Warning, str, int], ...] = field(default=(), repr=False, compare=False)
     #: Identifies the states of the random generators that the call received and drew from.
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
+    #: `OWN_DRAWS` or `SHARED_DRAWS` if the result depends on unseeded random numbers.
+    _draws: int = field(default=0, repr=False, compare=False)
     _exit_code: int | None = field(default=None, repr=False, compare=False)
     _fuel: int = field(default=0, repr=False, compare=False)
 
@@ -106,8 +108,14 @@ class Campaign(Iterator[Result], Queued):
     remaining results. Call `cancel` to stop the work.
     """
 
-    def __init__(self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Input], runs_function: bool = False) -> None:
-        """:param submitted: the agent's response to the submission"""
+    def __init__(
+        self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Input], runs_function: bool = False, only: Container[int] | None = None
+    ) -> None:
+        """
+        :param submitted: the agent's response to the submission
+        :param only: the tasks whose results are read. Default: all
+        """
+        self._only = only
         self.id: str = submitted["id"]
         self._advice = {**submitted["advice"], **{cause: with_keywords(one) for cause, one in submitted.get("advicePhrases", {}).items()}}
         self._agent = agent
@@ -124,7 +132,8 @@ class Campaign(Iterator[Result], Queued):
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
         self._results: Iterator[Result] | None = None
-        _interrupts.track(self.id, agent, runs_function)
+        if only is None or only:
+            _interrupts.track(self.id, agent, runs_function)
 
     @property
     def confidence(self) -> dict[str, Any] | None:
@@ -174,6 +183,10 @@ class Campaign(Iterator[Result], Queued):
         """Cancels the remaining work. Results that were already accepted are kept."""
         _interrupts.cancel(self.id, self._agent, reason)
 
+    def _stop_following(self) -> None:
+        """Dropping the generator closes its connection, and ends its reports."""
+        self._results = None
+
     def _is_computing(self) -> bool:
         """Whether a volunteer has reported progress on an unfinished task, and the campaign is not held."""
         found: Any = next((one for one in self._agent.ask("GET", "/v1/campaigns") if one["id"] == self.id), {})
@@ -204,6 +217,8 @@ class Campaign(Iterator[Result], Queued):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
                     self._warn_about_volunteers()
                     return
+                if self._only is not None and line["index"] not in self._only:
+                    continue
                 version = line["index"], line.get("digest")
                 is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
                 if line["index"] not in self._given or is_correction:
@@ -231,11 +246,11 @@ class Campaign(Iterator[Result], Queued):
         except AskeeError as malformed:
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
-        error = _exit_text(ending) if trap is None else self._advice[trap]
+        error = _exit_text(ending) if trap is None else self._advice.get(trap, trap)
         return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
 
     def _advise(self, failure: Mapping[str, str]) -> str:
-        return str(self._advice.get(failure["code"], self._advice[failure["cause"]]))
+        return str(self._advice.get(failure["code"], self._advice.get(failure["cause"], "")))
 
     def _report(self, done: threading.Event) -> None:
         """Until `done` is set, logs the campaign's progress, its failures and what it waits for."""

@@ -85,7 +85,7 @@ def loads(message: bytes, classes: Mapping[str, type] | None = None) -> Any:
     """
     end = 8 + int.from_bytes(message[:8], "little")
     try:
-        return Decoder(memoryview(message)[end:], classes or {}).decode(json.loads(message[8:end]))
+        return Decoder(memoryview(message)[end:], {} if classes is None else classes).decode(json.loads(message[8:end]))
     except ImportError:
         raise
     except Exception as error:

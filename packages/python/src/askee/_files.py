@@ -8,7 +8,7 @@ import shutil
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Union
+from typing import Any, Union
 
 from ._agent import local_path
 from ._errors import AskeeError
@@ -51,6 +51,14 @@ def item_path(file: Path) -> str:
 
 def size_of(source: bytes | Path) -> int:
     return len(source) if isinstance(source, bytes) else source.stat().st_size
+
+
+def state_of(source: bytes | Path) -> Any:
+    """Returns a value that changes with the content, without reading a file."""
+    if isinstance(source, bytes):
+        return hashlib.sha256(source).hexdigest()
+    stat = source.stat()
+    return str(source), stat.st_size, stat.st_mtime_ns
 
 
 def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:

@@ -16,7 +16,7 @@ from typing import Any
 
 from . import _codec, _guest
 from ._guest_files import CHANGES, FileTracker
-from ._guest_random import Entropy, fingerprint, is_generator, is_global_generator, reseed
+from ._guest_random import OWN_DRAWS, SHARED_DRAWS, Entropy, fingerprint, is_generator, is_global_generator, reseed
 from ._guest_state import Snapshot, copy_call, is_iterator, reachable
 
 #: The file with a task's answers. Standard output would mix them with what compiled code prints.
@@ -119,8 +119,11 @@ class Batch:
             if name.partition(".")[0] in self._own:
                 self._imported(module)
         _guest.set_precision({**_guest.get_precision(), **precision})
+        # Unpickling a generator seeds it before it sets its state.
+        self._entropy.has_drawn = False
         if initializer is not None:
             initializer[0](*initializer[1])
+        self._has_shared_draws = self._entropy.finish()
 
     def answers(self) -> Iterator[tuple[int, Any]]:
         """Yields each call's index and answer. Starts again if a call has seen another's change to a large object."""
@@ -195,11 +198,18 @@ class Batch:
         """Gives a call its own start time and process id, because both are common seeds and all tasks would have the same."""
         # The fraction of a microsecond sets the call apart even if an earlier one has slept past its start time.
         _advance_clock(self._now + (index - self._first_index + 1) * _SECONDS_PER_CALL, index % 1000)
-        vars(os).update(getpid=lambda: _FIRST_PID + index)
+
+        def getpid() -> int:
+            # Logging asks for the id too, but only for its own records.
+            self._entropy.has_drawn |= sys._getframe(1).f_globals.get("__name__") in ("__main__", *(one.__name__ for one in self._modules))
+            return _FIRST_PID + index
+
+        vars(os).update(getpid=getpid)
 
     def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
         """
-        Runs a call, and returns (outcome, stdout, stderr, warnings, the fingerprints of the generators that it drew from).
+        Runs a call, and returns its outcome, stdout, stderr, warnings, the fingerprints of the generators that it drew from, the
+        kind of its unseeded draws, and its index.
 
         The outcome is the encoded return value, or a description of the exception that the function raised.
         """
@@ -228,7 +238,8 @@ class Batch:
             text = f"each item gets the same values from a global iterator ({type(iterator).__name__}), and needs a task of its own"
             warned[(("builtins:UserWarning",), f"{text}. Pass its values as items", "askee", 0)] = None
         stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
-        return outcome, stdout, stderr, list(warned), list(drawn.values())
+        draws = SHARED_DRAWS if self._has_shared_draws else OWN_DRAWS * (self._entropy.finish() or not drawn.keys().isdisjoint(self._named))
+        return outcome, stdout, stderr, list(warned), list(drawn.values()), draws, index
 
 
 class _ImportHook:

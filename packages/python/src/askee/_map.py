@@ -1,14 +1,20 @@
 from __future__ import annotations
 
+import functools
 import os
 import warnings
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, overload
 
+from ._agent import local_path
 from ._calls import Item
 from ._campaign import Campaign
+from ._continuation import Continuation, Group
+from ._continued_campaign import ContinuedCampaign
 from ._errors import AskeeError
+from ._files import state_of
+from ._fingerprint import digest_of
 from ._inputs import Input, listed, read_common, read_file, read_input, same_name_error
 from ._progress import Progress
 from ._request import COMPARE_SECONDS, Duration, Options, Submitter
@@ -39,6 +45,7 @@ def map(  # type: ignore[misc]
     initargs: Sequence[Any] = (),
     name: str | None = None,
     priority: int | None = None,
+    resume: bool = True,
     idempotency_key: str | None = None,
     admit: str | None = None,
     invitation: str | None = None,
@@ -89,8 +96,10 @@ def map(  # type: ignore[misc]
     :param compare_seconds: the time limit of that run
     :param max_workers: the maximum number of tasks into which a function's items are batched
     :param initializer: called with `initargs` once in each task, before its items
-    :param name: the campaign's name in `askee jobs`. It is never sent to volunteers
+    :param name: the job's name for `askee jobs` and `askee.results`. It is never sent to volunteers
     :param priority: from -100 to 100. Your campaigns with a higher priority run first
+    :param resume: whether to continue the job that an earlier run of the script has sent, and to send only the
+        items that are new or have failed. False starts a new job
     :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
         the first call's campaign instead of sending another. A function also needs `batch_size`
     :param admit: who may compute the job, and so read its code and data: `anyone`, `invited`, `approved` or
@@ -119,6 +128,7 @@ def map(  # type: ignore[misc]
     options = Options(
         name=name,
         priority=priority,
+        resume=resume,
         idempotency_key=idempotency_key,
         admit=admit,
         invitation=invitation,
@@ -177,29 +187,52 @@ def _map_program(
     module = program if isinstance(program, bytes) else read_file(program)
     name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
 
-    def submit(submitter: Submitter) -> Any:
-        common = {path: submitter.content(content) for path, content in read_common(options.files).items()}
-        if not given:
-            raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
-        if len(given) > submitter.plan["maxTasks"]:
-            text = f"there are {len(given)} inputs, but one call takes at most {submitter.plan['maxTasks']}: call map for each part"
-            raise AskeeError("askee/too-many-inputs", text)
+    common = read_common(options.files)
+    if not given:
+        raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
+    if len(given) > submitter.plan["maxTasks"]:
+        text = f"there are {len(given)} inputs, but one call takes at most {submitter.plan['maxTasks']}: call map for each part"
+        raise AskeeError("askee/too-many-inputs", text)
+    takes_files = any(placeholder in word for word in words)
+    files = [("input" if isinstance(one, (str, bytes)) else Path(one).name) if takes_files else None for one in given]
+    job, group = Continuation(options, is_whole_job=True, runs_function=False), None
+    sources = [local_path(one) for one in given if not isinstance(one, (str, bytes))]
+    # A pipe can be read only once.
+    if job.applies(submitter) and all(one.is_file() for one in sources):
+        digests = {at: digest_of(files[at], state_of(one.encode() if isinstance(one, str) else read_input(one))) for at, one in enumerate(given)}
+        context = digest_of(state_of(module), name, words, placeholder, [(path, state_of(one)) for path, one in common.items()])
+        job.join(submitter, group := Group(digests, context, sources=sources))
+
+    def submit(submitter: Submitter, positions: Sequence[int], record: Callable[[str], None] | None = None) -> Any:
+        shared = {path: submitter.content(content) for path, content in common.items()}
         tasks = []
-        for one in given:
-            content = submitter.content(read_input(one))
-            file = "input" if isinstance(one, (str, bytes)) else Path(one).name
-            if not any(placeholder in word for word in words):
+        for at in positions:
+            content, file = submitter.content(read_input(given[at])), files[at]
+            if file is None:
                 tasks.append({"stdin": content})
             elif file in common:
                 raise same_name_error(file)
             else:
                 tasks.append({"args": [name, *(word.replace(placeholder, file) for word in words)], "files": {file: content}})
-        return submitter.submit(program=submitter.upload(module), args=[name, *words], files=common, tasks=tasks)
+        job_id, names = (job.id, [str(at) for at in positions]) if job.is_continued else (None, [])
+        # Equal inputs at other positions are other work.
+        work = names or None
+        return submitter.submit(work, job_id, names, record, program=submitter.upload(module), args=[name, *words], files=shared, tasks=tasks)
 
-    submitted = submit(submitter)
-    for text in submitted["warnings"]:
-        warnings.warn(f"{name}: {text}", stacklevel=3)
-    campaign = Campaign(submitter.agent, submitted, given)
-    campaign._resend = lambda: submit(submitter.for_repeating(submitted))
+    def send(positions: Sequence[int]) -> Campaign:
+        post = functools.partial(submit, submitter, positions)
+        submitted = post() if group is None else job.submit(submitter, group, [[at] for at in positions], post)
+        for text in submitted["warnings"]:
+            warnings.warn(f"{name}: {text}", stacklevel=4)
+        campaign = Campaign(submitter.agent, submitted, [given[at] for at in positions])
+        campaign._resend = lambda: submit(submitter.for_repeating(submitted), positions)
+        return campaign
+
+    if group is not None and job.is_continued:
+        campaign: Campaign = ContinuedCampaign(submitter.agent, job, group, given, send)
+        if options.priority is not None:
+            campaign.set_priority(options.priority)
+    else:
+        campaign = send(range(len(given)))
     campaign.progress = Progress(len(given), options.progress)
     return campaign

@@ -17,6 +17,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
+from ._clock import reads_clock
 from ._errors import AskeeError
 from ._files import stays_inside
 from ._limits import Limits, warn_without_raising
@@ -48,6 +49,7 @@ class Modules:
         self.loaded: list[tuple[Any, bytes]] = []
         #: The full names that the code imports. Those from `from a import b` may be no modules.
         self.imports: set[str] = set()
+        self.reads_clock = False
         self.limits = Limits(runtime.limits)
         self._checked: set[ast.AST] = set()
         self._provided = set(provided)
@@ -92,6 +94,8 @@ class Modules:
             warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
         if not is_optional and _seeds_from_seconds(tree):
             warnings.warn(f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item", stacklevel=2)
+        # A module that this session has not loaded may still be imported by a call.
+        self.reads_clock |= is_optional and reads_clock(tree)
         for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
         if not is_optional:
@@ -100,6 +104,7 @@ class Modules:
     def _check_pitfalls(self, tree: ast.AST, user: str) -> None:
         if tree not in self._checked:
             self._checked.add(tree)
+            self.reads_clock |= reads_clock(tree)
             # Generated formulas can be nested too deeply to unparse.
             with contextlib.suppress(RecursionError):
                 for line, advice in self.limits.pitfalls(ast.unparse(tree)):

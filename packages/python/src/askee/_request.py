@@ -15,7 +15,7 @@ import re
 import secrets
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Union
 
 from ._agent import Agent
@@ -42,6 +42,7 @@ class Options:
     name: str | None = None
     priority: int | None = None
     idempotency_key: str | None = None
+    resume: bool = True
     admit: str | None = None
     invitation: str | None = None
     purpose: str | None = None
@@ -102,6 +103,13 @@ class Options:
         given = {**{name: getattr(self, name) for name in (*queue, *verification)}, **self.limits()}
         return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
 
+    def for_identity(self) -> tuple[Any, Any]:
+        """Returns the options that make another job, and those that apply only to the items without a result."""
+        limits = {**self.limits(), "deadline_minutes": self.deadline_minutes}
+        unset: dict[str, Any] = dict.fromkeys([*limits, "priority"])
+        terms = replace(self, **unset).for_agent()
+        return sorted(terms.items()), sorted(limits.items())
+
     def for_command(self) -> list[str]:
         return [
             f"--{name.replace('_', '-')}={value}{'s' if name == 'time' and not isinstance(value, str) else ''}"
@@ -115,13 +123,17 @@ class Submitter:
     def __init__(self, options: Options) -> None:
         self.agent = Agent(select_socket(options.host, options.data, options.control))
         self._options = options.for_agent()
-        features = self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
+        status = self.agent.ask("GET", "/v1/status?peers=0")
+        features = status.get("features", ())
+        self.node = status.get("node")
         if options.admit is not None and "admission" not in features:
             raise AskeeError("askee/older-agent", "the agent is too old for admit=: update Askee, and restart the agent")
         #: What the agent resolved the options to.
         self.plan = self._post("/v1/runs/plan", self._options)
         self._is_idempotent = "idempotency" in features
         self._has_jobs = "jobs" in features
+        #: Whether the agent has what a later run of the script needs to continue the job.
+        self.can_continue = self._is_idempotent and self._has_jobs
         if options.idempotency_key is not None and not self._is_idempotent:
             raise AskeeError("askee/older-agent", "the agent is too old for idempotency_key=: update Askee, and restart the agent")
         self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
@@ -158,13 +170,16 @@ class Submitter:
             self._uploaded.add(digest)
         return digest
 
-    def submit(self, work: Any = None, job: str | None = None, names: Sequence[str] = (), **fields: Any) -> Any:
+    def submit(
+        self, work: Any = None, job: str | None = None, names: Sequence[str | None] = (), record: Callable[[str], None] | None = None, **fields: Any
+    ) -> Any:
         """
         Submits a campaign once, even if the response is lost. An agent without idempotency keys gets one attempt.
 
         :param work: identifies the work, if `fields` differ between two runs of one script
         :param job: the id of the job's first campaign, whose priority and hold this one inherits
         :param names: a name for each task. A task replaces the job's earlier task with its name
+        :param record: called with the idempotency key, before the request
         """
         self._inline_bytes = 0
         self._uploaded.clear()
@@ -181,6 +196,8 @@ class Submitter:
         if self._is_idempotent:
             # The work is part of the key, so a key that is used again never returns the results of other work.
             key = self._repeated_key or hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
+            if record is not None:
+                record(key)
             submitted = self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
             submitted["idempotencyKey"] = key
         else:

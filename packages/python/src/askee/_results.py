@@ -22,16 +22,16 @@ class Results(Iterator[Result], Queued):
     """
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:
-        self._job = Job(options)
-        self._calls = Calls(items, self._job, is_whole_job=True)
+        self._job = Job(options, is_whole_job=True)
+        self._calls = Calls(items, self._job)
         self._progress = self._calls.progress = Progress(len(items), options.progress)
         self._results: list[Result | None] = [None] * len(items)
         self._given = 0
 
     @property
     def id(self) -> str | None:
-        """The id of the campaign, for `askee campaigns`; None with `local=True`."""
-        return next((campaign.id for campaign in self._calls.campaigns), None)
+        """The id of the job, for `askee jobs` and `askee.results`; None with `local=True`."""
+        return self._job.id
 
     @property
     def confidence(self) -> dict[str, Any] | None:

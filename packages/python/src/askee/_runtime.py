@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import importlib.metadata
 import json
 import os
@@ -20,7 +19,7 @@ from pathlib import Path
 from typing import Any
 
 from ._errors import AskeeError, with_keywords
-from ._files import Files, lay_out
+from ._files import Files, lay_out, state_of
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
 CODE_FOLDER = ".askee"
@@ -65,7 +64,7 @@ class Runtime:
     def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()) -> dict[str, Any]:
         """Uploads the runtime and files to the agent once. Returns the fields `module` and `shared` of a campaign request."""
         words = ["runtime", "--json", *self.options, *options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
-        key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
+        key = repr([words, [(path, state_of(source)) for path, source in files.items()]])
         with _lock:
             if refresh or key not in _stored:
                 with staged(files) as (folder, names):
@@ -107,12 +106,6 @@ def compare_values(request: Any, doubles: bytearray) -> Any:
 
 def _standard_modules() -> Any:
     return getattr(sys, "stdlib_module_names", None) or {*sys.builtin_module_names, *sys.modules}
-
-
-def _state_of(source: bytes | Path) -> Any:
-    if isinstance(source, bytes):
-        return hashlib.sha256(source).hexdigest()
-    return str(source), source.stat().st_size, source.stat().st_mtime_ns
 
 
 @contextlib.contextmanager

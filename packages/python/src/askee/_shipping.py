@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _codec, _guest
+from ._clock import CLOCKS
 from ._errors import AskeeError, ResultDiffersWarning
 from ._estimators import reduce_sklearn
 from ._files import File, item_path
@@ -34,7 +35,7 @@ from ._guest_state import CACHED_FUNCTION
 from ._members import changed_members, deleted_members, patched_members
 from ._modules import Modules
 from ._session import Assignment, assignments, closure_of, formula_names
-from ._source import class_source, codes_in, function_source, global_names
+from ._source import Source, class_source, codes_in, function_source, global_names
 
 #: A function with its positional and keyword arguments.
 Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
@@ -64,7 +65,7 @@ class Shipment:
     def __init__(self, modules: Modules, initializer: tuple[Any, tuple[Any, ...]] | None = None) -> None:
         #: Seeds the unseeded random numbers of each call, together with its index.
         self.seed = 0
-        self._initializer = initializer
+        self.initializer = initializer
         self._now = time.time()
         self._first_index: int | None = None
         self._assignments: dict[Any, tuple[list[Assignment], set[str]]] = {}
@@ -101,18 +102,22 @@ class Shipment:
         """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and precision."""
         file = io.BytesIO()
         pickler = _Pickler(file, self, calls)
-        sent: set[Any] = set()
         try:
-            pickler.dump((self._initializer, calls))
-            # An assigned function may use further variables.
-            while update := tuple(one for one in self._assignments_for(pickler.mentioned) if one[:2] not in sent):
-                sent.update(one[:2] for one in update)
-                pickler.dump(update)
+            self.dump(pickler, (self.initializer, calls))
             pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.precision])
         except _PICKLING_ERRORS as error:
             used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))})" if pickler.names else ""
             raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
         return file.getvalue(), pickler
+
+    def dump(self, pickler: _Pickler, value: Any) -> None:
+        """Pickles a value, and then the assignments to modules that its code needs."""
+        pickler.dump(value)
+        sent: set[Any] = set()
+        # An assigned function may use further variables.
+        while update := tuple(one for one in self._assignments_for(pickler.mentioned) if one[:2] not in sent):
+            sent.update(one[:2] for one in update)
+            pickler.dump(update)
 
     def _assignments_for(self, names: set[str]) -> list[Assignment]:
         loaded = list(self.modules.loaded)
@@ -200,6 +205,9 @@ class _Pickler(pickle.Pickler):
         if isinstance(value, types.BuiltinFunctionType) and value.__module__:
             self._modules.require(value.__module__, "the function")
             self.mentioned.add(value.__name__)
+            self._modules.reads_clock |= value.__module__ == "time" and value.__name__ in CLOCKS
+        if isinstance(value, types.BuiltinFunctionType) and isinstance(value.__self__, type):
+            self._modules.reads_clock |= value.__name__ in CLOCKS
         for module, name in GLOBAL_GENERATORS:
             if module in sys.modules and value is getattr(sys.modules[module], name, None):
                 return _guest.module_value, (module, name)
@@ -263,8 +271,7 @@ class _Pickler(pickle.Pickler):
         state = used, closure_of(function), {**attributes, **vars(function)}
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
-        location = source.text, source.filename, source.line, source.span
-        args = location, owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
+        args = self._locate(source), owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
         return _guest.make_function, args, state, None, None, _guest.fill_function
 
     def _class(self, kind: Any) -> Any:
@@ -288,7 +295,7 @@ class _Pickler(pickle.Pickler):
         now.update({base.__name__: base for base in kind.__bases__ if base.__name__ in codes[0].co_names})
         # A class of a function must not change the globals of its module.
         shared = self._scope(scope) if "<locals>" not in kind.__qualname__ else {"__name__": "__main__"}
-        args = source.text, source.filename, source.line, shared, now, flags
+        args = *self._locate(source)[:3], shared, now, flags
         values, defaults = _class_state(kind)
         # A trial must not start further trials, which would never end for a method that uses its class.
         can_send = self._shipment.can_send if self._calls is not None else lambda _: False
@@ -296,6 +303,9 @@ class _Pickler(pickle.Pickler):
         defaults = {name: one for name, one in defaults.items() if name not in changed}
         state = shared, later, self._shipment.allow(kind), {**values, **changed}, defaults, deleted_members(kind, source.node)
         return _guest.make_class, args, state, None, None, _guest.fill_class
+
+    def _locate(self, source: Source) -> tuple[Any, ...]:
+        return source.text, source.filename, source.line, source.span
 
     def _scope(self, scope: dict[str, Any]) -> dict[str, Any]:
         return self._scopes.setdefault(id(scope), {"__name__": "__main__"})

@@ -1,0 +1,245 @@
+"""Tests that running a script again continues its job. Each run is a process, and the stand-in for the agent lives in a file."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+import test_shipping
+
+import askee
+from askee._positions import format_positions, parse_positions
+
+#: It computes a campaign when its results are read. `agent.sent` has the number of items of each submission.
+AGENT = """
+import base64, copy, logging, os, pathlib, pickle, struct, sys, threading, plain
+import askee
+from askee import _agent, _runtime
+logging.getLogger("askee.advice").setLevel("ERROR")
+logging.basicConfig(stream=open("notices", "w"), format="%(message)s")
+STATE, lock, sent = pathlib.Path("campaigns"), threading.RLock(), []
+campaigns = pickle.loads(STATE.read_bytes()) if STATE.exists() else {}
+after_submit = lambda: None
+plain.PlainRuntime.store = lambda self, control, memory, files, *_: {"module": "", "shared": pickle.dumps(files).hex()}
+
+def ask(_, method, path, body=None):
+    with lock:
+        answer = route(path.split("?")[0].split("/")[2:], body)
+        STATE.write_bytes(pickle.dumps(campaigns))
+    if path == "/v1/runs":
+        after_submit()
+    return copy.deepcopy(answer)
+
+def route(path, body):
+    if path == ["status"]:
+        return {"features": ["jobs", "idempotency"], "node": "node", "peers": []}
+    if path == ["runs", "plan"]:
+        return dict(purpose="", kind="", memoryMb=1, replicas=1, maxTasks=100, inlineBytes=2**20, inlineTotalBytes=2**30)
+    if path == ["runs"]:
+        for one in campaigns.values():
+            if one["job"].get("id", one["id"]) == body["job"].get("id"):
+                one["names"] = [None if name in body["taskNames"] else name for name in one["names"]]
+        id, inputs = f"{len(campaigns):x}".ljust(12, "a"), [base64.b64decode(one["stdin"]["base64"]) for one in body["tasks"]]
+        job = {**body["job"], "name": body["options"].get("name")}
+        campaigns[id] = dict(id=id, job=job, names=body["taskNames"], idempotencyKey=body["idempotencyKey"], state="running", purpose="")
+        campaigns[id].update(inputs=inputs, files=body["program"]["shared"], outputs={}, tasks=len(inputs), outcomes={}, accepted=0, undecided=0)
+        sent.append(sum(len(pickle.loads(one)[3]) for one in inputs))
+        return {"id": id, "kind": "program", "advice": {}}
+    if path == ["campaigns"]:
+        return list(campaigns.values())[::-1]
+    if path[0] != "campaigns" or path[1] not in campaigns:
+        raise askee.AskeeError("compute/unknown-campaign", "")
+    one = campaigns[path[1]]
+    if path[2] == "annotate":
+        one["names"] = body.get("taskNames", one["names"])
+        one["job"].update(body.get("job", {}))
+    if path[2] == "cancel":
+        one["state"] = "cancelled"
+    tasks = [{"index": at, "state": "", "result": {"trap": None} if at in one["outputs"] else None} for at in range(one["tasks"])]
+    return {**one, "tasks": tasks}
+
+def lines(_, path):
+    one = campaigns[path.split("/")[3]]
+    for at, stdin in enumerate(one["inputs"]):
+        if at not in one["outputs"] and one["state"] == "running":
+            made, _ = _runtime._runtimes[None].run_locally(pickle.loads(bytes.fromhex(one["files"])), stdin, [])
+            files = [struct.pack("<I", len(name)) + name.encode() + made[name] for name in made if not name.startswith(".askee/")]
+            one["outputs"][at] = b"".join(struct.pack("<BI", 3, len(file)) + file for file in files) + struct.pack("<BIi", 0, 4, 70 * (b"traceback" in made[".askee-answer"]))
+        if at in one["outputs"]:
+            yield {"type": "accepted", "index": at, "trap": None, "output": base64.b64encode(one["outputs"][at])}
+        else:
+            yield {"type": "undecidable", "index": at, "reason": "cancelled"}
+    one["state"] = one["state"].replace("running", "finished")
+    yield {"type": "over"}
+
+_agent.Agent.ask, _agent.Agent.lines = ask, lines
+def jobs(): return len({one["job"].get("id", one["id"]) for one in campaigns.values()})
+def run(function, items, **options): return askee.map(function, items, **{"compare": "off", "batch_size": 100, **options})
+"""
+
+
+class Resuming(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory()
+        self.addCleanup(scratch.cleanup)
+        self.folder = pathlib.Path(scratch.name)
+        self.write(plain=test_shipping.SETUP, agent=AGENT)
+
+    def write(self, **modules):
+        for name, text in modules.items():
+            (self.folder / f"{name}.py").write_text(text)
+
+    def script(self, *parts, name="main"):
+        """Runs a script, and returns the values of what it has printed."""
+        self.write(**{name: "\n".join(["import agent, askee, os, pathlib; from agent import run, sent, jobs", *map(textwrap.dedent, parts)])})
+        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(askee.__file__).parent.parent), "ASKEE_CACHE": "cache"}
+        ended = subprocess.run([sys.executable, "-uBS", f"{name}.py"], cwd=self.folder, env=env, capture_output=True, text=True, check=False)
+        self.assertEqual(ended.returncode, 0, ended.stderr)
+        values = [eval(line.replace("] ", "], ")) for line in ended.stdout.splitlines()]
+        return values[0] if len(values) == 1 else values
+
+    def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
+        show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, jobs())".format
+        self.script("agent.after_submit = lambda: os._exit(0)", show("[1, 2, 2, 3, 4]"))
+        self.assertEqual(self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1))
+        notice = "Continuing job 0aaaaaaaaaaa: 4 of 6 items were sent before. For a new job, pass resume=False\n"
+        self.assertEqual((self.folder / "notices").read_text(), notice)
+        self.assertEqual(self.script("print(askee.results('squares').values())", name="other"), [25, 9, 4, 4, 4, 1])
+
+    def test_nothing_is_reused_after_a_change_of_anything_that_can_change_a_value(self):
+        script = """
+            import model
+            words = {"a", "b", "c", "d"}
+            class Item:
+                def size(self): return 1 + (CHANGE == "class")
+            def prepare(value): pass
+            def work(item): return len(words), offset, model.value(), item.size()
+            for CHANGE in CHANGES:
+                offset, model.N = int(CHANGE == "variable"), 1 + (CHANGE == "setting")
+                pathlib.Path("data").write_text("x" * (1 + (CHANGE == "file")))
+                options = {"f": {"f": 2}, "name": {"name": "n"}, "fresh": {"resume": False}}.get(CHANGE, {})
+                function = (lambda item: work(item)) if CHANGE == "function" else work
+                CHANGE, change = CHANGE if CHANGE == "class" else "", CHANGE
+                run(function, [Item()], files=["data"], initializer=prepare, initargs=[change == "initializer"], **options)
+            print(sent)
+        """
+        self.write(model="N = 1\ndef value(): return N")
+        self.assertEqual(self.script("CHANGES = ['']", script), [1])
+        changes = ["class", "variable", "setting", "file", "f", "name", "function", "initializer"]
+        self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
+        self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
+        runtime = "import dataclasses; known = askee._runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
+        self.assertEqual(self.script(runtime, "CHANGES = ['']", script), [1])
+        self.write(model="N = 1\ndef value(): return -N")
+        self.assertEqual(self.script("CHANGES = ['']", script), [1])
+
+    def test_each_call_of_a_script_keeps_its_own_job_even_if_a_trial_is_added(self):
+        show = "print([run(str, range(count)).id[0] for count in {}], sent)".format
+        self.assertEqual(self.script(show([6, 6, 3])), (["0", "1", "2"], [6, 6, 3]))
+        self.assertEqual(self.script(show([3, 6, 6, 6])), (["2", "1", "0", "3"], [6]))
+        self.script("run(abs, range(4)).values()")
+        self.assertEqual(self.script("print([run(abs, range(count)).values() for count in (1, 4)], sent)"), ([[0], [0, 1, 2, 3]], []))
+
+    def test_a_job_is_not_taken_from_a_living_process_nor_continued_after_its_deletion(self):
+        script = "run(abs, [1]); print(sent)"
+        nested = "import subprocess, sys; sys.argv[1:] or subprocess.run([sys.executable, '-BS', __file__, 'nested'], check=True)"
+        self.assertEqual(self.script(script, nested), [[1], [1]])
+        self.assertEqual(self.script("agent.campaigns.clear()", script), [1])
+
+    def test_failed_and_cancelled_items_are_sent_again(self):
+        function = """
+            def work(n):
+                pathlib.Path("out").write_text(str(n))
+                return 6 // n
+        """
+        show = "print([(one.error is None and one.value, one.files['out']) for one in {}], sent)".format
+        self.script(function, "run(work, [0, 2], name='w').cancel()")
+        self.assertEqual(self.script(function, show("run(work, [0, 2], name='w')")), ([(False, b"0"), (3, b"2")], [2]))
+        expected = [(3, b"2"), (False, b"0")]
+        self.assertEqual(self.script(function, show("run(work, [2, 0], name='w')"), show("askee.results('w')")), [(expected, [1])] * 2)
+        self.assertEqual(self.script("print([one['job'].get('okExit') for one in agent.campaigns.values()])"), [None, [70], None])
+
+    def test_other_limits_replace_only_unfinished_tasks(self):
+        self.script("run(abs, [1])")
+        self.assertEqual(self.script("print(run(abs, [1], time=5).values(), sent, agent.campaigns['0' + 'a' * 11]['state'] == 'cancelled')"), ([1], [1], True))
+        self.assertEqual(self.script("print(run(abs, [1], time=9).values(), sent)"), ([1], []))
+
+    def test_unseeded_numbers_are_kept_only_while_items_are_appended(self):
+        function = """
+            import random
+            rng = random.Random(1)
+            def draw(item):
+                if item == "seeded": random.seed(1)
+                return {"pid": os.getpid, "global": rng.random, "new": lambda: random.Random().random()}.get(item, random.random)()
+        """
+        items = ["seeded", "plain", "pid", "global", "new"]
+        show = "print(run(draw, {}).values(), sent)".format
+        first, _ = self.script(function, show(items))
+        longer, count = self.script(function, show([*items, "plain"]))
+        self.assertEqual((longer[:5], len(set(longer)), count), (first, 6, [1]))
+        changed, count = self.script(function, show([*items[:4], "other"]))
+        self.assertEqual((changed[0], changed[1] == first[1], count), (first[0], False, [1, 3]))
+
+    def test_numbers_that_the_initializer_drew_are_the_same_for_all_items(self):
+        script = """
+            import random
+            def prepare():
+                global offset
+                offset = random.random()
+            print([len(set(run(lambda _: offset, range(COUNT), initializer=prepare).values()))])
+        """
+        self.assertEqual([self.script(f"COUNT = {count}", script) for count in (1, 2)], [[1], [1]])
+
+    def test_a_function_that_reads_the_clock_is_continued_only_until_its_results_were_received(self):
+        functions = "import time\nfrom time import time_ns as clock\nall = [lambda _: time.time(), lambda _: clock(), lambda _: time.sleep(0)]"
+        self.script(functions, "[run(one, [0]) for one in all]")
+        script = "[run(one, [0]).values() for one in all]; print(sent)"
+        self.assertEqual([self.script(functions, script) for _ in range(2)], [[], [1, 1]])
+
+    def test_an_executor_continues_its_job_whatever_its_groups_are(self):
+        script = """
+            with askee.Executor(compare="off", batch_size=100, name="pool") as executor:
+                values = [value for group in GROUPS for value in executor.map(abs, group)]
+            print(values, askee.results("pool").values(), [sum(sent)], jobs())
+        """
+        self.script("GROUPS = [[-1, -2], [-3]]", script)
+        self.assertEqual(self.script("GROUPS = [[-1], [-4, -3, -2]]", script), ([1, 4, 3, 2], [1, 4, 3, 2], [1], 1))
+
+    def test_a_stored_job_yields_only_the_classes_that_the_reader_names(self):
+        point = "import dataclasses\n@dataclasses.dataclass\nclass Point:\n    x: int"
+        self.script(point, "run(Point, [7], name='points'); run(abs, [1], name='twice'); run(abs, [2], name='twice')")
+        script = """
+            print([askee.results("points", classes=[Point])[0].value.x, askee.results("0aaa")[0].error])
+            for name in ("twice", "none"):
+                try:
+                    askee.results(name)
+                except askee.AskeeError as error:
+                    print(repr(error.code))
+        """
+        refusal = "its result has an instance of your class Point: pass classes=[Point]"
+        self.assertEqual(self.script(point, script, name="other"), [[7, refusal], "compute/ambiguous-campaign", "compute/unknown-campaign"])
+
+    def test_a_value_that_all_items_share_is_digested_once(self):
+        script = """
+            class Counted:
+                count = [0]
+                def __reduce__(self):
+                    self.count[0] += 1
+                    return int, ()
+            shared = [Counted()] * 100
+            run(len, [(shared, n) for n in range(100)])
+            print(Counted.count)
+        """
+        self.assertLess(self.script(script)[0], 10)
+
+    def test_a_job_runs_although_the_cache_cannot_be_written(self):
+        (self.folder / "cache").touch()
+        self.assertEqual(self.script("print(run(abs, [-1]).values())"), [1])
+        self.assertIn("will not continue this job", (self.folder / "notices").read_text())
+
+    def test_names_hold_positions(self):
+        for positions, name in ([4, 5], "4"), ([4, None, None], "4,x2"), ([None, 3, 2, 1, 7, 8, 0], "x1,3-1,7-8,0"):
+            self.assertEqual((format_positions(positions), list(parse_positions(name, len(positions)))), (name, positions))
