@@ -361,7 +361,7 @@ describe('a table or sweep', () => {
       await sweep(more)
       expect(agent.requests.slice(1).map(({ inputs }) => inputs.length)).toEqual([added])
       expect(results()).toMatchObject(before)
-      expect(Object.keys(results())).toHaveLength(Object.keys(before).length + added + 1)
+      expect(Object.keys(results())).toHaveLength(Object.keys(before).length + added)
     }
   })
 })

@@ -173,9 +173,9 @@ class Resuming(unittest.TestCase):
             rng = random.Random(1)
             def draw(item):
                 if item == "seeded": random.seed(1)
-                return {"pid": os.getpid, "global": rng.random, "new": lambda: random.Random().random()}.get(item, random.random)()
+                return {"global": rng.random, "new": lambda: random.Random().random()}.get(item, random.random)()
         """
-        items = ["seeded", "plain", "pid", "global", "new"]
+        items = ["seeded", "plain", "global", "new", "plain"]
         show = "print(run(draw, {}).values(), sent)".format
         first, _ = self.script(function, show(items))
         longer, count = self.script(function, show([*items, "plain"]))

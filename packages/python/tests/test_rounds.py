@@ -5,10 +5,10 @@ import unittest
 
 from test_pool import run
 
-#: Stands in for the agent. It runs each task in the stand-in for the sandbox, and prints the sizes of the campaigns.
+#: Stands in for the agent. It answers each call with twice its index, and prints the sizes of the campaigns.
 AGENT = """
-    import threading, types
-    from askee import _calls, _campaign, _runtime
+    import pickle, threading, types
+    from askee import _calls, _campaign, _codec, _runtime
     state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:
@@ -36,7 +36,7 @@ AGENT = """
             index, task = self.tasks.pop()
             if self.stalls and self.cancelled.wait():
                 return _campaign.Result(index, None, error="cancelled", _is_own_failure=False)
-            made, _ = _runtime._runtimes[None].run_locally({}, task["stdin"], [])
+            made = {".askee-answer": _codec.dumps([(_codec.dumps(2 * at), "", "", [], []) for at in pickle.loads(task["stdin"])[3]])}
             return _campaign.Result(index, None, files=made, _fuel=state.start + state.call * 8 // len(self))
 
     _calls.Submitter, _calls.Campaign = Submitter, Campaign
