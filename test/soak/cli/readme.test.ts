@@ -5,10 +5,10 @@ import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
 const readme = readFileSync('README.md', 'utf8')
-const firstTable = /(?:^\|.*\n)+/m.exec(readme) as RegExpExecArray
+const mechanismTable = /^\| mechanism .*\n(?:\|.*\n)+/m.exec(readme) as RegExpExecArray
 /** The first command, without the installation. */
 const start = /^npm ci && (.*)$/m.exec(readme)?.[1] ?? ''
-const commands = [...firstTable[0].matchAll(/`([^`]*)` \|$/gm)].map(([, command]) => command ?? '')
+const commands = [...mechanismTable[0].matchAll(/`([^`]*)` \|$/gm)].map(([, command]) => command ?? '')
 
 function isGroupRunning(leader: number): boolean {
   try {
