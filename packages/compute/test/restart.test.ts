@@ -184,7 +184,9 @@ describe('a finished campaign', () => {
     const query = (sql: string): unknown[] => database.prepare(sql).pluck().all()
     await cluster.eventually(() => query('SELECT tidy FROM campaigns')).toEqual([1])
     const outputs = tasks.map(({ result }) => digestOf(result?.output as Uint8Array))
-    expect(query('SELECT digest FROM blobs ORDER BY digest')).toEqual([...new Set(outputs)].sort())
+    const inputs = createCampaignSpec(2).inputs.map(digestOf)
+    const kept = [...outputs, ...inputs, digestOf(Buffer.from(inputs.join(''), 'hex'))]
+    expect(query('SELECT digest FROM blobs ORDER BY digest')).toEqual([...new Set(kept)].sort())
     expect(query("SELECT digest FROM documents WHERE kind = 'commitment'")).toEqual([])
     const records = query('SELECT value FROM records')
     const lease = 'ab'.repeat(16)

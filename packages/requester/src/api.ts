@@ -1,6 +1,7 @@
 export type * from './api/admission.ts'
 export type * from './api/attribution.ts'
 export type * from './api/campaign.ts'
+export type * from './api/evidence.ts'
 export type * from './api/history.ts'
 export type * from './api/requester.ts'
 export type * from './api/waits.ts'

@@ -17,6 +17,7 @@ import type {
   CampaignAnnotation,
   CampaignChange,
   CampaignEvent,
+  CampaignEvidence,
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
@@ -35,6 +36,7 @@ import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
 import { deleteCampaigns } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
+import { openEvidence } from './campaigns/evidence.ts'
 import { assertOneNamePerTask, inheritFromJob } from './campaigns/jobs.ts'
 import {
   buildAccusation,
@@ -267,6 +269,10 @@ class JournalingRequester implements Requester {
     return this.#started().outputs.read(this.find(id), digest, range)
   }
 
+  evidence(id: CampaignId): CampaignEvidence {
+    return openEvidence(this.#started(), this.find(id))
+  }
+
   proof(id: CampaignId, digest: Digest): Uint8Array | undefined {
     return this.#started().journal.document(this.find(id), digest)
   }
@@ -438,7 +444,8 @@ class JournalingRequester implements Requester {
     const now = this.#components.clock.now()
     queue.archive(campaign, isTidy ? undefined : now)
     if (isTidy) return
-    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state, now))
+    const inputs = [campaign.signed.manifest.inputs, ...campaign.inputs]
+    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state, now, inputs))
       .then(() => outputs.tidy())
       .then(() => this.#reserveStorage())
       .catch((error: unknown) => {

@@ -13,6 +13,7 @@ import type {
   TaskNames,
   TaskOverview,
 } from './campaign.ts'
+import type { CampaignEvidence } from './evidence.ts'
 import type { RequesterHistory } from './history.ts'
 import type { JobWaits } from './waits.ts'
 
@@ -105,6 +106,8 @@ export interface Requester extends Startable {
     digest: Digest,
     range?: { readonly offset: number; readonly length: number },
   ): Promise<Uint8Array | undefined>
+  /** Opens what a job's record needs of a campaign. @throws AskeeError `compute/unknown-campaign`, `compute/running` */
+  evidence(id: CampaignId): CampaignEvidence
   /** The fraud proof with this digest, which any third party can verify, or undefined if there is none. */
   proof(id: CampaignId, digest: Digest): Uint8Array | undefined
   /** The size of an accepted output in bytes, without reading it. */

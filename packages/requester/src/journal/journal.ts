@@ -28,7 +28,7 @@ export interface JournaledCampaign {
   readonly manifest: Uint8Array
   readonly submitted: Timestamp
   readonly state: CoordinatorState
-  /** Whether the campaign has ended and `tidy` has deleted its data, except for results and evidence. */
+  /** Whether the campaign has ended and `tidy` has deleted its data, except for inputs, results and evidence. */
   readonly isTidy: boolean
 }
 
@@ -73,8 +73,13 @@ export interface Journal {
   /** Digests of all outputs that are stored as separate files. */
   files(): Iterable<Digest>
   document(campaign: CampaignId, digest: Digest): Uint8Array | undefined
-  /** Deletes an ended campaign's data, except its results and evidence. Yields between transactions. */
-  tidy(campaign: CampaignId, state: CoordinatorState, ended?: Timestamp): Generator<void>
+  /** Deletes an ended campaign's data, except its results, its evidence and `inputs`. Yields between transactions. */
+  tidy(
+    campaign: CampaignId,
+    state: CoordinatorState,
+    ended?: Timestamp,
+    inputs?: Iterable<Digest>,
+  ): Generator<void>
   manifests(): Uint8Array[]
   /** Deletes campaigns atomically. Their data stays until `purge` or the next `load`. */
   delete(campaigns: readonly CampaignId[]): void
@@ -246,13 +251,14 @@ export function createJournal(database: Database): Journal {
     hasFile: (campaign, digest) => hasFile.get(campaign, digest) !== undefined,
     files: () => selectFiles.all() as Digest[],
     document: (campaign, digest) => bytesOf(selectDocument.get(campaign, digest)),
-    *tidy(campaign, state, ended) {
+    *tidy(campaign, state, ended, inputs) {
+      const keptInputs = new Set(inputs)
       const accepted = new Set(
         state.tasks.flatMap(({ outcome }) => (outcome?.kind === 'accepted' ? [outcome.vote.output] : [])),
       )
       const evidence = new Set(state.accusations.flatMap((accusation) => accusation.evidence))
       const isKept = {
-        blobs: (digest: Digest) => accepted.has(digest),
+        blobs: (digest: Digest) => accepted.has(digest) || keptInputs.has(digest),
         files: (digest: Digest) => accepted.has(digest),
         documents: (digest: Digest, kind: unknown) => kind !== 'commitment' || evidence.has(digest),
       }
