@@ -18,6 +18,7 @@ import { recoveryCodeFeature } from './features/personality/recovery-code-featur
 import { practiceFeature } from './features/practice/feature.ts'
 import { progressFeature } from './features/progress/feature.ts'
 import { projectsFeature } from './features/projects/feature.ts'
+import { recordsFeature } from './features/records/feature.ts'
 import { recoveryFeature } from './features/recovery/feature.ts'
 import { simulationFeature } from './features/simulation/feature.ts'
 import { storageFeature } from './features/storage/feature.ts'
@@ -40,6 +41,7 @@ export const FEATURES = [
   keysFeature,
   consentsFeature,
   campaignsFeature,
+  recordsFeature,
   jobsFeature,
   pairingFeature,
   progressFeature,

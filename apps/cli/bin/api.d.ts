@@ -12,6 +12,12 @@ export function runLocally(
   options?: Omit<JobOptions, 'local'>,
 ): AsyncGenerator<JobEvent, void, undefined>
 
+/**
+ * Checks a job's record and replays its tasks, as `askee verify` does. It needs no agent. A difference is a verdict, not an exception.
+ * @throws an error with the `code` `record/invalid` if the file is no record, or its structure is damaged
+ */
+export function verify(path: string, options?: VerifyOptions): Promise<Verification>
+
 export interface CallOptions {
   /** Ends the wait for the agent. The call then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined
@@ -32,6 +38,8 @@ export interface Agent {
    * Leaving the loop early cancels it. A failed task is a result, not an exception.
    */
   run(program: string, options?: JobOptions): AsyncGenerator<JobEvent, void, undefined>
+  /** Saves the ended job with this name or id as one file that anybody can verify, as `askee record` does. */
+  record(job: string, options?: RecordOptions): Promise<SavedRecord>
   /** Whether the agent's own machine works as a volunteer, and why or why not, as in `askee why`. */
   status(options?: CallOptions): Promise<VolunteerStatus>
   /** The agent's volunteers, as in `askee volunteers`. */
@@ -154,4 +162,49 @@ export interface Volunteer {
   readonly cpus: number
   readonly busyCpus: number
   readonly taskTimeMs: number
+}
+
+export interface RecordOptions extends CallOptions {
+  /** The file to write. Default: a name with the job's id, in the working directory. */
+  readonly output?: string
+  readonly authors?: readonly string[]
+  /** An SPDX identifier, such as `CC-BY-4.0`. */
+  readonly license?: string
+  /** Larger input files are left out, and named by their SHA-256. */
+  readonly maxInputMb?: number
+}
+
+export interface SavedRecord {
+  readonly path: string
+  readonly bytes: number
+  readonly tasks: number
+  /** The key to publish with the record. */
+  readonly signer: string
+  /** What you should know before you publish it. */
+  readonly warnings: readonly string[]
+}
+
+export interface VerifyOptions extends CallOptions {
+  /** How many random tasks to replay. Default: 10. */
+  readonly sample?: number | 'all'
+  /** Folders with the files that were left out. */
+  readonly inputs?: readonly string[]
+  /** The key with which the record must be signed. */
+  readonly signer?: string
+  /** The CPU time that each replay may take. Default: ten minutes. */
+  readonly timeMs?: number
+}
+
+export interface Verification {
+  /** `incomplete`: nothing differs, but a chosen task could not be replayed. */
+  readonly verdict: 'verified' | 'different' | 'incomplete'
+  /** What was found, and what that proves and does not prove, in plain words. */
+  readonly report: string
+  /** The key whose signature is valid. Compare it with the one that the authors have published. */
+  readonly signer: string | null
+  readonly tasks: number
+  readonly receipts: { readonly verified: number; readonly withheld: number }
+  readonly replays: { readonly chosen: number; readonly equal: number }
+  /** The first 100 differences. One without a task concerns the whole record. */
+  readonly differences: readonly { readonly task?: string; readonly problem: string }[]
 }

@@ -5,4 +5,4 @@ import { locate } from './bundle.js'
 if (Number.parseInt(process.versions.node, 10) < 24)
   throw new Error(`the askee API needs Node 24 (this is ${process.version}). To get it: npm install node@24`)
 
-export const { connect, runLocally } = createRequire(import.meta.url)(locate('apps/cli/src/api.ts'))
+export const { connect, runLocally, verify } = createRequire(import.meta.url)(locate('apps/cli/src/api.ts'))

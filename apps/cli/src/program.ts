@@ -15,6 +15,7 @@ import { createInterferenceCommand } from './commands/doctor/interference.ts'
 import { createSelfTestCommand } from './commands/doctor/self-test.ts'
 import { fleetCommand } from './commands/fleet/index.ts'
 import { createCampaignsCommand } from './commands/jobs/campaigns.ts'
+import { createRecordCommand, createVerifyCommand } from './commands/jobs/record.ts'
 import { createResultsCommand } from './commands/jobs/results.ts'
 import { runProgramCommand } from './commands/jobs/run.ts'
 import { createSubmitCommand } from './commands/jobs/submit.ts'
@@ -97,6 +98,8 @@ function addCommands(program: Command): void {
       createSubmitCommand(),
       createCampaignsCommand(),
       createResultsCommand(),
+      createRecordCommand(),
+      createVerifyCommand(),
       createVolunteersCommand(),
       createTrustCommand(),
       createWasmCommand(),

@@ -36,6 +36,8 @@ export const AGENT_FEATURES = [
   'waits',
   /** `problems` in campaigns and their waits, `GET /v1/runs/:id/notices` and `POST /v1/sandbox/check`. */
   'problems',
+  /** `POST /v1/campaigns/:id/record`. */
+  'records',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

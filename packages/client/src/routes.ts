@@ -19,6 +19,7 @@ import { personalityRoutes } from './api/personality.ts'
 import { practiceRoutes } from './api/practice.ts'
 import { progressRoutes } from './api/progress.ts'
 import { projectRoutes } from './api/projects.ts'
+import { recordRoutes } from './api/records.ts'
 import { recoveryRoutes } from './api/recovery.ts'
 import { recoveryCodeRoutes } from './api/recovery-code.ts'
 import { rulesRoutes } from './api/rules.ts'
@@ -48,6 +49,7 @@ export const ROUTES_BY_FEATURE = {
   Progress: progressRoutes,
   Tasks: jobTaskRoutes,
   History: historyRoutes,
+  Records: recordRoutes,
   Volunteers: volunteerRoutes,
   Trust: trustRoutes,
   Behavior: behaviorRoutes,

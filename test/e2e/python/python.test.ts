@@ -99,6 +99,22 @@ print(*(result.error for result in waiting))
     expect(stdout).toBe('3.000000, 2.000000,\n')
   })
 
+  it('CMP-24 the Python API saves and verifies a record, and raises if it differs', async () => {
+    const { stdout } = await python(`
+import askee
+results = askee.map("my-task/task.wasm", ["1 2"], name="recorded")
+list(results)
+path = askee.record(results, "job.zip", authors=["-A. Name"], license="CC0-1.0")
+print(askee.verify(path, sample="all")["replays"]["equal"])
+path.write_bytes(path.read_bytes().replace(b"mean 1.5", b"mean 2.5"))
+try:
+    askee.verify(path)
+except askee.AskeeError as error:
+    print(error.code, "- task " in str(error))
+`)
+    expect(stdout).toBe('1\nrecord/different True\n')
+  })
+
   it('CLI-1 the Python API raises exceptions with readable messages', async () => {
     writeFileSync(at('component.wasm'), Uint8Array.of(0, 0x61, 0x73, 0x6d, 0x0d, 0, 1, 0))
     const { stdout } = await python(`

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import { extract } from '@electron-internal/extract-zip'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { verifyRecord } from '../../../packages/record/src/index.ts'
 import {
   collectPageErrors,
   findAccessibilityViolations,
@@ -126,6 +127,15 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await page.textContent('.task-story')).toMatch(/Got the task.*Answered.*Accepted the result/)
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'job')
+
+    const [record] = await Promise.all([
+      page.waitForEvent('download'),
+      page.click('button:text-is("Save a verifiable record")'),
+    ])
+    expect(await verifyRecord(await record.path(), { sample: 0 })).toMatchObject({
+      verdict: 'verified',
+      results: 3,
+    })
 
     const [download] = await Promise.all([
       page.waitForEvent('download'),

@@ -38,6 +38,7 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['keys/', 422],
   ['personality/unknown', 404],
   ['personality/', 422],
+  ['record/', 422],
   ['recovery/unknown-', 404],
   ['recovery/', 422],
   ['rules/', 422],

@@ -138,7 +138,7 @@ function resembles(field: string, name: string): boolean {
   return isMisspelling(field === 'time' ? 'timeMs' : field, name, maxTypos)
 }
 
-function parse<T>(schema: z.ZodType<T>, given: unknown): T {
+export function parse<T>(schema: z.ZodType<T>, given: unknown): T {
   const parsed = schema.safeParse(given)
   if (parsed.success) return parsed.data
   const [issue] = parsed.error.issues

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
+import { RecordButton } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
 import { FIRST_TASKS, isRunning } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
@@ -56,6 +57,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
             act={save}
           />
         )}
+        <RecordButton work={work} actions={act} />
         <QueueControls work={work} actions={act} reload={reload} />
         {running.length > 0 ? (
           <ActionButton text={messages.jobs.end} key="end" actions={act} act={end} />

@@ -13,6 +13,7 @@ import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
+import { RecordButton } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
 import { FIRST_TASKS, isRunning as hasRunningCampaign } from '../campaign/work.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
@@ -79,6 +80,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
             act={(agent) => agent.startJob(id, settings).then(reload)}
           />
         )}
+        <RecordButton work={work} actions={act} />
         <QueueControls work={work} actions={act} reload={reload} />
         {isRunning ? (
           <ActionButton

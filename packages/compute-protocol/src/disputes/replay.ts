@@ -78,8 +78,8 @@ export async function replayUntilFuel(
   return { point: { at, reached: fuel, digest: digestOfResultClaim(claim), end: true }, state: null }
 }
 
-/** A trace needs only the digest of an output. */
-async function hashAndDiscard(parts: AsyncIterable<Uint8Array>): Promise<SpooledOutput> {
+/** An output spool for a replay, which needs only the digest of an output. */
+export async function hashAndDiscard(parts: AsyncIterable<Uint8Array>): Promise<SpooledOutput> {
   const hash = createHash('sha256')
   let byteLength = 0
   for await (const part of parts) {

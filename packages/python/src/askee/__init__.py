@@ -6,6 +6,7 @@ from ._executor import Executor
 from ._files import File
 from ._guest_model import Model
 from ._map import map, starmap
+from ._record import record, verify
 from ._results import Results
 from ._stored import StoredResults, results
 
@@ -23,6 +24,8 @@ __all__ = [
     "StoredResults",
     "TaskFailed",
     "map",
+    "record",
     "results",
     "starmap",
+    "verify",
 ]

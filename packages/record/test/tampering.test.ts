@@ -1,0 +1,173 @@
+import { digestOf, errorCode, type Fuel } from '@askee/core'
+import { chooseCaseCount } from '@askee/core/testing'
+import fc from 'fast-check'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { verifyRecord } from '../src/index.ts'
+import {
+  Bench,
+  type Files,
+  inputOf,
+  type Job,
+  linesOf,
+  RESEARCHER,
+  recordOf,
+  reseal,
+  STRANGER,
+  signJob,
+  type Task,
+  withLines,
+} from './support.ts'
+
+const WORDS = ['one', 'fails', 'traps', 'sub/more']
+const bench = new Bench()
+let job: Job
+let original: Files
+let otherModule: Uint8Array
+
+beforeAll(async () => {
+  job = await bench.run(WORDS)
+  original = await recordOf(job)
+  otherModule = await bench.compile(4)
+})
+afterAll(() => bench.stop())
+
+/** The tasks that a full check names, or undefined if it finds nothing. */
+async function findTasks(files: Files): Promise<string[] | undefined> {
+  try {
+    const { verdict, differences } = await verifyRecord(
+      await bench.pack(files),
+      { sample: 'all' },
+      { executor: bench.executor },
+    )
+    return verdict === 'different' ? differences.flatMap(({ task }) => task ?? []) : undefined
+  } catch (error) {
+    if (!errorCode(error)?.startsWith('record/')) throw error
+    return []
+  }
+}
+
+function flip(bytes: Uint8Array, position: number): Buffer {
+  const copy = Buffer.from(bytes.byteLength === 0 ? [0] : bytes)
+  copy[position % copy.byteLength]! ^= 1 << (position % 7)
+  return copy
+}
+
+const check = (property: fc.IAsyncProperty<never>): Promise<void> =>
+  fc.assert(property, { seed: 108, numRuns: chooseCaseCount(40, 1000) })
+const position = fc.nat(1e6)
+const anyTask = fc.nat(WORDS.length - 1)
+
+it('CMP-24 passes the unchanged record, also if it is packed and signed again', async () => {
+  expect(await findTasks(original)).toBeUndefined()
+  expect(await findTasks(reseal(withLines(original, linesOf(original)), RESEARCHER))).toBeUndefined()
+  expect(await findTasks(await recordOf({ ...job, receipts: [] }))).toBeUndefined()
+})
+
+it('CMP-24 catches a changed bit in any file, and a missing file', async () => {
+  for (const [path, bytes] of original) {
+    const task = WORDS.find((word) => path.startsWith(`results/${word}.`))
+    const without = new Map([...original].filter(([other]) => other !== path))
+    for (const changed of [new Map(original).set(path, flip(bytes, 7 * path.length)), without])
+      expect(await findTasks(changed), path).toEqual(task ? [task] : expect.any(Array))
+  }
+})
+
+it('CMP-24 names the task of a changed result or input, with recomputed digests and even with new signatures', async () => {
+  const changes = {
+    output: ({ result }: Task, at: number) => ({ result: { ...result, output: flip(result.output, at) } }),
+    fuel: ({ result }: Task, at: number) => ({
+      result: { ...result, fuel: (result.fuel + (at % 2 ? 1n : -1n)) as Fuel },
+    }),
+    trap: ({ result }: Task) => ({
+      result: { ...result, trap: result.trap ? null : ('unreachable' as const) },
+    }),
+    input: ({ name }: Task, at: number) => ({ input: inputOf(`${name}${at}`) }),
+  }
+  const kinds = fc.constantFrom(...(Object.keys(changes) as (keyof typeof changes)[]))
+  const property = fc.asyncProperty(kinds, anyTask, position, fc.nat(2), async (kind, index, at, power) => {
+    const tasks = job.tasks.map((task, i) => (i === index ? { ...task, ...changes[kind](task, at) } : task))
+    // A forger with the researcher's key can also sign a new manifest, and leave out the receipts.
+    const signed =
+      power === 2
+        ? signJob(
+            job.module,
+            tasks.map(({ input }) => digestOf(input)),
+          )
+        : job.signed
+    const forged = await recordOf({ ...job, tasks, signed, receipts: power === 2 ? [] : job.receipts })
+    if (power === 0) forged.set('record.sig', original.get('record.sig') as Buffer)
+    expect(await findTasks(forged)).toEqual([WORDS[index]])
+  })
+  await check(property as never)
+})
+
+it('CMP-24 catches a result that contradicts its receipts, without a replay', async () => {
+  const tasks = job.tasks.map((task, i) =>
+    i === 0 ? { ...task, result: { ...task.result, output: flip(task.result.output, 6) } } : task,
+  )
+  const forged = await recordOf({ ...job, tasks })
+  const receipts = linesOf(original).filter(({ type }) => type === 'receipts')
+  const lines = linesOf(forged).map((line) =>
+    line.type === 'task' ? { ...line, result: { ...line.result, receipts: 2, volunteers: 2 } } : line,
+  )
+  const path = await bench.pack(
+    reseal(withLines(forged, lines.toSpliced(1, 0, ...(receipts as never[]))), RESEARCHER),
+  )
+  expect((await verifyRecord(path, { sample: 0 })).differences).toEqual([
+    { task: 'one', problem: 'a volunteer signed another input or result' },
+  ])
+})
+
+it('CMP-24 catches another program, also under a new manifest', async () => {
+  expect(await findTasks(await recordOf({ ...job, module: otherModule }))).toBeDefined()
+  const signed = signJob(
+    otherModule,
+    job.tasks.map(({ input }) => digestOf(input)),
+  )
+  expect(await findTasks(await recordOf({ ...job, module: otherModule, signed, receipts: [] }))).toEqual([
+    'fails',
+  ])
+})
+
+it('CMP-24 catches a changed receipt or list of tasks, with recomputed digests and even with a new signature', async () => {
+  const lines = linesOf(original)
+  const first = lines.findIndex(({ type }) => type === 'task')
+  const changes = {
+    receipt(i: number, at: number) {
+      const line = lines[1 + (i % 2)] as { document: string }
+      const document = flip(Buffer.from(line.document, 'base64'), at).toString('base64')
+      return lines.with(1 + (i % 2), { type: 'receipts', document })
+    },
+    dropReceipt: (i: number) => lines.toSpliced(1 + (i % 2), 1),
+    drop: (i: number) => lines.toSpliced(first + i, 1),
+    repeat: (i: number) => [...lines, lines[first + i]],
+    swap(i: number) {
+      const [a, b] = [first + i, first + ((i + 1) % WORDS.length)]
+      return lines.with(a, lines[b]!).with(b, lines[a]!)
+    },
+    rename: (i: number) => lines.with(first + i, { ...lines[first + i], name: 'other' } as never),
+  }
+  const kinds = fc.constantFrom(...(Object.keys(changes) as (keyof typeof changes)[]))
+  const signers = fc.constantFrom(undefined, RESEARCHER, STRANGER)
+  const property = fc.asyncProperty(kinds, anyTask, position, signers, async (kind, index, at, signer) => {
+    expect(await findTasks(reseal(withLines(original, changes[kind](index, at)), signer))).toBeDefined()
+  })
+  await check(property as never)
+})
+
+it.each(['results.csv', 'ro-crate-preview.html', 'ro-crate-metadata.json'])(
+  'CMP-24 catches a signed %s that shows something else than the record holds',
+  async (path) => {
+    const files = reseal(new Map(original).set(path, flip(original.get(path) as Buffer, 200)), RESEARCHER)
+    expect((await verifyRecord(await bench.pack(files), { sample: 0 })).differences).toEqual([
+      { problem: `${path} does not show what the record holds` },
+    ])
+  },
+)
+
+it('CMP-24 catches an added file, and a key that is not the expected one', async () => {
+  expect(await findTasks(new Map(original).set('results/five.out', Buffer.from('5')))).toEqual([])
+  const path = await bench.pack(original)
+  expect((await verifyRecord(path, { sample: 0, signer: RESEARCHER.id })).verdict).toBe('verified')
+  expect((await verifyRecord(path, { sample: 0, signer: STRANGER.id })).verdict).toBe('different')
+})
