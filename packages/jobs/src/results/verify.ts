@@ -70,6 +70,17 @@ export function detectFileChange(directory: string, name: string, written: Writt
   return undefined
 }
 
+/** Returns the first file of a stored result that differs from an outcome. Files that the user has removed do not count. */
+export function findDifferingFile(directory: string, name: string, outcome: TaskOutcome): string | undefined {
+  const { stdout, files = [] } = describeWritten(outcome) as NonNullable<Written>
+  const path = join(directory, name)
+  const expected = [
+    [`${path}.out`, stdout],
+    ...files.map(([file, digest]) => [join(`${path}.files`, file), digest] as const),
+  ] as const
+  return expected.find(([file, digest]) => existsSync(file) && compareFile(file, digest) !== undefined)?.[0]
+}
+
 /** @param changes a description of each change, by result name */
 export function warnAboutChanges(changes: ReadonlyMap<string, string>, emit: Emit): void {
   if (changes.size === 0) return

@@ -40,7 +40,7 @@ import {
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
-import { isResultLost } from '../results/verify.ts'
+import { findDifferingFile, isResultLost } from '../results/verify.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
@@ -65,7 +65,7 @@ interface LocalResult {
 
 /**
  * Runs the first task on this machine, or every task with the option `all`, and emits what the program wrote.
- * @returns 0, or the exit code of the first task that failed; 1 if that task has none
+ * @returns 0, or the exit code of the first task that failed; 1 if that task has none, or if a stored result differs
  */
 export async function runLocally(
   plan: LocalPlan,
@@ -135,7 +135,10 @@ export async function runLocally(
       })
       if (outputDir === undefined) saveFiles(result.ending, job.number)
       else if (isKept) {
-        emit(describeKeptResult(join(outputDir, `${name}.out`), outcomes[i] !== undefined))
+        const isSameTask = outcomes[i] !== undefined
+        const differing = isSameTask ? findDifferingFile(outputDir, name, result.ending) : undefined
+        emit(describeKeptResult(join(outputDir, `${name}.out`), isSameTask, differing))
+        if (differing !== undefined) exitCode ||= 1
         saveFiles(result.ending, job.number)
       } else if (output.files.length > 0) {
         const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
@@ -178,7 +181,12 @@ function findVerifiedEntry(
     : undefined
 }
 
-function describeKeptResult(path: string, isSameTask: boolean): JobNotice {
+function describeKeptResult(path: string, isSameTask: boolean, differing: string | undefined): JobNotice {
+  if (differing !== undefined)
+    return warning(
+      'changed-result',
+      `${escapeTerminalText(differing)} differs from what the task gives here, and is left as it is. To check a whole job: askee help researchers/records`,
+    )
   const kept = `kept the volunteers' result ${escapeTerminalText(path)}`
   if (isSameTask) return note('written-files', kept)
   return warning(
