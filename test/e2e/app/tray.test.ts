@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createControlClient, type InvitationRequest } from '@askee/client'
+import { type ControlClient, createControlClient, type InvitationRequest } from '@askee/client'
 import { readLinkFromFile, renderQrPng } from '@askee/discovery/pictures'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import text from '../../../apps/dashboard/src/i18n/en/common.json' with { type: 'json' }
@@ -53,6 +53,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   let menu: TrayMenuDriver
   let requester: InProcessAgent
   let campaign: string
+  let ownJob: Awaited<ReturnType<typeof runWindowJob>>
   let hasFailed = false
 
   const path = (name: string): string => join(machine.shared, name)
@@ -67,6 +68,17 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     waitForCondition(`state ${wanted}`, async () => (await state()) === wanted)
   const invite = (name: string, terms: Partial<InvitationRequest> = {}) =>
     requester.client.createInvitation({ purpose: name, kinds: ['scientific-compute'], name, ...terms })
+  const agree = async (volunteer: ControlClient, link: string): Promise<string> => {
+    const { id } = await volunteer.join(link)
+    await volunteer.agree(id, (await volunteer.review(id, {})).textDigest)
+    return id
+  }
+  /** Gives the app a job and a volunteer of its own. */
+  const runOwnJob = async (): Promise<void> => {
+    const { link } = await client().createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
+    await agree(requester.client, link)
+    ownJob = await runWindowJob(client(), PURPOSE)
+  }
   const live = async () => (await client().consents()).filter((one) => one.live)
   /** Includes the watchdog, so nothing can restart the app once this list is empty. */
   const appProcesses = () => machine.findProcesses('^[^ ]*/askee-desktop( |$)|app/watchdog.js')
@@ -290,6 +302,9 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       }
       await waitForCondition('the consent', async () => (await counting()).length === 1)
       await close()
+      // A later step needs the job, and this one would only wait meanwhile.
+      const job = runOwnJob()
+      job.catch(() => undefined)
       await waitForCondition('the expiry', async () => !(await counting()).some((one) => one.live))
       await notified('expired-notification')
       machine.run('dunstctl', 'action')
@@ -301,6 +316,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       // Its expiry would otherwise change the menu, or cover a button with a notification, during a later step.
       for (const { id } of (await counting()).filter((one) => one.live)) await client().revoke(id, 'a test')
       await close()
+      await job
       machine.run('dunstctl', 'close-all')
     })
 
@@ -336,12 +352,9 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     })
 
     it('DSH-1 shows content on every screen, with every fold open', async () => {
-      const { link } = await client().createInvitation({ purpose: PURPOSE, kinds: ['scientific-compute'] })
-      const { id } = await requester.client.join(link)
-      await requester.client.agree(id, (await requester.client.review(id, {})).textDigest)
-      const ids: Record<string, string | undefined> = {
-        ...(await runWindowJob(client(), PURPOSE)),
-        consent: (await live())[0]?.id,
+      const ids: Record<string, string> = {
+        ...ownJob,
+        consent: await agree(client(), (await invite('Bird Count')).link),
         volunteer: requester.node,
       }
       await page.evaluate(COLLECT_ERRORS)

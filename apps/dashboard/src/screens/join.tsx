@@ -9,6 +9,7 @@ import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
+import { practiceMessages } from '../i18n/practice.ts'
 import { invitationWarnings } from '../invitation/copy-warnings.tsx'
 import { InboxSwitch } from '../invitation/inbox.tsx'
 import { verifyAndParseManifest } from '../invitation/manifest.ts'
@@ -132,6 +133,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       </form>
       <div class="acts">
         <LinkButton text={pairingMessages.title} href="#pair" />
+        <LinkButton text={practiceMessages.start} href="#practice/start" />
       </div>
       <InboxSwitch />
     </>

@@ -106,8 +106,8 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
           )}
         />
       )}
-      {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections?.open} />}
       {!hasRunningJob && lists}
+      {isVolunteer && live.length > 0 && <MeshFacts peers={status.value?.connections?.open} />}
 
       <div class="folds">
         {isVolunteer && <RecoveryCodeSection isReminder />}

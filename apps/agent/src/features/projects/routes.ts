@@ -1,6 +1,7 @@
 import type { ProjectView, projectRoutes } from '@askee/client'
 import { verifyConsentManifest } from '@askee/consent'
 import { AskeeError, fromBase64, type NodeId, toBase64 } from '@askee/core'
+import { MINUTE, SECOND } from '@askee/core/units'
 import {
   type Contributions,
   type CreditNames,
@@ -122,7 +123,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
 
 /** Projects with a live consent come first, then those that got the most CPU time. */
 function listProjects(components: ProjectComponents, isLive = false): ProjectView[] {
-  const { consents, worker, contributions, projectReader, projectFollower } = components
+  const { clock, consents, worker, contributions, projectReader, projectFollower } = components
   const { worked, leases } = worker.status()
   const unsettled = leases.flatMap(({ state, task, ...lease }): (OwnTask & typeof lease)[] =>
     state === 'queued' ? [] : [{ ...lease, task: Number(task.split('/')[1]), state: OWN_STATES[state] }],
@@ -145,7 +146,10 @@ function listProjects(components: ProjectComponents, isLive = false): ProjectVie
       lastVote,
     } = contributions.get(node) ?? {}
     const offset = parts.find(({ campaign }) => campaign === lastVote?.campaign)?.offset ?? 0
-    const staleInMs = staleIn?.get(node)
+    // A restored computer's totals arrive with its standing, soon after the consent and without an event.
+    const awaitsStanding =
+      isLive && consent?.live && !worker.standingWith(node) && clock.now() - consent.changed < MINUTE
+    const staleInMs = awaitsStanding ? SECOND : staleIn?.get(node)
     return {
       node,
       name: consent?.manifest.name ?? null,
