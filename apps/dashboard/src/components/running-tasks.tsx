@@ -7,21 +7,20 @@ import { Caption } from './basics.tsx'
 /** The cap on estimated progress, so that a running task never appears finished. */
 const MAX_PERCENT = 99
 const MAX_TASKS = 4
-const MIN_CPU_TIME_MS = 2000
+/** Rows for shorter tasks would only flicker. */
+const MIN_CPU_TIME_MS = 1000
 
 /** List rows for the tasks that run for one project. */
 export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
   const { value = [] } = usePolledQuery((agent) => agent.runningProgress())
+  const progressOf = new Map(value.map((progress) => [progress.lease, progress]))
+  const shown = tasks.filter(({ lease }) => (progressOf.get(lease)?.cpuTimeMs ?? 0) >= MIN_CPU_TIME_MS)
   return (
     <>
-      {tasks.slice(0, MAX_TASKS).map((task) => (
-        <RunningTask
-          key={task.lease}
-          task={task}
-          progress={value.find(({ lease }) => lease === task.lease)}
-        />
+      {shown.slice(0, MAX_TASKS).map((task) => (
+        <RunningTask key={task.lease} task={task} progress={progressOf.get(task.lease)} />
       ))}
-      {tasks.length > MAX_TASKS && <li class="quiet">{messages.trust.more(tasks.length - MAX_TASKS)}</li>}
+      {shown.length > MAX_TASKS && <li class="quiet">{messages.trust.more(shown.length - MAX_TASKS)}</li>}
     </>
   )
 }
@@ -29,10 +28,8 @@ export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): 
 function RunningTask(props: {
   task: RunningTaskView
   progress: RunningTaskProgressView | undefined
-}): JSX.Element | null {
+}): JSX.Element {
   const { cpuTimeMs = 0, estimate = null } = props.progress ?? {}
-  // Rows for short tasks would only flicker.
-  if (cpuTimeMs < MIN_CPU_TIME_MS) return null
   const text = messages.now
   const percent = Math.min(MAX_PERCENT, Math.floor(100 * (estimate ?? 0)))
   return (
