@@ -7,7 +7,7 @@ type Placement = Pick<LastingFragmentView, 'holders' | 'shortage'>
 /** The names of a fragment's holders, and why there are too few. */
 export function describeHolders({ holders, shortage }: Placement, nameOf: (node: string) => string): string {
   const reason =
-    shortage && messages.node.shortage({ reason: shortage.reason.replaceAll('-', ''), found: shortage.found })
+    shortage && messages.node.shortage({ reason: shortage.reason.replace(/-/g, ''), found: shortage.found })
   return [holders.map(nameOf).join(', '), reason].filter(Boolean).join(' · ')
 }
 
