@@ -334,7 +334,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args], f: 1 })
     const page = await openDashboardPage(requester, browser, `job/${id}`)
     await page.waitForSelector('text=It needs another volunteer.')
-    await page.waitForSelector('text=Answered, waiting for another computer')
+    await page.waitForSelector('text=Answered, waiting for another computer >> visible=true')
     await page.waitForSelector('.task-list .number:text-is("Answered")')
     await page.waitForSelector('li:has-text("Another computer, to confirm the answer")')
     await page.waitForSelector('li:has-text("A computer cannot confirm its own answer")')
