@@ -80,7 +80,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ],
   ],
   'closed-tab-is-awaited': [
-    ['packages/worker/src/protocol/offer-service.ts', '|| hasWorkBuffer(init)', '|| true'],
+    ['packages/worker/src/protocol/offer-service.ts', 'hasWorkBuffer(init) ||', 'true ||'],
   ],
   'one-vote-suffices': [
     [
