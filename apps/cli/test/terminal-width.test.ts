@@ -1,5 +1,7 @@
+import { TEMPLATE_BUILD_COMMANDS } from '@askee/jobs'
 import type { Command } from 'commander'
 import { afterEach, expect, it, vi } from 'vitest'
+import { adaptBuildCommand } from '../src/commands/programs/new.ts'
 import { createProgram } from '../src/program.ts'
 import { formatTable } from '../src/terminal/table.ts'
 import { terminalColumns, wrapText } from '../src/terminal/wrap.ts'
@@ -56,6 +58,15 @@ it.each([
   ['wide characters', `${'界'.repeat(19)} ab`, '|ab'],
 ])('CLI-1 wraps %s', (_, line, lastRow) => {
   expect(`|${wrapText(line, 40).split('\n').at(-1)}`).toBe(lastRow)
+})
+
+it.each([
+  ...Object.values(TEMPLATE_BUILD_COMMANDS).flatMap((one) => [one, adaptBuildCommand('my task', one)]),
+  'pip install --target . --no-deps pyyaml',
+  'askee results 0123 --output-dir ../.. --replaced',
+  'systemd-run --user --scope -p Delegate=yes askee agent --unattended',
+])('CLI-1 keeps this command on one line, so that it can be pasted: %s', (command) => {
+  expect(wrapText(`Type this: ${command}`, 30)).toBe(`Type this:\n${command}`)
 })
 
 it('CLI-1 leaves the lines in a pipe alone', () => {

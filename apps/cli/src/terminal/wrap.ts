@@ -5,7 +5,12 @@ const MIN_TEXT_COLUMNS = 24
 /** The characters that take two columns. */
 const WIDE = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60]/g
 /** The first word of a command that a message suggests. */
-const PROGRAM = /^['"(]?(?:askee|npx|npm|pip|rustup|sudo|chmod|rm|kill|echo|systemctl|systemd-run)$/
+const PROGRAM =
+  /^['"(]?(?:askee|npx|npm|pip|rustup|rustc|cargo|clang|GOOS=\w+|cd|sudo|chmod|rm|kill|echo|systemctl|systemd-run)$/
+/** A word that ends a clause. The folders `.` and `..` do not. */
+const CLAUSE_END = /(?:[,;:)]|(?<![ /]\.?)\.)$/
+/** A word after which a command can name another program. */
+const BEFORE_PROGRAM = /^ (?:&&|\|)$|=/
 /** How many words after a program's name count as its subcommands. */
 const SUBCOMMANDS = 4
 
@@ -78,11 +83,12 @@ export function splitUnits(line: string): string[] {
 /** A command ends with punctuation, or where ordinary words follow its subcommands and options. */
 function endOfCommand(words: readonly string[], start: number): number {
   let quote: string | undefined
-  let end = start + 1
+  let [program, end] = [start, start + 1]
   for (; end < words.length; end++) {
     const [previous = '', word = ''] = [words[end - 1], words[end]]
-    const isProse = end - start > SUBCOMMANDS && /^ [a-z]+$/.test(word) && end < words.length - 1
-    if (quote === undefined && (/[.,;:)]$/.test(previous) || (isProse && !previous.startsWith(' -')))) break
+    if (BEFORE_PROGRAM.test(previous) && PROGRAM.test(word.trim())) program = end
+    const isProse = end - program > SUBCOMMANDS && /^ [a-z]+$/.test(word) && end < words.length - 1
+    if (quote === undefined && (CLAUSE_END.test(previous) || (isProse && !previous.startsWith(' -')))) break
     if (quote === undefined) quote = /^ (['"])(?!.*\1)/.exec(word)?.[1]
     else if (word.includes(quote)) quote = undefined
   }
