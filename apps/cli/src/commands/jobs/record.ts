@@ -69,9 +69,7 @@ export function createVerifyCommand(): Command {
     .option(...JSON_OPTION)
     .addHelpText('after', MANUAL)
     .action(async (path: string, options: VerifyCommandOptions) => {
-      const { describeVerification, verifyRecord } = await import(
-        '@askee/record'
-      )
+      const { describeVerification, verifyRecord } = await import('@askee/record')
       tuneGarbageCollection()
       collectDuringRecords()
       const { all, sample, inputs, signer, time } = options
