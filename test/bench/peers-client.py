@@ -66,7 +66,8 @@ def main(system, work, *args):
     if system == "askee":
         import askee
 
-        executor = askee.Executor()
+        # Each run must compute, although it repeats the calls of the one before.
+        executor = askee.Executor(resume=False)
     else:
         from distributed import Client
 
