@@ -185,6 +185,22 @@ describe('an untrusted record', () => {
     }
   })
 
+  it("CMP-24 may gain the Finder's file only as a folder", async () => {
+    const more = new Map(files).set('results/.DS_Store', Buffer.from('x'))
+    expect((await verify(bench.unpackTo('opened', more), { sample: 0 })).verdict).toBe('verified')
+    expect((await verify(more, { sample: 0 })).verdict).toBe('different')
+  })
+
+  it('CMP-24 may have the long task names of a continued Python job', async () => {
+    const names = ['x1,3-1,7', `${'10,12,'.repeat(5400)}x2`, '0', 'x3,9', '4-2']
+    const record = await recordOf({
+      ...job,
+      tasks: job.tasks.map((task, i) => ({ ...task, name: names[i]! })),
+    })
+    expect(record.has('results/x1,3-1,7.out')).toBe(true)
+    expect(await verify(record, { sample: 0 })).toMatchObject({ verdict: 'verified', tasks: 5 })
+  })
+
   it('CMP-24 is refused as a folder with a link', async () => {
     const folder = bench.unpackTo('linked', files)
     symlinkSync(bench.folder, join(folder, 'link'), 'junction')

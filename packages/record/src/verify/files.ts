@@ -7,6 +7,8 @@ import { PathTable } from '../format/paths.ts'
 import { listZipEntries, type ZipEntry } from '../zip/reader.ts'
 
 const MAX_ENTRIES = 5_000_000
+/** What macOS adds to a folder that is opened. */
+const FINDER_FILE = /(?:^|\/)\.DS_Store$/
 
 /** @param use provides a file descriptor for one read */
 function openRange(use: <T>(read: (file: number) => T) => T, start: number, size: number): StoredBytes {
@@ -86,7 +88,10 @@ export class RecordFiles implements Disposable {
 
   async *unused(): AsyncGenerator<string> {
     if (!this.#used.includes(0, 1)) return
-    for await (const { path } of this.#list()) if (!this.#used[this.#paths.numberOf(path)]) yield path
+    for await (const { path } of this.#list()) {
+      const isHarmless = this.#archive === undefined && FINDER_FILE.test(path)
+      if (!isHarmless && !this.#used[this.#paths.numberOf(path)]) yield path
+    }
   }
 
   /** The file whose header or content has this offset in the archive. */

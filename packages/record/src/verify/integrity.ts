@@ -18,8 +18,6 @@ import type { Findings } from './findings.ts'
 
 /** The latest time that a date can hold. */
 const MAX_TIMESTAMP = 8.64e15
-/** What macOS adds to a folder that is opened. */
-const FINDER_FILE = /(?:^|\/)\.DS_Store$/
 
 interface Part {
   readonly line: PartLine
@@ -100,7 +98,7 @@ export class IntegrityCheck {
       else if (signed !== regenerated) findings.add(undefined, `${path} does not show what the record holds`)
     }
     for await (const path of this.#files.unused())
-      if (!FINDER_FILE.test(path)) findings.add(undefined, `${path} was added, and is not signed`)
+      findings.add(undefined, `${path} was added, and is not signed`)
   }
 
   async #beginPart(line: PartLine): Promise<void> {

@@ -3,6 +3,7 @@
  * must agree, so that every other program finds the same files in it.
  */
 import { asBuffer, buffered, invalidRecord, type StoredBytes } from '../bytes.ts'
+import { isPortablePath } from '../format/paths.ts'
 import { MAX_U32, SIGNATURES } from './writer.ts'
 
 export interface ZipEntry {
@@ -15,11 +16,13 @@ export interface ZipEntry {
 const END_BYTES = 22
 const HAS_DESCRIPTOR = 0x0008
 const ENCRYPTED = 0x0001
+const MAX_U16 = 0xffff
+const ZIP64_FIELD = 0x0001
 /** The extra field that gives an entry a second name. */
 const UNICODE_PATH = 0x7075
 const MAX_DESCRIPTOR_BYTES = 24
 
-function check(condition: boolean): void {
+function check(condition: boolean): asserts condition {
   if (!condition) throw invalidRecord('the file is not a record, or is incomplete or damaged')
 }
 
@@ -28,45 +31,52 @@ async function readExactly(source: StoredBytes, offset: number, length: number):
   return asBuffer(await source.read(offset, length))
 }
 
-async function findDirectory(file: StoredBytes): Promise<{ start: number; end: number }> {
+async function findDirectory(file: StoredBytes): Promise<{ start: number; end: number; count: number }> {
   let end = file.size - END_BYTES
   const last = await readExactly(file, end, END_BYTES)
-  check(last.readUInt32LE(0) === SIGNATURES.end)
-  let [size, start] = [last.readUInt32LE(12), last.readUInt32LE(16)]
+  check(last.readUInt32LE(0) === SIGNATURES.end && last.readUInt32LE(4) === 0 && last.readUInt16LE(20) === 0)
+  let values = [last.readUInt16LE(8), last.readUInt16LE(10), last.readUInt32LE(12), last.readUInt32LE(16)]
   const large = end >= 76 ? await readExactly(file, end - 76, 76) : undefined
   if (large?.readUInt32LE(56) === SIGNATURES.locator64) {
     end -= 76
     check(large.readUInt32LE(0) === SIGNATURES.end64 && Number(large.readBigUInt64LE(64)) === end)
-    size = Number(large.readBigUInt64LE(40))
-    start = Number(large.readBigUInt64LE(48))
+    const wide = [24, 32, 40, 48].map((at) => Number(large.readBigUInt64LE(at)))
+    // Many programs use a narrow field unless it has overflowed, so it must not lead to another directory.
+    check(values.every((value, i) => value === wide[i] || value === (i < 2 ? MAX_U16 : MAX_U32)))
+    values = wide
   }
-  check(start + size === end)
-  return { start, end }
+  const [countOnDisk, count = 0, size = 0, start = 0] = values
+  check(start + size === end && countOnDisk === count)
+  return { start, end, count }
 }
 
 /** Replaces each value that overflowed its field with the one in the ZIP64 extra field. */
 function widen(extra: Buffer, values: readonly number[]): number[] {
-  let wide = extra.subarray(0, 0)
+  let wide: Buffer | undefined
   for (let at = 0; at + 4 <= extra.byteLength; at += 4 + extra.readUInt16LE(at + 2)) {
     check(extra.readUInt16LE(at) !== UNICODE_PATH)
-    if (extra.readUInt16LE(at) === 1) wide = extra.subarray(at + 4)
+    if (extra.readUInt16LE(at) !== ZIP64_FIELD) continue
+    // Programs differ in which of two fields they use.
+    check(wide === undefined)
+    wide = extra.subarray(at + 4, at + 4 + extra.readUInt16LE(at + 2))
   }
   let next = 0
   return values.map((value) => {
     if (value !== MAX_U32) return value
     next += 8
-    check(next <= wide.byteLength)
+    check(wide !== undefined && next <= wide.byteLength)
     return Number(wide.readBigUInt64LE(next - 8))
   })
 }
 
 /** Yields the files, without the folders. @throws AskeeError `record/invalid` */
 export async function* listZipEntries(file: StoredBytes): AsyncGenerator<ZipEntry> {
-  const { start, end } = await findDirectory(file)
+  const { start, end, count } = await findDirectory(file)
   const [directory, contents] = [buffered(file), buffered(file, 16_384)]
   // The range in which the next entry must begin.
   let [earliest, latest] = [0, 0]
-  for (let at = start; at < end; ) {
+  let at = start
+  for (let i = 0; i < count; i++) {
     const head = await readExactly(directory, at, 46)
     check(head.readUInt32LE(0) === SIGNATURES.central)
     const [nameBytes, extraBytes] = [head.readUInt16LE(28), head.readUInt16LE(30)]
@@ -97,6 +107,7 @@ export async function* listZipEntries(file: StoredBytes): AsyncGenerator<ZipEntr
     check(earliest <= start)
     const path = name.toString()
     if (size > 0 || !path.endsWith('/')) yield { path, offset, size }
+    else check(isPortablePath(path.slice(0, -1)))
   }
-  check(start <= latest)
+  check(at === end && start <= latest)
 }
