@@ -101,9 +101,11 @@ print(*(result.error for result in waiting))
 
   it('CMP-24 the Python API saves and verifies a record, and raises if it differs', async () => {
     const { stdout } = await python(`
-import askee
+import askee, os
 results = askee.map("my-task/task.wasm", ["1 2"], name="recorded")
 list(results)
+# The record comes from the job's agent, even if that is not the default one.
+os.environ["XDG_DATA_HOME"] = os.path.abspath("elsewhere")
 path = askee.record(results, "job.zip", authors=["-A. Name"], license="CC0-1.0")
 print(askee.verify(path, sample="all")["replays"]["equal"])
 path.write_bytes(path.read_bytes().replace(b"mean 1.5", b"mean 2.5"))

@@ -32,12 +32,14 @@ def record(
     :param job: its name, its id, or what `map` returned
     :param license: an SPDX identifier, such as "CC-BY-4.0"
     :param max_input_mb: larger input files are left out, and named by their SHA-256
-    :param data: with `control` and `host`, selects the agent as in `map`
+    :param data: with `control` and `host`, selects the agent as in `map`. Default: the one to which `map` sent the job
     """
     name = getattr(job, "id", job)
     if not isinstance(name, str):
         raise AskeeError("askee/option", "job: expected the name or the id of a job that was sent to volunteers")
-    options = {"control": select_socket(host, data, control), "output": output, "license": license, "max-input-mb": max_input_mb}
+    agent = getattr(job, "_agent", None) if (data, control, host) == (None, None, None) else None
+    socket = select_socket(host, data, control) if agent is None else agent.control
+    options = {"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb}
     saved = _run("record", options, [f"--author={author}" for author in listed("authors", authors)], name)
     for warning in saved["warnings"]:
         warnings.warn(warning, stacklevel=2)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+from ._agent import Agent
 from ._calls import Calls, Item, Job
 from ._campaign import Result
 from ._interrupts import reporting_interrupts
@@ -32,6 +33,10 @@ class Results(Iterator[Result], Queued):
     def id(self) -> str | None:
         """The id of the job, for `askee jobs` and `askee.results`; None with `local=True`."""
         return self._job.id
+
+    @property
+    def _agent(self) -> Agent | None:
+        return next((campaign._agent for campaign in self._calls.campaigns), None)
 
     @property
     def confidence(self) -> dict[str, Any] | None:
