@@ -59,14 +59,17 @@ export class RecordFiles implements Disposable {
     this.#root = root
   }
 
-  /** @throws AskeeError `record/invalid`, `file/*` */
-  static async open(path: string): Promise<RecordFiles> {
+  /**
+   * @param only the files that will be used. Listing all takes memory for each
+   * @throws AskeeError `record/invalid`, `file/*`
+   */
+  static async open(path: string, only?: readonly string[]): Promise<RecordFiles> {
     const files = new RecordFiles(path)
     try {
       const found = statSync(path)
       if (found.isFile()) files.#archive = openSync(path, 'r')
       else if (!found.isDirectory()) throw invalidRecord('expected a file or a folder')
-      for await (const entry of files.#list()) files.#add(entry)
+      for await (const entry of files.#list()) if (only?.includes(entry.path) ?? true) files.#add(entry)
       files.#used = new Uint8Array(files.#paths.size + 1)
       return files
     } catch (error) {

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { renameWithRetry, toFileError } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { asBuffer } from '../bytes.ts'
+import { HEADER_PATH, SIGNATURE_PATH } from '../format/paths.ts'
 import { RecordFiles } from '../verify/files.ts'
 import { readHeader } from '../verify/index-reader.ts'
 
@@ -84,7 +85,7 @@ async function inspect(
   mention: number | undefined,
   home: string,
 ): Promise<Pick<SavedRecord, 'signer' | 'tasks' | 'warnings'>> {
-  using files = await RecordFiles.open(path)
+  using files = await RecordFiles.open(path, [HEADER_PATH, SIGNATURE_PATH])
   const { signer, tasks, lost } = (await readHeader(files)).header
   const warnings: string[] = []
   if (lost > 0)
