@@ -311,7 +311,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await volunteer.client.resumeWork()
     const other = await openDashboardPage(volunteer, browser)
     await other.waitForSelector('text=1 of 2 tasks done')
-    await other.getByRole('img', { name: 'Yours, confirmed: 1. Yours, running: 1.' }).waitFor()
+    await other.getByRole('img', { name: 'Yours, accepted: 1. Yours, running: 1.' }).waitFor()
     await other.waitForSelector('text=longer than most tasks')
     await other.waitForSelector('.running-task >> text=/Computed for \\d+ second/')
     expect(await findAccessibilityViolations(other)).toEqual([])
