@@ -111,7 +111,7 @@ it('PER-8 the commands save, check and restore a code, and leave --erase withdra
   const on = (name: string, ...args: string[]) => askee([...args, '--data', join(folder, name)])
   const project = await computers.start('project')
   await computers.join(await computers.start('old'), 'project')
-  expect((await on('old', 'personality', 'code', file)).stderr).toMatch(
+  expect((await on('old', 'personality', 'code', '--sheet', file)).stderr).toMatch(
     /on 1 other computer: project\..*depends on one machine: project at 127/s,
   )
   expect(readFileSync(file, 'utf8')).toMatch(

@@ -54,30 +54,35 @@ export async function readRecoverySecret({
 export function createRecoveryCodeCommand(): Command {
   return createClientCommand('code')
     .description('show the recovery code, which brings your projects and rules to a new computer')
-    .argument('[file]', 'save a sheet with the code and instructions in this new file')
+    .argument('[file]', 'save the code in this new file instead')
+    .option('--sheet', 'add the date, your projects and instructions to the file')
     .option('--replace', 'make a new code in place of all earlier codes and shares, as after a theft')
-    .action(async (file: string | undefined, options: ClientOptions & { replace?: boolean }) => {
-      const client = createClient(options)
-      if (options.replace && file !== undefined && existsSync(file))
-        throw usageError(`${file} exists, so nothing was replaced. Name a new file for the new code.`)
-      // Asked first, so that a failure cannot lose a code that has already replaced the old one.
-      const computer = file === undefined ? undefined : await identifyComputer(client)
-      const { code, ...fragment } = await (options.replace
-        ? client.replaceRecoveryCode()
-        : client.recoveryCode())
-      if (file !== undefined && computer !== undefined)
-        await writeNewPrivateFile(file, formatSheetFile({ ...fragment, code, computer, now: Date.now() }))
-      printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
-      if (options.replace)
+    .action(
+      async (file: string | undefined, options: ClientOptions & { replace?: boolean; sheet?: boolean }) => {
+        if (options.sheet && file === undefined)
+          throw usageError('--sheet needs a file, as in: askee personality code --sheet sheet.txt')
+        const client = createClient(options)
+        if (options.replace && file !== undefined && existsSync(file))
+          throw usageError(`${file} exists, so nothing was replaced. Name a new file for the new code.`)
+        // Asked first, so that a failure cannot lose a code that has already replaced the old one.
+        const computer = options.sheet ? await identifyComputer(client) : undefined
+        const { code, ...fragment } = await (options.replace
+          ? client.replaceRecoveryCode()
+          : client.recoveryCode())
+        const sheet = computer && formatSheetFile({ ...fragment, code, computer, now: Date.now() })
+        if (file !== undefined) await writeNewPrivateFile(file, sheet ?? `${code}\n`)
+        printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
+        if (options.replace)
+          printNote(
+            'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
+          )
+        for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printNote(note)
         printNote(
-          'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
+          'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
         )
-      for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printNote(note)
-      printNote(
-        'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
-      )
-      printHint('On a new computer: askee personality restore --code FILE')
-    })
+        printHint('On a new computer: askee personality restore --code FILE')
+      },
+    )
 }
 
 export function createRecoveryCheckCommand(): Command {

@@ -16,7 +16,7 @@ export async function identifyComputer(client: ControlClient): Promise<SheetFact
   return { node: (await client.status(undefined, 0)).node, name }
 }
 
-/** The file of `askee personality code`. It has the sections of the window's sheet, and names the command. */
+/** The file of `askee personality code --sheet`. It has the sections of the window's sheet, and names the command. */
 export function formatSheetFile({ code, computer, names = {}, dependsOn, now }: SheetFacts): string {
   const projects = Object.values(names).map((name) => `"${escapeTerminalText(name)}"`)
   const sections = [
