@@ -88,20 +88,17 @@ function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
 function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): JSX.Element {
   const act = useActionRunner()
   const text = messages.consents
-  const rows: { entry: ConsentHistoryEntryView; times: number }[] = []
-  for (const entry of [...entries].reverse()) {
-    const last = rows[rows.length - 1]
-    if (entry.act === 'used' && last?.entry.act === 'used') last.times++
-    else rows.push({ entry, times: 1 })
-  }
+  const rows = entries
+    .filter((entry, index) => entry.act !== 'used' || entries[index + 1]?.act !== 'used')
+    .reverse()
   return (
     <Section title={text.history}>
       <ul class="rows">
-        {rows.map(({ entry: { sequence, at, act: what, receipt }, times }) => (
+        {rows.map(({ sequence, at, act: what, receipt }) => (
           <ListRow
             key={sequence}
             name={moment(at)}
-            note={times > 1 ? text.usedTimes(times) : (lookUp(text.acts, what) ?? what)}
+            note={lookUp(text.acts, what) ?? what}
             value={receipt !== null && <ProofButton index={receipt.index} actions={act} />}
           />
         ))}

@@ -42,6 +42,5 @@ export type StatusMessages = MessagesOf<typeof english, {
     endedWhy: (tasks: number) => string
     entry: (index: number) => string
     stoppedAfter: (time: string | number) => string
-    usedTimes: (times: number) => string
   }
 }>
