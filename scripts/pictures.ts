@@ -30,7 +30,7 @@ const SOURCES: readonly Source[] = [
     pictures: {
       consent: ['consent-desktop-light'],
       review: ['prompt-review'],
-      working: ['working-desktop-light', '-crop x700+0+0'],
+      working: ['working-desktop-light', '-crop x675+0+0'],
       volunteers: ['approval-desktop-light', '-crop x650+0+0'],
     },
   },
