@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { type AgentQuery, getControlClient, PAUSE_FACTOR, sleep, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
-const STATUS_PAUSE_MS = 10_000
+const STATUS_PAUSE_MS = 30_000
 
 /** Polls the agent while the window is visible, one request at a time. It is for data that changes without an event. */
 export function usePolledQuery<T>(
