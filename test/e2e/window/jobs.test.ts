@@ -134,7 +134,8 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     ])
     expect(await verifyRecord(await record.path(), { sample: 0 })).toMatchObject({
       verdict: 'verified',
-      results: 3,
+      // The exit with code 3 is a result too.
+      results: 4,
     })
 
     const [download] = await Promise.all([
