@@ -29,7 +29,7 @@ import { ZipWriter } from '../src/zip/writer.ts'
 const random = seededRandom(108)
 export const RESEARCHER = createIdentity(random)
 export const VOLUNTEERS = [createIdentity(random), createIdentity(random)]
-export const STRANGER = createIdentity(random)
+export const OUTSIDER = createIdentity(random)
 export const PORTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 export const LIMITS = {
   fuel: 10_000_000n as Fuel,

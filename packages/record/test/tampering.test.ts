@@ -9,10 +9,10 @@ import {
   inputOf,
   type Job,
   linesOf,
+  OUTSIDER,
   RESEARCHER,
   recordOf,
   reseal,
-  STRANGER,
   signJob,
   type Task,
   withLines,
@@ -148,7 +148,7 @@ it('CMP-24 catches a changed receipt or list of tasks, with recomputed digests a
     rename: (i: number) => lines.with(first + i, { ...lines[first + i], name: 'other' } as never),
   }
   const kinds = fc.constantFrom(...(Object.keys(changes) as (keyof typeof changes)[]))
-  const signers = fc.constantFrom(undefined, RESEARCHER, STRANGER)
+  const signers = fc.constantFrom(undefined, RESEARCHER, OUTSIDER)
   const property = fc.asyncProperty(kinds, anyTask, position, signers, async (kind, index, at, signer) => {
     expect(await findTasks(reseal(withLines(original, changes[kind](index, at)), signer))).toBeDefined()
   })
@@ -169,5 +169,5 @@ it('CMP-24 catches an added file, and a key that is not the expected one', async
   expect(await findTasks(new Map(original).set('results/five.out', Buffer.from('5')))).toEqual([])
   const path = await bench.pack(original)
   expect((await verifyRecord(path, { sample: 0, signer: RESEARCHER.id })).verdict).toBe('verified')
-  expect((await verifyRecord(path, { sample: 0, signer: STRANGER.id })).verdict).toBe('different')
+  expect((await verifyRecord(path, { sample: 0, signer: OUTSIDER.id })).verdict).toBe('different')
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { connect } from '../../../apps/cli/src/api.ts'
 import { askee } from '../../fixtures/askee.ts'
-import { verifyAsStranger } from '../../fixtures/records.ts'
+import { verifyOffline } from '../../fixtures/records.ts'
 import { RUN_COMMAND_TIMEOUT_MS, RunCommandFixture } from '../../fixtures/run-fleet.ts'
 
 let fleet: RunCommandFixture
@@ -35,12 +35,12 @@ async function expectVerifiableRecord(): Promise<void> {
   expect(saved).toMatchObject({ tasks: 3, signer: node })
   await fleet.deleteAgents()
 
-  const checked = await verifyAsStranger(record, '--all', '--signer', node)
+  const checked = await verifyOffline(record, '--all', '--signer', node)
   expect(checked, checked.stderr).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/receipts, signed by 2 keys.*all 3 results/s),
   })
-  const supplied = await verifyAsStranger(saved.path, '--inputs', join(fleet.folder, 'texts'))
+  const supplied = await verifyOffline(saved.path, '--inputs', join(fleet.folder, 'texts'))
   expect(supplied, supplied.stdout).toMatchObject({ code: 0 })
 
   execFileSync('python3', ['-m', 'zipfile', '--extract', record, unpacked])
@@ -54,7 +54,7 @@ async function expectVerifiableRecord(): Promise<void> {
     expect(everything.includes(secret), secret).toBe(false)
 
   writeFileSync(join(unpacked, 'results/one.txt.files/made/count.txt'), '7')
-  expect(await verifyAsStranger(unpacked)).toMatchObject({
+  expect(await verifyOffline(unpacked)).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('task one.txt: '),
   })
@@ -62,7 +62,7 @@ async function expectVerifiableRecord(): Promise<void> {
 
 describe('askee run', () => {
   it(
-    'CMP-9 CMP-24 gives the same bytes as a local run despite a cheating node, and a record that a stranger can verify',
+    'CMP-9 CMP-24 gives the same bytes as a local run despite a cheating node, and a record that anybody can verify',
     async ({ skip }) => {
       const words = await fleet.compareWithNative('words.c')
       if (words === undefined) return skip('no compiler for C here')

@@ -11,7 +11,7 @@ import {
   TEST_CONSENT_PURPOSE,
   waitForCondition,
 } from '../../fixtures/mesh.ts'
-import { verifyAsStranger } from '../../fixtures/records.ts'
+import { verifyOffline } from '../../fixtures/records.ts'
 import { PYTHON_PACKAGE_DIRECTORY, PythonEnvironment } from './environment.ts'
 
 const MEMORY = { ramMbMax: 2048 }
@@ -40,7 +40,7 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
     ).resolves.toBe('')
   })
 
-  it('CMP-24 records a NumPy function, which a stranger can replay', async () => {
+  it('CMP-24 records a NumPy function, which anybody can replay', async () => {
     const script = `
 import askee, numpy as np
 results = askee.map(lambda seed: np.random.default_rng(seed).normal(size=1000).std(), [1, 2], f=1)
@@ -49,7 +49,7 @@ askee.record(results, "numpy.zip")`
     await python.run('-c', script)
     const record = join(mesh.directory, 'numpy.zip')
     expect(readFileSync(record).includes(mesh.directory)).toBe(false)
-    expect(await verifyAsStranger(record, '--all')).toMatchObject({ code: 0 })
+    expect(await verifyOffline(record, '--all')).toMatchObject({ code: 0 })
   })
 
   it('WSM-8 gives the native answer in the real sandbox, or a warning', async () => {

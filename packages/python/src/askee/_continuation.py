@@ -48,7 +48,7 @@ class Group:
     sources: Iterable[Path] = ()
     seed: int = 0
     reads_clock: bool = False
-    #: `Continuation.join` sets the remaining fields. The key of each item also tells it from equal items.
+    #: `Continuation.join` sets the remaining fields. The key of each item also distinguishes it from equal items.
     keys: dict[int, str] = field(default_factory=dict)
     reused: list[Reused] = field(default_factory=list)
     states: dict[Path, Any] = field(default_factory=dict)

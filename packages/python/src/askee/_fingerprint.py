@@ -87,7 +87,7 @@ class _Canonical(_Pickler):
         """:param digests: supplies the digests that stand for code and large values. None pickles those in full"""
         super().__init__(file, shipment, calls)
         self._digests = digests
-        #: Numbers the values that digests stand for, because a call can tell one object from two equal ones.
+        #: Numbers the values that digests stand for, because a call can distinguish one object from two equal ones.
         self._seen: dict[int, int] = {}
 
     def persistent_id(self, value: Any) -> bytes | None:
