@@ -138,6 +138,8 @@ export interface JobContext {
   readonly usesStdio: boolean
   /** Whether the caller takes created files from the `result` events, so that they need no temporary folder. */
   readonly takesFiles?: boolean
+  /** Whether Python runs exactly as in Askee 0.5.0, because the work was begun with that release or an earlier one. */
+  readonly usesEarlierRuntime?: boolean
   /** Ends the download of a runtime. */
   readonly signal?: AbortSignal
 }

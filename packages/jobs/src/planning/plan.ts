@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { extname, resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import type { Emit, JobContext } from '../events.ts'
+import { type Emit, type JobContext, note } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -12,6 +12,7 @@ import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../program/python-archive.ts'
+import { hasEarlierWork } from '../program/python-earlier.ts'
 import { listUnreachablePackages } from '../program/python-packages.ts'
 import { isDefaultRuntime } from '../program/python-runtime.ts'
 import { readModule } from '../program/read.ts'
@@ -56,10 +57,11 @@ export async function planJob(
   path: string,
   args: readonly string[],
   given: RunOptions,
-  context: JobContext,
+  caller: JobContext,
 ): Promise<PlannedJob> {
-  const program = fromRoot(context.root, path)
-  const options = withPathsFrom(context.root, given)
+  const program = fromRoot(caller.root, path)
+  const options = withPathsFrom(caller.root, given)
+  const context = withRuntimeOfFolder(caller, program, options)
   const { placeholder, env = {}, outputDir } = options
   const results = [options.results ?? []].flat()
   const copies = new CopyRecord(outputDir ?? context.root, [...results, ...(options.return ?? [])])
@@ -133,6 +135,15 @@ export async function planJob(
       context.emit(event)
   }
   return { ...job, destinations, context: { ...context, emit } }
+}
+
+function withRuntimeOfFolder(context: JobContext, program: string, options: RunOptions): JobContext {
+  const { outputDir, okExit } = options
+  const isPython = extname(program).toLowerCase() === '.py'
+  if (!isPython || outputDir === undefined || !hasEarlierWork(outputDir, okExit)) return context
+  const text = `${options.isStaging ? 'this job' : escapeTerminalText(outputDir)} was begun with Askee 0.5.0 or earlier, so it keeps that Python runtime. A new ${options.isStaging ? 'job' : '--output-dir'} gets the current one`
+  context.emit(note('legacy-results', text))
+  return { ...context, usesEarlierRuntime: true }
 }
 
 function createTrimmer(job: PlannedJob, { module, library, code }: ProgramToRun): PlannedJob['trimShared'] {

@@ -31,6 +31,8 @@ const entrySchema = z.object({
   own: z.boolean().optional(),
   /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
   keepsPaths: z.boolean().optional(),
+  /** The generation of Askee's Python runtime. Absent for the runtime of 0.5.0 and earlier. */
+  runtime: z.number().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
   /** The key with which the task is being submitted. Set only while it is unknown whether the agent has created the campaign. */

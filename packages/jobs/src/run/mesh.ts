@@ -45,6 +45,7 @@ export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
   readonly program: string
   readonly options: RunOptions
+  readonly runtime: RunRecordEntry['runtime']
   readonly nativeCheck: NativeCheck
   readonly status: NodeStatusView
   /** Throws if no invitation covers new tasks. Fetching results needs none. */
@@ -356,6 +357,7 @@ class MeshRun {
     const common = {
       limits: { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime },
       keepsPaths: true,
+      runtime: this.#plan.runtime,
       verification: { f: options.f, engines: options.engines, assurance: options.assurance },
     }
     const entries = (

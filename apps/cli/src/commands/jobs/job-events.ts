@@ -74,7 +74,9 @@ export function createTerminalContext(
         printNote(formatOtherCampaigns(event.campaigns))
     }
   }
-  return { emit, root: '.', usesStdio: true }
+  // The Python package is updated separately. Its snapshots and its jobs' keys depend on the runtime that it came with.
+  const usesEarlierRuntime = process.env.ASKEE_PHRASES === '1'
+  return { emit, root: '.', usesStdio: true, usesEarlierRuntime }
 }
 
 function formatProgress({ step, done, total }: JobProgress): string {
