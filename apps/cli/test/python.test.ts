@@ -48,6 +48,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   it.each([
     ['sends a function together with its dependencies', 'test_shipping'],
     ['runs calls as a process pool would', 'test_pool'],
+    ['WSM-11 imitates pools and executors', 'test_stand_ins'],
     ["caches a snapshot of a job's imports", 'test_snapshot'],
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
     ['CMP-24 continues the job of an earlier run, and reads it by its name', 'test_resume'],

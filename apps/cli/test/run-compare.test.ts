@@ -101,10 +101,16 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect((await compare(['a'], '--compare-time', '1s')).notes).toContain('took more than 1s')
   })
 
+  const inWorker = (method: string, call: string): string =>
+    `import multiprocessing, os; __name__ == "__main__" and multiprocessing.get_context("${method}").Pool(1).map(${call})`
+
   it.runIf(hasPython).each([
     ['import pickle; pickle.loads(pickle.dumps(print))', 'loads a pickle'],
     ['shutil.rmtree(FOLDER)', 'outside of its folder'],
     ['open(FOLDER + "/b", "w")', 'outside of its folder'],
+    [inWorker('fork', 'os.mkdir, [FOLDER + "/c"]'), 'outside of its folder'],
+    [inWorker('spawn', 'os.remove, [FOLDER + "/b"]'), 'outside of its folder'],
+    [inWorker('spawn', 'abs, [1]'), 'no difference'],
     [
       'assert (__name__, sys.argv) == ("__main__", ["s.py", "x"]); open(__file__); tempfile.mkstemp()',
       'no difference',

@@ -4,6 +4,7 @@ import { readFileArgument } from '../inputs/files.ts'
 import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findScriptAndImports } from './python-imports.ts'
+import { ADDED_MODULES, addStandIns, needsStandIns } from './python-launcher.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python-runtime.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
@@ -31,11 +32,13 @@ export async function findProgram(
   await readFileArgument(path)
   const runtime = await findRuntime(options.runtime, context)
   const { modules, limits } = await listRuntimeContents(runtime)
+  const script = toTaskPath(path, context.root)
+  const hasStandIns = isPython && !context.usesEarlierRuntime && needsStandIns(runtime, script)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
+  if (hasStandIns) named.push(...ADDED_MODULES)
   const files = isPython
     ? findScriptAndImports(path, modules && new Set([...modules, ...named]), { limits, inputs }, context)
     : [path]
-  const script = toTaskPath(path, context.root)
   const code = files.flatMap((file) => [
     ...walkFiles(
       resolve(file),
@@ -43,5 +46,5 @@ export async function findProgram(
       context.emit,
     ),
   ])
-  return { ...runtime, script, code }
+  return { ...runtime, ...(hasStandIns && addStandIns(runtime)), script, code }
 }

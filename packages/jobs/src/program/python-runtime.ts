@@ -11,6 +11,7 @@ import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
 import { listZipEntries } from './python-archive.ts'
 import { EARLIER_COMMAND } from './python-earlier.ts'
 import { deriveRuntime } from './python-edits.ts'
+import { LAUNCHER } from './python-launcher.ts'
 import { type PythonLimits, pythonLimits } from './python-limits.ts'
 
 /** The default runtime: CPython for WASI with NumPy, SciPy, pandas and scikit-learn. It runs only in the sandbox. */
@@ -28,15 +29,6 @@ const ARCHIVE = 'python-stdlib.zip'
 const BUILT_IN =
   `array atexit binascii builtins cmath errno faulthandler gc itertools marshal math posix pyexpat select sys time
   unicodedata zlib`.split(/\s+/)
-/**
- * Python code that runs the script named by the next argument. It extends `sys.path`, because the default runtime's isolated
- * mode would hide the modules beside the script and those sent with `--files`.
- */
-const LAUNCHER = `import os, sys
-__file__ = sys.argv[0] = sys.argv.pop(1)
-sys.path[:] = [os.path.dirname(os.path.abspath(__file__)), *filter(None, sys.path), os.getcwd()]
-del os, sys
-exec(compile(open(__file__, "rb").read(), __file__, "exec"))`
 /** The file names of the interpreter, in order of preference. The snapshot is pre-initialized, so it starts faster. */
 const MODULE_NAMES = ['python-snapshot.wasm', 'python.wasm']
 

@@ -11,10 +11,10 @@ import pickle
 import sys
 import time
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
-from . import _codec, _guest
+from . import _codec, _guest, _stand_ins
 from ._guest_files import CHANGES, FileTracker
 from ._guest_random import OWN_DRAWS, SHARED_DRAWS, Entropy, fingerprint, is_generator, is_global_generator, reseed
 from ._guest_state import Snapshot, copy_call, is_iterator, reachable
@@ -40,7 +40,7 @@ class SharedState(Exception):
 
 def main() -> None:
     path = os.path.abspath(ANSWER_FILE)
-    sys.meta_path.insert(0, _ImportHook(lambda name: name == "matplotlib", _unpack_matplotlib_data, lambda _: None))
+    _stand_ins.install()
     try:
         batch = Batch(sys.stdin.buffer.read())
         answers = list(dict(batch.answers()).values())
@@ -65,18 +65,6 @@ def _advance_clock(seconds: float, nanoseconds: int = 0) -> None:
     """The sandbox's clock starts in the year 2000, and runs in whole microseconds. Sleeping advances it, and takes no time."""
     time.sleep(max(0, seconds - time.time()))
     time.sleep((nanoseconds - time.time_ns()) % 1000 / 1e9)
-
-
-def _unpack_matplotlib_data(module: Any) -> None:
-    """Matplotlib looks for its fonts and settings beside its `__file__`, but the default runtime has them in a nested archive."""
-    import zipfile
-
-    try:
-        archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")
-    except OSError:
-        return
-    zipfile.ZipFile(io.BytesIO(archive)).extractall("/tmp/.matplotlib/mpl-data")
-    module.__file__ = "/tmp/.matplotlib/__init__.py"
 
 
 def has_open_files() -> bool:
@@ -106,8 +94,9 @@ class Batch:
         if len(self._indexes) > 1:
             sys.addaudithook(self._audit)
         self._snapshot = Snapshot()
-        hook = _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
+        hook = _stand_ins.ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
         sys.meta_path.insert(0, hook)
+        _stand_ins.own_scopes = self._scopes
         parts = load_parts(body)
         initializer, self._calls = next(parts)
         self._assignments: dict[str, list[Any]] = {}
@@ -176,9 +165,12 @@ class Batch:
         others = [name for name in sys.modules if name.partition(".")[0] in self._own and name != module.__name__]
         return not any(getattr(sys.modules[name].__spec__, "_initializing", False) for name in others)
 
+    def _scopes(self) -> list[Any]:
+        return [*_guest.scopes.values(), *map(vars, self._modules)]
+
     def _capture(self) -> None:
         self._precision = _guest.get_precision()
-        scopes: list[Any] = [*_guest.scopes.values(), *map(vars, self._modules)]
+        scopes = self._scopes()
         for scope in scopes:
             for name, value in scope.items():
                 if is_generator(value) and not is_global_generator(value):
@@ -240,37 +232,6 @@ class Batch:
         stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
         draws = SHARED_DRAWS if self._has_shared_draws else OWN_DRAWS * (self._entropy.finish() or not drawn.keys().isdisjoint(self._named))
         return outcome, stdout, stderr, list(warned), list(drawn.values()), draws, index
-
-
-class _ImportHook:
-    """Calls `importing` before the code of each wanted module runs, and `imported` afterwards."""
-
-    def __init__(self, is_wanted: Callable[[str], bool], importing: Callable[[Any], None], imported: Callable[[Any], None]) -> None:
-        self._is_wanted, self._importing, self._imported = is_wanted, importing, imported
-        self._loaders: dict[str, Any] = {}
-
-    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
-        for finder in sys.meta_path if self._is_wanted(name) else ():
-            spec: Any = None if isinstance(finder, _ImportHook) else finder.find_spec(name, path, target)
-            if spec is not None:
-                if spec.loader is not None:
-                    self._loaders[name], spec.loader = spec.loader, self
-                return spec
-        return None
-
-    def create_module(self, spec: Any) -> Any:
-        return self._loaders[spec.name].create_module(spec)
-
-    def exec_module(self, module: Any) -> None:
-        module.__loader__ = module.__spec__.loader = self._loaders[module.__name__]
-        self._importing(module)
-        module.__loader__.exec_module(module)
-        self._imported(module)
-
-    def get_data(self, path: str) -> bytes:
-        """Serves `pkgutil.get_data`, which takes a package's loader before it imports the package."""
-        with open(path, "rb") as file:
-            return file.read()
 
 
 @contextlib.contextmanager

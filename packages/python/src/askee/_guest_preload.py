@@ -7,11 +7,13 @@ import gc
 import importlib
 import sys
 
+from . import _stand_ins
 from ._guest_main import has_open_files
 from ._guest_random import Entropy
 
 
 def preload(modules: list[str]) -> None:
+    _stand_ins.install()
     # It records the generators that the imports create, so that each task can seed them.
     Entropy(0)
     for name in modules:

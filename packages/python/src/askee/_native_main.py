@@ -7,7 +7,7 @@ import sys
 import threading
 from typing import Any
 
-from . import _codec
+from . import _codec, _stand_ins
 from ._guest_files import changed_paths
 from ._guest_main import Batch, SharedState, describe, load_parts
 from ._guest_state import copy_call
@@ -52,6 +52,7 @@ def main(seed_offset: int, seconds: float) -> None:
 
     # Worker processes would not have the hooks.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
+    _stand_ins.install_pools()
     sys.addaudithook(protect_files)
     sys.addaudithook(refuse_pickles)
     try:

@@ -20,6 +20,7 @@ from typing import Any
 
 from ._errors import AskeeError, with_keywords
 from ._files import Files, lay_out, state_of
+from ._stand_ins import ADDED_MODULES
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
 CODE_FOLDER = ".askee"
@@ -28,6 +29,7 @@ GUEST_FILES: Files = {
     SCRIPT: b"# askee: no-advice\nfrom askee._guest_main import main\n\nmain()\n",
     f"{CODE_FOLDER}/askee/__init__.py": b"from ._guest_model import Model\n",
     **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
+    **{f"{CODE_FOLDER}/askee/_stand_ins/{file.name}": file for file in sorted(Path(__file__).parent.glob("_stand_ins/*.py"))},
 }
 
 _lock = threading.RLock()
@@ -90,7 +92,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
         if name not in _runtimes:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
-            modules = None if found["modules"] is None else frozenset(found["modules"])
+            modules = None if found["modules"] is None else frozenset([*found["modules"], *ADDED_MODULES])
             optional = found.get("snapshots"), found.get("sampling"), found.get("omittable"), found.get("limits")
             _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
         return _runtimes[name]

@@ -34,6 +34,7 @@ from ._guest_random import GLOBAL_GENERATORS, is_generator
 from ._guest_state import CACHED_FUNCTION
 from ._members import changed_members, deleted_members, patched_members
 from ._modules import Modules
+from ._numba import reduce_numba
 from ._session import Assignment, assignments, closure_of, formula_names
 from ._source import Source, class_source, codes_in, function_source, global_names
 
@@ -182,6 +183,8 @@ class _Pickler(pickle.Pickler):
         self._scopes: dict[int, dict[str, Any]] = {}
 
     def reducer_override(self, value: Any) -> Any:
+        if str(type(value).__module__).startswith("numba.") and (reduced := reduce_numba(value, self._modules)):
+            return reduced
         if isinstance(value, functools.partial):
             self.variables += [*value.args, *value.keywords.values()]
         if isinstance(value, types.FunctionType):

@@ -1,0 +1,47 @@
+/** How a task starts a Python script, and the stand-ins that it installs first: docs/internals/execution.md, "Stand-ins". */
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { MountedFile } from '../inputs/task-paths.ts'
+
+/**
+ * Python code that runs the script named by the next argument. It extends `sys.path`, because the default runtime's isolated
+ * mode would hide the modules beside the script and those sent with `--files`.
+ */
+export const LAUNCHER = `import os, sys
+__file__ = sys.argv[0] = sys.argv.pop(1)
+sys.path[:] = [os.path.dirname(os.path.abspath(__file__)), *filter(None, sys.path), os.getcwd()]
+del os, sys
+exec(compile(open(__file__, "rb").read(), __file__, "exec"))`
+
+/** The modules that exist only as stand-ins. `_stand_ins/__init__.py` has the same list. */
+export const ADDED_MODULES = ['fcntl', 'grp', 'numba', 'pwd', 'readline', 'resource', 'syslog', 'termios']
+/** The script that runs the Python package's functions. It brings its own copy of the stand-ins. */
+const FUNCTION_SCRIPT = '.askee/main.py'
+const FOLDER = '/usr/share/askee'
+const PACKAGE = '_askee_stand_ins'
+const INSTALL = `import sys
+sys.path.insert(0, "${FOLDER}")
+__import__("${PACKAGE}").install()
+del sys.path[0]
+`
+
+interface Runtime {
+  readonly args: readonly string[]
+  readonly library: readonly MountedFile[]
+}
+
+/** Whether a script gets the stand-ins. An interpreter with a built-in library may hide other files below `/usr`. */
+export function needsStandIns({ args, library }: Runtime, script: string): boolean {
+  return args.at(-1) === LAUNCHER && library.length > 0 && script !== FUNCTION_SCRIPT
+}
+
+export function addStandIns({ args, library }: Runtime): Runtime {
+  const folder = fileURLToPath(new URL('../../../python/src/askee/_stand_ins', import.meta.url))
+  const names = readdirSync(folder).filter((name) => name.endsWith('.py'))
+  const files = names.sort().map((name) => {
+    const source = join(folder, name)
+    return { path: `${FOLDER}/${PACKAGE}/${name}`, source, size: statSync(source).size }
+  })
+  return { args: args.with(-1, INSTALL + LAUNCHER), library: [...library, ...files] }
+}
