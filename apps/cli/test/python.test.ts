@@ -53,6 +53,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
     ['CMP-24 continues the job of an earlier run, and reads it by its name', 'test_resume'],
     ['CMP-23 sends files, models and packages', 'test_travel'],
+    ['WSM-11 chooses the installed packages to send', 'test_packages'],
     ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: join(PACKAGE, 'tests'), env: { PATH: process.env.PATH, PYTHONPATH } }

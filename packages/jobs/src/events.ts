@@ -43,6 +43,7 @@ export type NoticeCode =
   | 'renamed-result'
   | 'renamed-table'
   | 'revised-result'
+  | 'sent-packages'
   | 'short-time'
   | 'skipped-folders'
   | 'skipped-path'

@@ -26,6 +26,7 @@ const EXACT = [
   ['', 'sum(item) ** 2'],
   ['import math, os.path, sys', 'math.prod(item)'],
   ['import plain', 'plain.mul(*item)'],
+  ['import yaml', 'yaml.dump(item)'],
 ]
 writeFileSync(join(directory, 'größe.py'), 'def total(item): import numpy; return numpy.sum(item)')
 writeFileSync(join(directory, 'keys.py'), 'def key(item): return hash(sum(item))')
@@ -55,20 +56,20 @@ const CASES: readonly (readonly [string, RegExp])[] = [
   ['table.to_parquet(path)', /needs pyarrow.*to_csv(?!.*Nothing was sent)/],
 ]
 
-function checkScript(code: string, ...inputs: string[]): string {
+async function checkScript(code: string, ...inputs: string[]): Promise<string> {
   const path = join(directory, 's.py')
   writeFileSync(path, code)
   emit.mockClear()
   try {
-    findScriptAndImports(path, new Set(MODULES), { limits, inputs }, context)
+    await findScriptAndImports(path, new Set(MODULES), { limits, inputs }, context)
   } catch (error) {
     return String(error)
   }
   return emit.mock.calls.map(([event]) => ('message' in event ? event.message : '')).join()
 }
 
-it.each(CASES)('CMP-23 checks a script before it is sent: %s', (code, expected) => {
-  expect(checkScript(code)).toMatch(expected)
+it.each(CASES)('CMP-23 checks a script before it is sent: %s', async (code, expected) => {
+  expect(await checkScript(code)).toMatch(expected)
 })
 
 it.runIf(hasPython)('CMP-23 checks functions by the same rules', () => {
@@ -89,16 +90,19 @@ for source in sources:
   expect(lines.slice(0, -1)).toEqual(CASES.map(([, expected]) => expect.stringMatching(expected)))
 })
 
-it.each(INEXACT)('CMP-23 notes that a script can truncate integers: %s; %s', (setup, expression) => {
-  expect(checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
+it.each(INEXACT)('CMP-23 notes that a script can truncate integers: %s; %s', async (setup, expression) => {
+  expect(await checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
 })
 
-it.each(EXACT)('CMP-23 gives no notice for a script with exact integers: %s; %s', (setup, expression) => {
-  expect(checkScript(`${setup}\nprint(${expression})`)).toBe('')
-})
+it.each(EXACT)(
+  'CMP-23 gives no notice for a script with exact integers: %s; %s',
+  async (setup, expression) => {
+    expect(await checkScript(`${setup}\nprint(${expression})`)).toBe('')
+  },
+)
 
-it('CMP-23 gives no advice for a script that declines it', () => {
-  expect(checkScript(`${NO_ADVICE}\nimport numpy as np\nnp.arange(9).sum()`)).toBe('')
+it('CMP-23 gives no advice for a script that declines it', async () => {
+  expect(await checkScript(`${NO_ADVICE}\nimport numpy as np\nnp.arange(9).sum()`)).toBe('')
 })
 
 it.runIf(hasPython)(
@@ -136,17 +140,12 @@ for index, source in enumerate(sources):
   },
 )
 
-it('CMP-23 advises pip only for a package that may be pure Python', () => {
-  const names = ['simpy', 'torch', 'xgboost', 'pyarrow']
-  expect(names.filter((name) => checkScript(`import ${name}`).includes('pip install'))).toEqual(['simpy'])
-})
-
-it('OPS-7 warns about a JPEG or Parquet input only if the script imports its reader', () => {
-  expect(checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(
+it('OPS-7 warns about a JPEG or Parquet input only if the script imports its reader', async () => {
+  expect(await checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(
     /^a task fails if PIL .*b\.JPG.*Use PNG/,
   )
-  expect(checkScript('import pandas', 'a.parquet')).toMatch(/^a task fails if pandas .*Use CSV/)
-  expect(checkScript('print(1)', 'b.JPG')).toBe('')
+  expect(await checkScript('import pandas', 'a.parquet')).toMatch(/^a task fails if pandas .*Use CSV/)
+  expect(await checkScript('print(1)', 'b.JPG')).toBe('')
 })
 
 it('CMP-23 refuses a TypeScript file, and names the closest language that works', async () => {

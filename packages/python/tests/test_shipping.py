@@ -156,18 +156,16 @@ class Shipping(unittest.TestCase):
         """
         self.assertEqual(run(script), ["0.25 b'at 4\\n'", "True", '  File "main.py", line 5, in invert', "    return 1 / x"])
 
-    def test_an_installed_package_is_reported_missing_unless_listed_in_modules(self):
+    def test_an_installed_package_is_sent_without_being_named(self):
         script = """
             def f(x):
                 import extra
                 return extra.VALUE
-            try:
-                askee.map(f, [1], local=True)
-            except askee.AskeeError as error:
-                print(error.code, "modules=['extra']" in str(error))
-            print(askee.map(f, [1], local=True, modules=["extra"]).values())
+            sys.stderr = sys.stdout
+            for _ in range(2): print(askee.map(f, [1], local=True, compare="off").values())
         """
-        self.assertEqual(run(script, **{"site-packages/extra/__init__": "VALUE = 5"}), ["askee/missing-module True", "[5]"])
+        lines = run("import sys\n" + textwrap.dedent(script), **{"site-packages/extra/__init__": "VALUE = 5"})
+        self.assertEqual([line for line in lines if "32 bits" not in line], ["Tasks get these packages from your Python: extra (1 kB)", "[5]", "[5]"])
 
     def test_an_executor_fails_only_the_call_that_cannot_be_sent(self):
         script = """

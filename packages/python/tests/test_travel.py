@@ -65,13 +65,14 @@ class Travel(unittest.TestCase):
                 (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,")
                 (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
             for name in ("optional", "inner"): (root / name / "_fast.so").touch()
+            (root / "inner/__init__.py").write_text("from . import _fast")
             for name in ("optional", "outer"):
                 try: print(askee.map(lambda name: __import__(name).__name__, [name], modules=[name], local=True, compare="off").values())
-                except askee.AskeeError as error: print(str(error).split(".")[0], "compiled" in str(error))
+                except askee.AskeeError as error: print(str(error).split(",")[0], "inner._fast, which is compiled" in str(error))
         """
-        packages = {"optional": "try: from . import _fast\nexcept ImportError: pass", "outer": "import inner", "inner": "def f(): from . import _fast"}
+        packages = {"optional": "try: from . import _fast\nexcept ImportError: pass", "outer": "import inner", "inner": ""}
         files = {f"site-packages/{name}/__init__": text for name, text in packages.items()}
-        self.assertEqual(run(script, **files), ["['optional']", "outer needs inner True"])
+        self.assertEqual(run(script, **files), ["['optional']", "modules= needs outer True"])
 
     def test_a_package_is_sent_if_only_a_submodule_needs_compiled_code(self):
         script = """
@@ -79,12 +80,13 @@ class Travel(unittest.TestCase):
             root = pathlib.Path("site-packages")
             for name in ("inner", "outer"):
                 (root / f"{name}-1.dist-info").mkdir()
-                (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,")
+                (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,\\n{name}/plots.py,,")
                 (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
             (root / "inner/_fast.so").touch()
+            (root / "inner/__init__.py").write_text("from . import _fast")
             with warnings.catch_warnings(record=True) as seen:
                 print(askee.map(lambda name: __import__(name).VALUE, ["outer"], modules=["outer"], local=True, compare="off").values())
             print("imports outer.plots" in str(seen[0].message))
         """
-        modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": "def f(): from . import _fast"}
+        modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": ""}
         self.assertEqual(run(script, **{f"site-packages/{name}": text for name, text in modules.items()}), ["[5]", "True"])

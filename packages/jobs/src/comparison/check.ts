@@ -1,15 +1,14 @@
-import { accessSync, constants } from 'node:fs'
-import { delimiter, extname, resolve } from 'node:path'
+import { delimiter, extname } from 'node:path'
 import { systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ProgramOutput } from '@askee/wasi'
 import { usageError } from '../errors.ts'
 import { note, warning } from '../events.ts'
-import { tryStat } from '../inputs/files.ts'
 import { DEFAULT_COMPARE_TIME } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
+import { findNativeProgram } from '../program/native-program.ts'
 import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
 import {
   MAX_COMPARED_BYTES,
@@ -54,12 +53,8 @@ export class NativeCheck implements AsyncDisposable {
     this.#job = job
     this.#isPython = extname(job.program).toLowerCase() === '.py'
     if (!compare) return
-    const path = (process.env.PATH ?? '').split(delimiter).filter(Boolean)
-    if (compareWith === undefined) {
-      if (this.#isPython) this.#executable = findExecutable(['python3', 'python'], path)
-      return
-    }
-    this.#executable = findExecutable([compareWith], /[/\\]/.test(compareWith) ? ['.'] : ['.', ...path])
+    if (compareWith !== undefined || this.#isPython) this.#executable = findNativeProgram(compareWith)
+    if (compareWith === undefined) return
     if (this.#executable === undefined || compareWith.endsWith('.wasm'))
       throw usageError(
         `--compare-with: ${escapeTerminalText(compareWith)} is not a program that this machine can run`,
@@ -305,18 +300,4 @@ function formatIgnored(verdicts: readonly Verdict[]): string {
 
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
-}
-
-function findExecutable(names: readonly string[], folders: readonly string[]): string | undefined {
-  const files = process.platform === 'win32' ? names.flatMap((name) => [`${name}.exe`, name]) : names
-  return folders
-    .flatMap((folder) => files.map((name) => resolve(folder, name)))
-    .find((path) => {
-      try {
-        accessSync(path, constants.X_OK)
-        return tryStat(path)?.isFile()
-      } catch {
-        return false
-      }
-    })
 }

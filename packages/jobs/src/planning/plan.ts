@@ -8,7 +8,7 @@ import { type Emit, type JobContext, note } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
-import { walkFiles } from '../inputs/task-paths.ts'
+import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../program/python-archive.ts'
@@ -40,6 +40,10 @@ export interface PlannedJob {
   readonly shared: SharedImageReader | undefined
   /** Returns that image without the Python packages that the script cannot import. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** The files of the installed Python packages that are sent. */
+  readonly packages?: readonly MountedFile[]
+  /** The size of the interpreter and its library, without those packages. Absent for other programs. */
+  readonly runtimeBytes?: number
   readonly invocation: TaskCommandBuilder
   /** The input and parameter values of each task. */
   readonly definitions: readonly JobDefinition[]
@@ -112,6 +116,10 @@ export async function planJob(
     program,
     source,
     shared: await common.image(),
+    packages: started.packages,
+    ...(source.isInterpreter && {
+      runtimeBytes: module.byteLength + sizeOf(started.library) - sizeOf(started.packages),
+    }),
     invocation,
     definitions: jobs,
     options,
@@ -146,11 +154,22 @@ function withRuntimeOfFolder(context: JobContext, program: string, options: RunO
   return { ...context, usesEarlierRuntime: true }
 }
 
-function createTrimmer(job: PlannedJob, { module, library, code }: ProgramToRun): PlannedJob['trimShared'] {
+/** A file that is mounted at several paths counts once. */
+function sizeOf(files: readonly MountedFile[]): number {
+  return new Map(files.map(({ source, size }) => [source, size]))
+    .values()
+    .reduce((sum, size) => sum + size, 0)
+}
+
+function createTrimmer(
+  job: PlannedJob,
+  { module, library, code, packages }: ProgramToRun,
+): PlannedJob['trimShared'] {
   const source = library[0]?.source
   const hidesFailure = job.options.okExit?.includes(OMITTED_PACKAGE_EXIT_CODE)
   if (source === undefined || !isDefaultRuntime(module) || hidesFailure) return undefined
-  const scanned = new Set(code.map((file) => file.source))
+  const modules = [...code, ...packages.filter(({ path }) => path.endsWith('.py'))]
+  const scanned = new Set(modules.map((file) => file.source))
   const sent = listSentFiles({ ...job, context: { ...job.context, emit: () => {} } })
   const omitted = listUnreachablePackages(
     [...scanned].map((path) => readFileSync(path, 'utf8')),
@@ -186,6 +205,7 @@ export interface SentFile {
 /** Lists every file of the user that a job sends to volunteers. */
 export function listSentFiles({
   program,
+  packages = [],
   invocation: { common },
   definitions,
   options,
@@ -202,7 +222,7 @@ export function listSentFiles({
   const paths = [
     program,
     options.runtime ?? [],
-    common.files.map(({ source }) => source),
+    [...common.files, ...packages].map(({ source }) => source),
     inline,
     own,
     stdin,

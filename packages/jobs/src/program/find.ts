@@ -4,6 +4,7 @@ import { readFileArgument } from '../inputs/files.ts'
 import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findScriptAndImports } from './python-imports.ts'
+import { withPackages } from './python-installed.ts'
 import { ADDED_MODULES, addStandIns, needsStandIns } from './python-launcher.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python-runtime.ts'
 
@@ -13,6 +14,8 @@ export interface ProgramToRun extends InterpreterRuntime {
   readonly script?: string
   /** The script and the local modules that it imports. Empty if the program is a WebAssembly module. */
   readonly code: readonly MountedFile[]
+  /** The files of the installed packages that the script needs. They are part of `library` too. */
+  readonly packages: readonly MountedFile[]
 }
 
 /**
@@ -21,13 +24,13 @@ export interface ProgramToRun extends InterpreterRuntime {
  */
 export async function findProgram(
   path: string,
-  options: Pick<RunOptions, 'runtime' | 'files'>,
+  options: Pick<RunOptions, 'runtime' | 'files' | 'compareWith'>,
   context: JobContext,
   inputs: Iterable<string> = [],
 ): Promise<ProgramToRun> {
   const isPython = extname(path).toLowerCase() === '.py'
   if (!isPython && options.runtime === undefined)
-    return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [] }
+    return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [], packages: [] }
   // A mistyped name must not start a download.
   await readFileArgument(path)
   const runtime = await findRuntime(options.runtime, context)
@@ -36,9 +39,10 @@ export async function findProgram(
   const hasStandIns = isPython && !context.usesEarlierRuntime && needsStandIns(runtime, script)
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
   if (hasStandIns) named.push(...ADDED_MODULES)
-  const files = isPython
-    ? findScriptAndImports(path, modules && new Set([...modules, ...named]), { limits, inputs }, context)
-    : [path]
+  const available = modules && new Set([...modules, ...named])
+  const { files, packages } = isPython
+    ? await findScriptAndImports(path, available, { limits, inputs, python: options.compareWith }, context)
+    : { files: [path], packages: [] }
   const code = files.flatMap((file) => [
     ...walkFiles(
       resolve(file),
@@ -46,5 +50,6 @@ export async function findProgram(
       context.emit,
     ),
   ])
-  return { ...runtime, ...(hasStandIns && addStandIns(runtime)), script, code }
+  const complete = withPackages({ ...runtime, ...(hasStandIns && addStandIns(runtime)) }, packages)
+  return { ...complete, script, code, packages }
 }

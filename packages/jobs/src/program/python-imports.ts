@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { decodeText, escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
+import { type InstalledPackages, type PackageImport, selectPackages } from './python-installed.ts'
 import {
   findPitfalls,
   hasExactIntegers,
@@ -15,22 +16,46 @@ import {
 
 /** Matches Python comments and strings, which are skipped when searching for imports. */
 const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
-const IMPORT = /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+import\b|import[ \t]+([^;\n]+))/gmu
+const IMPORT =
+  /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+)?import\b[ \t]*(\([^)]{0,10000}|[^;\n]+)/gmu
+const IMPORT_BY_NAME = /\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]/g
+/** The comment that names packages, as `modules=` does for a function. */
+const NAMED_PACKAGES = /^[ \t]*# askee: modules=(.*)/gm
+/** The folder of the script that runs a function's calls. The Python package has already chosen their packages. */
+const FUNCTION_FOLDER = '.askee'
 
 interface Import {
-  /** The top-level module. */
+  /** The full name. That from `from a import b` may be no module. */
   readonly name: string
   /** Whether the import is inside a function, `if` or `try`, or is only implied by a method's name, and so may never run. */
   readonly isConditional: boolean
 }
 
+/** An import of a module that neither the runtime nor the script's folder has. */
+interface ForeignImport extends PackageImport {
+  /** The importing file, as messages show it. */
+  readonly label: string
+  readonly isInScript: boolean
+}
+
+export interface ScriptSetting {
+  readonly limits: PythonLimits
+  /** The paths of the tasks' own files. */
+  readonly inputs: Iterable<string>
+  /** The researcher's interpreter, if it is not the one on the PATH. */
+  readonly python?: string | undefined
+}
+
+const topOf = (name: string): string => name.split('.', 1)[0] ?? ''
+
 function importsOf(source: string, { methods }: PythonLimits): Import[] {
   const code = source.replace(NOT_CODE, '""').replace(/\\\r?\n/g, ' ')
-  const stated = [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
-    (from ?? list ?? '').split(',').flatMap((item) => {
-      const name = /^\s*(\p{IDC}+)/u.exec(item)?.[1]
+  const stated = [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list = '']) =>
+    list.split(',').flatMap((item) => {
+      const last = /^[\s("]*([\p{IDC}.]+|\*)/u.exec(item)?.[1]
       const isConditional = statement.startsWith(':') || (indent !== '' && !statement.startsWith(';'))
-      return name === undefined ? [] : [{ name, isConditional }]
+      if (last === undefined || from?.startsWith('.')) return []
+      return [{ name: from === undefined ? last : `${from}.${last}`, isConditional }]
     }),
   )
   const called = Object.entries(methods).filter(([method]) => code.includes(`.${method}(`))
@@ -39,21 +64,24 @@ function importsOf(source: string, { methods }: PythonLimits): Import[] {
 }
 
 /**
- * Returns the script and the Python files in its folder that it imports, directly or transitively.
+ * Returns the script and the Python files in its folder that it imports, directly or transitively, and the files of the
+ * installed packages that they need.
  * @param available the top-level modules that the runtime provides; null if unknown
  * @throws AskeeError `cli/usage` for an import that would fail in every task
  */
-export function findScriptAndImports(
+export async function findScriptAndImports(
   script: string,
   available: ReadonlySet<string> | null,
-  { limits, inputs }: { readonly limits: PythonLimits; readonly inputs: Iterable<string> },
-  { root, emit }: JobContext,
-): string[] {
+  { limits, inputs, python }: ScriptSetting,
+  context: JobContext,
+): Promise<{ files: string[]; packages: InstalledPackages['files'] }> {
+  const { root, emit } = context
   const folder = dirname(script)
   const files = new Map([[script, true]])
   const seen = new Set<string>()
   const sources: string[] = []
   const libraries: string[] = []
+  const foreign: ForeignImport[] = []
   const wantsAdvice = !readSource(script).includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
     const source = readSource(file)
@@ -65,32 +93,60 @@ export function findScriptAndImports(
     )
     if (wantsAdvice)
       for (const text of findPitfalls(code)) emit(warning('advice', `${label} ${escapeTerminalText(text)}`))
+    const isInScript = file === script
+    for (const [, list = ''] of source.matchAll(NAMED_PACKAGES))
+      for (const name of list.match(/[\p{IDC}.-]+/gu) ?? [])
+        foreign.push({ name, need: 'named', label, isInScript })
+    for (const [, name = ''] of source.matchAll(IMPORT_BY_NAME))
+      if (available?.has(topOf(name)) === false)
+        foreign.push({ name, need: 'optional', label, isInScript: false })
     for (const { name, isConditional } of importsOf(source, limits)) {
-      const isRequired = isAlwaysRun && !isConditional
-      if (seen.has(name)) continue
-      const isAvailable = available === null || available.has(name) || name.startsWith('_')
-      const local = localModule(folder, name, isAvailable, emit)
-      if (local.length === 0) libraries.push(name)
+      const [top, isRequired] = [topOf(name), isAlwaysRun && !isConditional]
+      if (seen.has(top)) continue
+      const isAvailable = available === null || available.has(top) || top.startsWith('_')
+      const local = localModule(folder, top, isAvailable, emit)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
-      if (local.length > 0 || isAvailable) {
-        seen.add(name)
-        continue
-      }
-      // pandas imports pyarrow on the script's behalf.
-      const problem = `${label} ${name === 'pyarrow' ? 'needs' : 'imports'} ${name}, which the Python runtime does not have`
-      const alternative =
-        Object.hasOwn(limits.compiled, name) &&
-        `${problem}. It needs compiled code, which cannot be sent. ${limits.compiled[name]}`
-      const general = `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeTerminalText(folder)} --no-deps ${name}`
-      if (isRequired) throw usageError(`${alternative || general}. Nothing was sent.`)
-      if (file === script) emit(warning('missing-import', alternative || problem))
+      if (local.length === 0 && isAvailable) libraries.push(top)
+      if (local.length > 0 || isAvailable) seen.add(top)
+      else foreign.push({ name, need: isRequired ? 'required' : 'optional', label, isInScript })
     }
   }
+  // Askee 0.5.0 sent no optional package, and one would change the keys of the tasks that it has finished.
+  const isEarlierJob = context.usesEarlierRuntime && foreign.every(({ need }) => need === 'optional')
+  const imports = isEarlierJob || basename(folder) === FUNCTION_FOLDER ? [] : foreign
+  const present = [...(available ?? []), ...seen]
+  const packages = await findPackages(imports, { available: present, limits, python }, context)
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
-  if (wantsAdvice && !hasExactIntegers(sources, libraries)) emit(note('integer-width', INTEGER_NOTICE))
-  return [...files.keys()]
+  if (wantsAdvice && !hasExactIntegers(sources, [...libraries, ...packages.libraries]))
+    emit(note('integer-width', INTEGER_NOTICE))
+  return { files: [...files.keys()], packages: packages.files }
+}
+
+/** Selects the installed packages, and reports them and the imports that would fail. */
+async function findPackages(
+  imports: readonly ForeignImport[],
+  setting: Parameters<typeof selectPackages>[1],
+  { emit, signal }: JobContext,
+): Promise<InstalledPackages> {
+  // Optional packages must not use up the size limit.
+  const byNeed = Object.groupBy(imports, ({ need }) => need)
+  const sorted = [byNeed.named, byNeed.required, byNeed.optional].flatMap((group) => group ?? [])
+  const packages = await selectPackages(sorted, setting, signal)
+  const warnings = new Map<string, string>()
+  for (const [at, { name, need, label, isInScript }] of sorted.entries()) {
+    const problem = packages.problems[at]
+    if (typeof problem !== 'string') continue
+    // pandas imports pyarrow on the script's behalf.
+    const verb = name === 'pyarrow' || need === 'named' ? 'needs' : 'imports'
+    const text = `${label} ${verb} ${escapeTerminalText(topOf(name) + problem)}`
+    if (need !== 'optional') throw usageError(`${text}. Nothing was sent.`)
+    if (isInScript) warnings.set(topOf(name), text)
+  }
+  for (const text of warnings.values()) emit(warning('missing-import', text))
+  if (packages.summary !== null) emit(note('sent-packages', escapeTerminalText(packages.summary)))
+  return packages
 }
 
 /** A script may well need no decoder: it can read a photo's size and EXIF data, or copy a table. */

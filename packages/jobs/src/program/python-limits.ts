@@ -37,6 +37,8 @@ export interface PythonLimits {
   readonly exactIntegers: { readonly modules: readonly string[]; readonly unless: string }
   /** Well-known packages that have compiled code, each with an alternative. */
   readonly compiled: Readonly<Record<string, string>>
+  /** Advice for packages of which only some modules or versions need compiled code. */
+  readonly alternatives: Readonly<Record<string, string>>
   /** The package that each of these methods of pandas imports. Other classes may use the same names, so they cause only a warning. */
   readonly methods: Readonly<Record<string, string>>
   /** Formats that the module `reader` cannot read: patterns for their file names, and for the errors that they cause. */
@@ -81,7 +83,9 @@ const LIMITS: PythonLimits = {
       `__future__ abc argparse base64 bisect builtins bz2 cmath collections contextlib copy copyreg csv dataclasses
       datetime decimal enum fileinput fractions functools glob gzip hashlib heapq io itertools json logging lzma math numbers
       operator os pathlib pprint random re shutil statistics string sys tempfile textwrap time typing unicodedata uuid
-      warnings zlib`.split(/\s+/),
+      warnings zlib
+      attr attrs bs4 dateutil jinja2 markupsafe more_itertools packaging pyparsing regex six tabulate tomli_w toolz tqdm
+      typing_extensions tzdata wrapt xmltodict yaml`.split(/\s+/),
     // These names depend on the word size, or load code without an import statement, as `askee.Model` does.
     unless: raw`\b(?:hash|__hash__|maxsize|memoryview|eval|exec|__import__|__builtins__|Model)\b`,
   },
@@ -94,6 +98,16 @@ const LIMITS: PythonLimits = {
     ...forEach('cv2 skimage', 'Use Pillow or scipy.ndimage'),
     ...forEach('h5py netCDF4', 'Read the arrays on your computer, and save them with np.save'),
     numba: 'Remove its decorators, or write the loop in C: askee new c my-task',
+    pulp: 'Its solvers are compiled programs. Use scipy.optimize.linprog or scipy.optimize.milp',
+    psutil: 'A task cannot inspect the computer that it runs on',
+    rdkit: 'Compute descriptors or fingerprints on your computer, and send them as arrays',
+    shapely: 'Use matplotlib.path, scipy.spatial or sympy.geometry',
+    pydantic_core: 'Use dataclasses or attrs',
+  },
+  alternatives: {
+    Bio: 'Modules without compiled code work, such as Bio.Seq. Read files on your computer, and send the sequences as text. The project is biopython',
+    astropy: 'Convert units, times and coordinates on your computer, and send the numbers as arrays',
+    deap: 'Version 1.4.3 needs no compiled code: pip install deap==1.4.3',
   },
   methods: forEach('read_parquet to_parquet read_feather to_feather read_orc to_orc', 'pyarrow'),
   formats: [

@@ -162,6 +162,7 @@ class Calls:
         self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
         self._names = {name for batch in batches for name in batch.parcel.names}
         arguments = [_arguments(item) for item in items]
+        modules.announce()
         modules.check_types([*variables, *arguments[0]])
         modules.check_files([*map(str, self._shipment.item_files), *self._files])
         modules.check_integers(self._names)

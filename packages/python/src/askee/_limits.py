@@ -67,5 +67,5 @@ class Limits:
         if error.startswith("FileNotFoundError"):
             return "A task has only the files that you send: askee.File(path) as its item, or files=[path] for all tasks"
         if error.startswith("ModuleNotFoundError") and "sklearn" not in error:
-            return "modules=[name] sends a package of pure Python. One with compiled code cannot be sent"
+            return "Askee sends the installed packages that it finds in your imports, and modules=[name] sends others. Compiled code cannot be sent"
         return next((one["advice"] for one in self._table.get("formats", ()) if re.search(one["error"], error[:1000])), self.failure_advice)

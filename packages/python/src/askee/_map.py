@@ -84,8 +84,8 @@ def map(  # type: ignore[misc]
         file's name replaces the placeholder
     :param files: files that every run can read. A function finds files and folders at their relative paths. A
         program finds small files by their base names
-    :param modules: installed pure-Python packages to send with a function. Your own modules are sent
-        automatically
+    :param modules: packages to send whole, whatever their size. Your own modules, and the installed pure-Python
+        packages that the function imports, are sent automatically
     :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
     :param snapshot: whether tasks start from a snapshot in which the function's libraries are already imported
     :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent

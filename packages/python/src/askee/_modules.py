@@ -5,12 +5,9 @@ from __future__ import annotations
 import ast
 import contextlib
 import functools
-import importlib.metadata
-import importlib.util
 import itertools
 import re
 import sys
-import sysconfig
 import time
 import warnings
 from collections.abc import Iterable, Iterator
@@ -21,13 +18,13 @@ from ._clock import reads_clock
 from ._errors import AskeeError
 from ._files import stays_inside
 from ._limits import Limits, warn_without_raising
+from ._packages.installed import find_top, is_in_standard_library, is_installed, is_module
+from ._packages.selection import Packages, Unavailable
 from ._runtime import Runtime
 from ._session import functions_in
 from ._source import is_outdated
 
 _COMPILED = (".so", ".pyd", ".dylib", ".dll")
-#: Installed packages that are sent without being named, because their schedulers hand over their own objects.
-_AUTOMATIC = ("dask", "emcee")
 #: The syntax nodes whose parts may never run.
 _CONDITIONAL = ("Try", "If", "IfExp", "BoolOp", "Match", "Lambda", "FunctionDef", "AsyncFunctionDef")
 #: Functions that use the local time zone, unless they get more than this number of arguments.
@@ -41,7 +38,7 @@ class Modules:
 
     def __init__(self, runtime: Runtime, provided: list[str]) -> None:
         """:param provided: modules that are already among the tasks' files"""
-        #: The files to send, by their path below a folder of `sys.path`.
+        #: The files to send, by their path below a folder of `sys.path`. Those of installed packages are paths.
         self.files: dict[str, bytes | Path] = {}
         #: The top-level names of the researcher's own modules.
         self.own: list[str] = []
@@ -54,11 +51,15 @@ class Modules:
         self._checked: set[ast.AST] = set()
         self._provided = set(provided)
         self._runtime = runtime
+        #: The number of files of `_packages` that are among `files`.
+        self._taken = 0
+        self._satisfied: set[str] = set()
         self._known = {"askee", "__main__", *provided}
+        self._packages = Packages(lambda top: top in ("askee", "__main__", *provided) or runtime.has(top), runtime.limits)
 
     def is_available(self, name: str) -> bool:
         top = name.partition(".")[0]
-        return top in self._known or self._runtime.has(top)
+        return top in self._known or top in self._packages.tops or self._runtime.has(top)
 
     def version_of(self, distribution: str) -> str | None:
         return self._runtime.packages.get(distribution)
@@ -75,19 +76,38 @@ class Modules:
         if top in self._provided:
             self._provided.remove(top)
             self._add_provided(top)
-        if top in self._known:
+        if top in self._known or name in self._satisfied:
             return
         roots = _roots_of(top)
         is_local = bool(roots) and not any(map(_is_installed, roots))
         is_in_runtime = self._runtime.has(top)
-        if is_local and not (is_in_runtime and (_is_compiled(roots) or not any(map(_is_module, roots)))):
+        if is_local and not (is_in_runtime and (_is_compiled(roots) or not any(map(is_module, roots)))):
             self._add_local(top, roots)
-        elif is_in_runtime:
+        elif is_in_runtime and top not in self._packages.tops:
             self._known.add(top)
-        elif top in _AUTOMATIC:
-            self.add_package(top)
-        elif not is_optional:
-            raise self._missing(top, user, roots)
+        else:
+            self._add_installed(name, user, is_optional)
+
+    def _add_installed(self, name: str, user: str, is_optional: bool) -> None:
+        try:
+            self._packages.add(name, is_optional)
+            self._satisfied.update([] if is_optional else [name])
+        except Unavailable as error:
+            if not is_optional:
+                raise _missing(name, user, error) from None
+        self._take_packages()
+
+    def _take_packages(self) -> None:
+        # Each task would otherwise import the packages' libraries, which a snapshot can hold.
+        self.imports |= self._packages.imports
+        if len(self._packages.files) > self._taken:
+            self._taken = len(self._packages.files)
+            self.files.update({path: file for path, file in self._packages.files.items() if path not in self.files})
+
+    def announce(self) -> None:
+        """Says which installed packages are sent."""
+        if summary := self._packages.summary():
+            _print_once(summary)
 
     def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
         if (time.timezone or time.daylight) and not is_optional and (call := _local_time_call(tree)):
@@ -98,6 +118,9 @@ class Modules:
         self.reads_clock |= is_optional and reads_clock(tree)
         for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
+        for name in _imported_by_name(tree):
+            if not self._runtime.has(top := name.partition(".")[0]) and any(map(is_installed, _roots_of(top))):
+                self.require(name, user, True)
         if not is_optional:
             self._check_pitfalls(tree, user)
 
@@ -124,8 +147,9 @@ class Modules:
     def check_integers(self, names: Iterable[str]) -> None:
         """:param names: the names that the pickled code uses"""
         sources = {path: source.decode(errors="replace") for path, source in self.files.items() if isinstance(source, bytes)}
-        own = {"askee", "__main__", *(_module_name(path).partition(".")[0] for path in sources)}
-        self.limits.check_integers([*names, *sources.values()], {name.partition(".")[0] for name in self.imports} - own)
+        own = {"askee", "__main__", *self._packages.tops, *(_module_name(path).partition(".")[0] for path in sources)}
+        libraries = {name.partition(".")[0] for name in self.imports} | self._packages.libraries
+        self.limits.check_integers([*names, *sources.values()], libraries - own)
 
     def check_files(self, paths: Iterable[str]) -> None:
         """Warns about files that the imported modules cannot decode. The code may read only their headers, or copy them."""
@@ -136,54 +160,30 @@ class Modules:
         """Sends a module or package with its data files, and the pure-Python distributions that it requires."""
         top = name.partition(".")[0]
         roots = _roots_of(top)
-        if not roots or _is_compiled(roots, needs_all=True):
-            raise self._missing(top, "modules=", roots)
-        self._known.add(top)
-        files = {path: file for path, file in _sendable(roots).items() if file.suffix not in _COMPILED}
-        self.files.update(files)
-        # Each task would otherwise import the package's libraries, which a snapshot can hold.
-        loaded = [file for path, file in files.items() if _module_name(path) in sys.modules]
-        self.imports.update(one for file in loaded for one in _imported_names(file) if one in sys.modules)
-        if not any(map(_is_installed, roots)):
-            self._add_local(top, roots)
-        for distribution in _distributions(top):
-            for compiled in self._add_distribution(distribution):
-                users = [_module_name(path) for path, file in files.items() if file in loaded and _always_imports(file, compiled)]
-                if top in users:
-                    raise self._missing(compiled, top, _roots_of(compiled))
-                # A task need not import every module that this session has loaded.
-                if users:
-                    warn_without_raising(f"a task fails if it imports {users[0]}, because that needs {compiled}, which has compiled code")
+        if roots and not any(map(_is_installed, roots)):
+            self._add_local(top, roots, "modules=")
+            self.files.update({path: file for path, file in _sendable(roots).items() if file.suffix not in (".py", *_COMPILED)})
+            return
+        try:
+            self._packages.add_named(name)
+        except Unavailable as error:
+            raise _missing(top, "modules=", error) from None
+        self._known.discard(top)
+        # A task need not import every module that this session has loaded.
+        loaded = [one for one in list(sys.modules) if one.startswith(f"{top}.") and top in self._packages.tops]
+        for module in loaded:
+            if (obstacle := self._packages.obstacle(module)) and " imports " in str(obstacle):
+                warn_without_raising(f"a task fails if it imports {module}{obstacle}")
+                break
+            self._add_installed(module, "modules=", is_optional=True)
+        self._take_packages()
 
-    def _add_distribution(self, distribution: importlib.metadata.Distribution) -> list[str]:
-        """
-        Sends a distribution's pure-Python dependencies, and its METADATA file, from which packages read their version.
-
-        Returns the dependencies that cannot be sent.
-        """
-        compiled = []
-        for file in distribution.files or ():
-            if file.name == "METADATA" and len(file.parts) == 2:
-                self.files[file.as_posix()] = Path(file.locate())
-        for requirement in distribution.requires or ():
-            name = re.split(r"[^\w.-]", requirement)[0]
-            try:
-                files = [] if "extra" in requirement.partition(";")[2] else importlib.metadata.distribution(name).files
-            except importlib.metadata.PackageNotFoundError:
-                continue
-            tops = {file.parts[0].removesuffix(".py") for file in files or () if file.suffix == ".py"}
-            for top in sorted(tops):
-                if not top.isidentifier() or self.is_available(top):
-                    continue
-                if _is_compiled(_roots_of(top), needs_all=True):
-                    compiled.append(top)
-                else:
-                    self.add_package(top)
-        return compiled
-
-    def _add_local(self, top: str, roots: list[Path]) -> None:
+    def _add_local(self, top: str, roots: list[Path], user: str = "your code") -> None:
         if _is_compiled(roots, needs_all=True):
-            raise self._missing(top, "your code", roots)
+            advice = self.limits.compiled.get(top, "`askee runtime` lists the volunteers' packages")
+            raise _missing(top, user, Unavailable(f", which cannot run on volunteers: it has compiled code. {advice}"))
+        self._packages.add_own(top, is_named=user == "modules=")
+        self._take_packages()
         self._known.add(top)
         self.own.append(top)
         for path, file in _sendable(roots, ".py").items():
@@ -215,15 +215,14 @@ class Modules:
             self.loaded.append((module, source))
         return source
 
-    def _missing(self, top: str, user: str, roots: list[Path]) -> AskeeError:
-        if top in self.limits.compiled or _is_compiled(roots, needs_all=True):
-            reason = "and it cannot be sent along, because it has compiled code"
-        elif roots:
-            reason = f"but it is pure Python: send it along with modules=[{top!r}]"
-        else:
-            reason = "and it is not installed here either"
-        advice = self.limits.compiled.get(top, "`askee runtime` lists their packages")
-        return AskeeError("askee/missing-module", f"{user} needs {top}. The volunteers' Python does not have it, {reason}. {advice}. Nothing was sent")
+
+def _missing(name: str, user: str, error: Unavailable) -> AskeeError:
+    return AskeeError("askee/missing-module", f"{user} needs {name.partition('.')[0]}{error}. Nothing was sent")
+
+
+@functools.cache
+def _print_once(text: str) -> None:
+    print(text, file=sys.stderr)
 
 
 def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tuple[str, bool]]:
@@ -237,14 +236,9 @@ def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tup
         yield from _imports(child, is_optional or is_conditional, is_root=False)
 
 
-def _always_imports(file: Path, top: str) -> bool:
-    return re.search(rf"^(?:from|import) {top}\b", file.read_text("utf-8", "replace"), re.MULTILINE) is not None
-
-
-@functools.lru_cache(maxsize=4096)
-def _imported_names(file: Path) -> list[str]:
-    """Returns the modules that a file imports at its top level or in a `try`. Parsing a large package would take seconds."""
-    return re.findall(r"^(?:try:\s+)?(?:from|import) (\w[\w.]*)", file.read_text("utf-8", "replace"), re.MULTILINE)
+def _imported_by_name(tree: ast.AST) -> list[str]:
+    calls = (node for node in ast.walk(tree) if isinstance(node, ast.Call) and _called(node) in ("import_module", "__import__"))
+    return [one.value for call in calls for one in call.args[:1] if isinstance(one, ast.Constant) and isinstance(one.value, str)]
 
 
 def _module_name(path: str) -> str:
@@ -275,24 +269,12 @@ def _called(call: ast.Call) -> str:
 
 def _roots_of(top: str) -> list[Path]:
     """Returns the file of a module, or the folders of a package, without importing it."""
-    try:
-        spec = importlib.util.find_spec(top)
-    except (ImportError, ValueError):
-        return []
-    if spec is None:
-        return []
-    locations = spec.submodule_search_locations or ([spec.origin] if spec.has_location and spec.origin else [])
-    return [Path(location) for location in locations]
-
-
-def _is_module(root: Path) -> bool:
-    """Whether the path is a module or a regular package, rather than just a folder with that name."""
-    return root.is_file() or (root / "__init__.py").is_file()
+    module = find_top(top)
+    return module.roots if module else []
 
 
 def _is_installed(root: Path) -> bool:
-    libraries = (Path(sysconfig.get_path("stdlib")), Path(sys.base_prefix, "DLLs"))
-    return not {"site-packages", "dist-packages"}.isdisjoint(root.parts) or any(map(root.is_relative_to, libraries))
+    return is_installed(root) or is_in_standard_library(root)
 
 
 def _files(roots: list[Path]) -> dict[str, Path]:
@@ -305,10 +287,8 @@ def _files(roots: list[Path]) -> dict[str, Path]:
 
 
 def _sendable(roots: list[Path], suffix: str = "") -> dict[str, Path]:
-    """Returns a package's files, without links that lead out of it. Installers create such links, and an import names one."""
+    """Returns a package's files, without links that lead out of it. An import names one."""
     files = {path: file for path, file in _files(roots).items() if path.endswith(suffix)}
-    if any(map(_is_installed, roots)):
-        return files
     allowed = {root.resolve() for root in roots}
     for path, file in list(files.items()):
         if not stays_inside(file, allowed) and _module_name(path) not in sys.modules:
@@ -342,11 +322,3 @@ def _is_optional(extension: Path, files: Iterable[Path]) -> bool:
 
 def _tolerates_errors(block: ast.Try) -> bool:
     return bool(block.handlers) and not any(isinstance(node, ast.Raise) for handler in block.handlers for node in ast.walk(handler))
-
-
-def _distributions(top: str) -> list[importlib.metadata.Distribution]:
-    try:
-        return [importlib.metadata.distribution(top)]
-    except importlib.metadata.PackageNotFoundError:
-        owners: Any = getattr(importlib.metadata, "packages_distributions", dict)()
-        return [importlib.metadata.distribution(name) for name in owners.get(top, ())]

@@ -201,7 +201,8 @@ class _Pickler(pickle.Pickler):
             return _guest.make_module, (value.__name__, [])
         if isinstance(value, _Import):
             self._modules.require(value.name, "the function")
-            self._modules.imports.update(value.submodules)
+            for submodule in value.submodules:
+                self._modules.require(submodule, "the function", is_optional=True)
             return _guest.make_module, (value.name, value.submodules)
         if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and is_generator(value.__self__):
             return getattr, (value.__self__, value.__name__)
@@ -252,7 +253,7 @@ class _Pickler(pickle.Pickler):
             # scikit-learn sends all warning filters of this process, whichever package set them.
             return _guest.make_warning, (value.__name__,)
         if module == "builtins" or _is_importable(value):
-            self._modules.require(module, value.__qualname__)
+            self._modules.require(module, "the function")
             self.mentioned.update(value.__qualname__.split("."))
             bases = [base for base in value.__mro__ if _is_importable(base)] if is_class else []
             if patches := [(base, members) for base in bases if (members := patched_members(base))]:

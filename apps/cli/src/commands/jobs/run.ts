@@ -212,10 +212,16 @@ function printTaskCommands(planned: PlannedJob): void {
     printNote(
       `${String(size).padStart(12)}  ${quoted(relative('.', source))}${target === source ? '' : ` -> ${quoted(target)}`}`,
     )
-  const { files, bytes } = invocation.common
+  const { packages = [], runtimeBytes } = planned
+  if (runtimeBytes !== undefined)
+    printNote(
+      `Each volunteer also needs the runtime, once: up to ${(runtimeBytes / MIB).toFixed(1)} MiB before compression`,
+    )
+  const files = [...invocation.common.files, ...packages]
+  const bytes = files.reduce((sum, { size }) => sum + size, 0)
   const shared =
     files.length === 0
       ? ''
-      : ` that share ${formatCount(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
+      : ` that ${definitions.length === 1 ? 'has' : 'share'} ${formatCount(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
   printNote(`${formatCount(definitions.length, 'task')}${shared}; nothing was sent`)
 }
