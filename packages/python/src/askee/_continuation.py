@@ -159,7 +159,8 @@ class Continuation:
     def join(self, submitter: Submitter, group: Group) -> None:
         """Finds the items of the group that earlier runs have sent."""
         for position, digest in group.digests.items():
-            self._occurrences[key := group.context + digest] += 1
+            key = group.context + digest
+            self._occurrences[key] += 1
             group.keys[position] = digest_of(key, self._occurrences[key])
         group.states = {path: state_of(path) for path in group.sources}
         is_first = not self._work
