@@ -44,6 +44,16 @@ def run(script, **files):
 
 
 class Shipping(unittest.TestCase):
+    def test_generated_code_may_be_nested_more_deeply_than_the_recursion_limit(self):
+        terms = " + ".join(["x"] * 2000)
+        script = f"""
+            def total(x): return {terms}
+            class Formula:
+                def of(self, x): return {terms} + total(x)
+            print(askee.map(Formula().of, [1], local=True, compare="off").values())
+        """
+        self.assertEqual(run(script), ["[4000]"])
+
     def test_members_that_were_assigned_or_deleted_later_behave_as_they_do_here(self):
         script = """
             import collections, dataclasses, functools, math, fractions, helper

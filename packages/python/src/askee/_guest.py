@@ -34,6 +34,18 @@ def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = N
     return statement.body[0] if isinstance(statement, ast.If) else statement
 
 
+def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> Any:
+    """Compiles a syntax tree. Before Python 3.12, a tree can exceed the recursion limit although its text does not."""
+    with contextlib.suppress(RecursionError):
+        return compile(tree, filename, "exec", flags, dont_inherit=True)
+    limit = sys.getrecursionlimit()
+    sys.setrecursionlimit(4 * limit)
+    try:
+        return compile(tree, filename, "exec", flags, dont_inherit=True)
+    finally:
+        sys.setrecursionlimit(limit)
+
+
 def make_function(location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
     """
     Compiles a `def` or a lambda without evaluating its decorators and default arguments.
@@ -51,7 +63,7 @@ def make_function(location: tuple[Any, ...], owner: str | None, free: list[str],
     declaration = f"global {bound}" if bound.isidentifier() and bound not in free else "pass"
     outer: Any = ast.parse(f"def _({', '.join(free)}):\n {declaration}\n {f'class {owner}: pass' if owner else ''}")
     (outer.body[0].body[1] if owner else outer.body[0]).body.append(statement)
-    code = compile(outer, location[1], "exec", dont_inherit=True)
+    code = compile_tree(outer, location[1])
     for wanted in ("_", *([owner] if owner else []), name):
         inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
         generic = [one for one in inner if one.co_name == f"<generic parameters of {wanted}>"]
@@ -81,7 +93,7 @@ def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used:
     """
     scope.update(used)
     statement = _parse(text, filename, line)
-    exec(compile(ast.Module([statement], []), filename, "exec", flags, dont_inherit=True), scope)  # noqa: S102
+    exec(compile_tree(ast.Module([statement], []), filename, flags), scope)  # noqa: S102
     return scope[statement.name]
 
 

@@ -225,15 +225,18 @@ def _print_once(text: str) -> None:
     print(text, file=sys.stderr)
 
 
-def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tuple[str, bool]]:
+def _imports(tree: Any, is_optional: bool) -> Iterator[tuple[str, bool]]:
     """Yields each imported module name, and whether the code may run without that module."""
-    if isinstance(node, ast.Import):
-        yield from ((alias.name, is_optional) for alias in node.names)
-    elif isinstance(node, ast.ImportFrom) and node.level == 0:
-        yield from ((f"{node.module}.{alias.name}", is_optional) for alias in node.names)
-    is_conditional = not is_root and type(node).__name__ in _CONDITIONAL
-    for child in ast.iter_child_nodes(node):
-        yield from _imports(child, is_optional or is_conditional, is_root=False)
+    # Generated code can be nested too deeply for recursion.
+    pending = [(tree, is_optional)]
+    while pending:
+        node, may_be_missing = pending.pop()
+        if isinstance(node, ast.Import):
+            yield from ((alias.name, may_be_missing) for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.level == 0:
+            yield from ((f"{node.module}.{alias.name}", may_be_missing) for alias in node.names)
+        may_be_missing |= node is not tree and type(node).__name__ in _CONDITIONAL
+        pending += reversed([(child, may_be_missing) for child in ast.iter_child_nodes(node)])
 
 
 def _imported_by_name(tree: ast.AST) -> list[str]:

@@ -290,7 +290,7 @@ class _Pickler(pickle.Pickler):
             raise AskeeError("askee/no-source", text)
         self._modules.require_imports(source.node, kind.__name__)
         flags = __future__.annotations.compiler_flag if scope.get("annotations") is __future__.annotations else 0
-        codes = list(codes_in(compile(ast.Module([source.node], []), source.filename, "exec", flags, dont_inherit=True)))
+        codes = list(codes_in(_guest.compile_tree(ast.Module([source.node], []), source.filename, flags)))
         # Methods run later, and may use the class itself.
         is_deferred = [bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.endswith(("comp>", "expr>")) for code in codes]
         visible = collections.ChainMap(*map(closure_of, methods), scope)
