@@ -18,6 +18,8 @@ export interface FailureAdviceContext {
   /** The highest memory and time limits that the researcher's invitations ask for. */
   readonly invited?: MemoryAndTimeLimits | undefined
   readonly cpuTimeMs?: number | undefined
+  /** Whether the task is known to have the deepest stack, as every task of `askee run` does. */
+  readonly hasDeepStack?: boolean
 }
 
 const CHECKPOINT_REMEDIES = [
@@ -50,7 +52,7 @@ function trapExplanations(context: FailureAdviceContext): Record<TrapCode, Phras
       outputBytes === MAX_OUTPUT_KB * 1024
         ? phrase`it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`
         : phrase`it exceeded the output limit${outputBytes === undefined ? '' : ` of ${Math.floor(outputBytes / 1024)} KiB`}. Allow more with ${option('output-kb', MAX_OUTPUT_KB)}.`,
-    'stack-overflow': phrase`its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.`,
+    'stack-overflow': phrase`its calls were nested too deeply. If its recursion is not endless, use a loop: askee help researchers/programs#stack-overflows.${context.hasDeepStack ? '' : ' With askee submit or askee simulate, --deep-stack allows eight times the depth.'}`,
     unreachable: phrase`it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? phrase` (${option('memory-mb')}).` : phrase`. Its standard error usually says which. Only if it ran out of memory: ${adviseOnMemory(context)}`}`,
     'memory-out-of-bounds': phrase`it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${adviseOnMemory(context)}`,
     'table-out-of-bounds': phrase`it called a function that does not exist. ${CRASHED}`,
@@ -124,9 +126,10 @@ function adviseOnFailure(
 /** Returns the advice for each trap, each cause of a failure and some of its codes, for a client that cannot choose the stack's depth. */
 export function listAdvice(context: FailureAdviceContext): Record<string, Phrase> {
   const causes = taskFailureSchema.shape.cause.options
+  const traps = trapExplanations({ ...context, hasDeepStack: true })
   return {
-    ...trapExplanations(context),
-    'stack-overflow': phrase`stack overflow: its calls were nested too deeply. Use a loop.`,
+    ...traps,
+    'stack-overflow': phrase`stack overflow: ${traps['stack-overflow']}`,
     ...Object.fromEntries(causes.map((cause) => [cause, adviseOnFailure({ cause, code: '' }, context)])),
     ...Object.fromEntries(ENGINE_CODES.map((code) => [code, adviseOnFailure({ cause: 'engine', code })])),
   }

@@ -207,7 +207,8 @@ function report(
   emitOutput(ending, emit)
   if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
   if (ending.trap === OUT_OF_TIME) emit(note('task-failed', formatTimeout(limits)))
-  for (const line of listTrapAdvice([ending.trap], { limits, cpuTimeMs })) emit(note('advice', line))
+  for (const line of listTrapAdvice([ending.trap], { limits, cpuTimeMs, hasDeepStack: true }))
+    emit(note('advice', line))
   const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
   if (!isSuccess && isOutOfMemoryFailure(ending))

@@ -39,7 +39,7 @@ export function reportProblems(
     emit(note('task-failed', `… and ${failed.length - MAX_LISTED} more that failed`))
   const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
   const failures = failed.map(({ failure }) => failure ?? null)
-  for (const line of explainTraps(failures, context)) emit(note('advice', line))
+  for (const line of explainTraps(failures, { ...context, hasDeepStack: true })) emit(note('advice', line))
   if (lackedMemory)
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
   const paths = firstFailure && adviseOnAbsolutePaths(firstFailure, plan.task.module, options.absoluteFiles)
