@@ -15,7 +15,12 @@ interface RuntimeEdit {
 
 /** Returns the edits, in the order in which they are applied. */
 async function listEdits(): Promise<RuntimeEdit[]> {
-  return []
+  return [
+    {
+      identity: 'deep recursion 1',
+      apply: async (module) => (await import('@askee/wasm')).withDeepRecursion(module),
+    },
+  ]
 }
 
 /**
@@ -29,7 +34,6 @@ export async function deriveRuntime(
   { note, signal }: DownloadListener,
 ): Promise<string> {
   const edits = await listEdits()
-  if (edits.length === 0) return module
   const key = JSON.stringify([wheel.sha256, basename(module), edits.map(({ identity }) => identity)])
   const fill = async (folder: string): Promise<void> => {
     let bytes: Uint8Array = await readFile(module)

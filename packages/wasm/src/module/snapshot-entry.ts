@@ -1,12 +1,12 @@
 /** Lets the default Python runtime save its memory and start from it: docs/internals/execution.md. */
-import { ByteReader } from '../binary/reader.ts'
-import { iterateSections, withSections } from '../binary/sections.ts'
+import { withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { lowerSections } from '../lower/sections.ts'
 import { I32 } from '../opcodes/types.ts'
 import { encodeEntries, rawEntries, writeExport } from './extend.ts'
 import { findExport, KIND, PAGE_BYTES, SECTION_ID } from './model.ts'
+import { iterateFunctionNames } from './names.ts'
 import { surveyModule } from './survey.ts'
 
 type Code = readonly number[]
@@ -27,7 +27,6 @@ const READ_RIGHT = 1n << 1n
 const WRITE_RIGHT = 1n << 6n
 const EMPTY_BLOCK = 0x40
 const I32_MUL = 0x6c
-const FUNCTION_NAMES = 1
 
 /**
  * Wraps the export `run` of the default Python runtime, so that it saves or restores its memory if the task has the files
@@ -41,7 +40,7 @@ export function withSnapshotEntry(program: Uint8Array): Uint8Array {
   const imports = module.imports.filter(({ kind }) => kind === KIND.function).map(({ name }) => name)
   const callees = {
     run: findExport(module, 'run') ?? -1,
-    evaluate: findNamedFunction(program, EVALUATE),
+    evaluate: iterateFunctionNames(program).find(({ name }) => name === EVALUATE)?.index ?? -1,
     ...Object.fromEntries(WASI_CALLS.map((name) => [name, imports.indexOf(name)])),
   } as Callees
   const globals = rawEntries(module, SECTION_ID.global).bytes
@@ -122,20 +121,4 @@ function store(address: number, value: Code): Code {
 
 function when(condition: Code, ...body: Code[]): Code {
   return [...condition, OP.if, EMPTY_BLOCK, ...body.flat(), OP.end]
-}
-
-/** Returns the index of a function from the module's name section, or −1. */
-function findNamedFunction(module: Uint8Array, name: string): number {
-  for (const { id, start, end } of iterateSections(module)) {
-    const reader = new ByteReader(module, start, end)
-    if (id !== SECTION_ID.custom || reader.name(end - start) !== 'name') continue
-    while (!reader.atEnd && reader.u8() !== FUNCTION_NAMES) reader.skip(reader.u32())
-    if (reader.atEnd) continue
-    reader.u32()
-    for (let left = reader.u32(); left > 0; left--) {
-      const index = reader.u32()
-      if (reader.name(end - start) === name) return index
-    }
-  }
-  return -1
 }
