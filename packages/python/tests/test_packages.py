@@ -46,8 +46,9 @@ class Selection(unittest.TestCase):
         source = "import numpy.linalg\ndef f():\n    import undeclared, pytest, large"
         self.install("main", {"top/__init__.py": source, "top/a.csv": "", "top/tests/b.py": ""}, "Lazy.Part>=1", "numpy", "more; extra == 'x'")
         self.install("lazy_part", {"lazy.py": ""}, "main")
+        self.install("numpy", {"numpy.py": "", "_numpy.py": ""})
         self.install("large", {"large.py": "#" * 2000})
-        for name in ("undeclared", "numpy", "more", "pytest", "neighbor"):
+        for name in ("undeclared", "more", "pytest", "neighbor"):
             self.install(name, {f"{name}.py": ""})
         with mock.patch.object(selection, "_MAX_EXTRA_BYTES", 1000):
             self.assertEqual(self.select("top"), ["lazy.py", "top/__init__.py", "top/a.csv", "undeclared.py"])

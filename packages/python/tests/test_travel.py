@@ -84,9 +84,11 @@ class Travel(unittest.TestCase):
                 (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
             (root / "inner/_fast.so").touch()
             (root / "inner/__init__.py").write_text("from . import _fast")
+            try: askee.map(lambda _: outer.plots, [0], local=True)
+            except askee.AskeeError as error: print(error.code)
             with warnings.catch_warnings(record=True) as seen:
                 print(askee.map(lambda name: __import__(name).VALUE, ["outer"], modules=["outer"], local=True, compare="off").values())
             print("imports outer.plots" in str(seen[0].message))
         """
         modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": ""}
-        self.assertEqual(run(script, **{f"site-packages/{name}": text for name, text in modules.items()}), ["[5]", "True"])
+        self.assertEqual(run(script, **{f"site-packages/{name}": text for name, text in modules.items()}), ["askee/missing-module", "[5]", "True"])

@@ -105,7 +105,7 @@ const LIMITS: PythonLimits = {
     pydantic_core: 'Use dataclasses or attrs',
   },
   alternatives: {
-    Bio: 'Modules without compiled code work, such as Bio.Seq. Read files on your computer, and send the sequences as text. The project is biopython',
+    Bio: 'Only the pure modules of biopython work, such as Bio.Seq. Read files on your computer, and send the sequences as text',
     astropy: 'Convert units, times and coordinates on your computer, and send the numbers as arrays',
     deap: 'Version 1.4.3 needs no compiled code: pip install deap==1.4.3',
   },

@@ -54,6 +54,7 @@ class Modules:
         #: The number of files of `_packages` that are among `files`.
         self._taken = 0
         self._satisfied: set[str] = set()
+        self._named: set[str] = set()
         self._known = {"askee", "__main__", *provided}
         self._packages = Packages(lambda top: top in ("askee", "__main__", *provided) or runtime.has(top), runtime.limits)
 
@@ -87,6 +88,10 @@ class Modules:
             self._known.add(top)
         else:
             self._add_installed(name, user, is_optional)
+
+    def require_attribute(self, submodule: str) -> None:
+        """Requires a submodule whose name the function mentions. That may be a coincidence, so naming its package makes it optional."""
+        self.require(submodule, "the function", is_optional=submodule.partition(".")[0] in self._named)
 
     def _add_installed(self, name: str, user: str, is_optional: bool) -> None:
         try:
@@ -169,6 +174,7 @@ class Modules:
         except Unavailable as error:
             raise _missing(top, "modules=", error) from None
         self._known.discard(top)
+        self._named.add(top)
         # A task need not import every module that this session has loaded.
         loaded = [one for one in list(sys.modules) if one.startswith(f"{top}.") and top in self._packages.tops]
         for module in loaded:

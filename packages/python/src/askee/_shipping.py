@@ -202,7 +202,7 @@ class _Pickler(pickle.Pickler):
         if isinstance(value, _Import):
             self._modules.require(value.name, "the function")
             for submodule in value.submodules:
-                self._modules.require(submodule, "the function", is_optional=True)
+                self._modules.require_attribute(submodule)
             return _guest.make_module, (value.name, value.submodules)
         if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and is_generator(value.__self__):
             return getattr, (value.__self__, value.__name__)

@@ -165,8 +165,7 @@ class Packages:
             if library := _library_of(name, owners):
                 suspicion = suspicion or _refusal(f"{subject} comes with {library}, {code}", advice)
             if not importer and name == top and module is None:
-                remedy = self._advice.get(top, "Install the project that provides it. Askee then sends it, if it is pure Python")
-                raise Unavailable(f", which neither the volunteers' Python nor {sys.executable} has. {remedy}")
+                raise _absence(self._advice.get(top, "Askee then sends it, if it is pure Python"))
             if file is not None and not (owners or is_installed(file) or top in self._named):
                 if not importer:
                     raise Unavailable(f", which is no installed package. To send it, {self._naming.format(top)}")
@@ -179,7 +178,7 @@ class Packages:
         if suspicion is not None:
             raise suspicion
         if not sources and not self._is_known(wanted):
-            raise Unavailable(f", which neither the volunteers' Python nor {sys.executable} has. Install the project that provides it")
+            raise _absence(f"The missing part is {wanted}")
         return sources
 
     def _is_known(self, name: str) -> bool:
@@ -205,7 +204,8 @@ class Packages:
     def _usable(self, project: Distribution) -> list[Distribution]:
         """Returns a required project with what its import loads, or nothing if the runtime has it or it needs compiled code."""
         tops = {path.partition("/")[0].removesuffix(".py") for path in project.paths if path.endswith(".py")}
-        if tops and all(map(self._is_provided, tops)):
+        # PyYAML has a private top-level module that the runtime's copy lacks.
+        if tops and all(map(self._is_provided, {top for top in tops if not top.startswith("_")} or tops)):
             return []
         traces = []
         for entry in project.entries:
@@ -294,6 +294,11 @@ def _library_of(name: str, owners: list[Distribution]) -> str | None:
 
 def _refusal(reason: str, advice: str) -> Unavailable:
     return Unavailable(f", which cannot run on volunteers: {reason}. {advice}")
+
+
+def _absence(advice: str) -> Unavailable:
+    remedy = "Install the project that provides it, or activate the environment that has it"
+    return Unavailable(f", which neither the volunteers' Python nor {sys.executable} has. {remedy}. {advice}")
 
 
 def _format_size(size: int) -> str:

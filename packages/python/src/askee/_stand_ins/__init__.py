@@ -96,6 +96,8 @@ def install() -> None:
     if is_sandbox:
         sys.meta_path.insert(0, _MissingModules())
         vars(os).setdefault("sched_getaffinity", lambda pid: {0})
+        # platformdirs, and so Pint, imports it on every system but Windows.
+        vars(os).setdefault("getuid", lambda: 1000)
 
 
 def install_pools() -> None:
