@@ -52,6 +52,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ["caches a snapshot of a job's imports", 'test_snapshot'],
     ['makes repeated rounds of calls cheaper', 'test_rounds'],
     ['CMP-24 continues the job of an earlier run, and reads it by its name', 'test_resume'],
+    ['WSM-9 sends the settings of the script', 'test_settings'],
     ['CMP-23 sends files, models and packages', 'test_travel'],
     ['WSM-11 chooses the installed packages to send', 'test_packages'],
     ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],

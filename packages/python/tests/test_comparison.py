@@ -1,14 +1,18 @@
 """Tests the comparison with the researcher's own Python. The stand-in for the sandbox has the variable SANDBOX."""
 
+import io
+import pickle
 import platform
 import sys
 import unittest
+from unittest import mock
 
 from test_answers import HAS_SCIENCE, PLAIN
 from test_pool import run
 
-from askee import _codec
+from askee import Model, _codec
 from askee._difference import judge
+from askee._guest_settings import apply_state, problems, read_changes
 
 
 def place(remote, native, again=None):
@@ -58,6 +62,82 @@ class Differences(unittest.TestCase):
         self.assertEqual(list(map(place, values(np.int32, 2.0), values(np.int64, 1.0))), [None, "[0, 1]", "['x'][1]", ".data[0]", ""])
 
 
+@unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas, SciPy and scikit-learn")
+class Libraries(unittest.TestCase):
+    def test_the_settings_of_with_blocks_are_read_and_can_be_applied(self):
+        import numpy as np
+        import pandas as pd
+        import scipy.special
+        import sklearn
+
+        def observe():
+            return sklearn.get_config()["transform_output"], str(pd.Series([1 / 3])), str(np.array([1 / 3])), np.geterr(), scipy.special.geterr()
+
+        def within(output, digits, error, action):
+            blocks = sklearn.config_context(transform_output=output), pd.option_context("display.precision", digits)
+            with blocks[0], blocks[1], np.printoptions(precision=digits), np.errstate(under=error), scipy.special.errstate(domain=error):
+                return action()
+
+        self.assertEqual(read_changes().keys() - {"pandas"}, set())
+        changes, expected = within("pandas", 2, "raise", lambda: (read_changes(), observe()))
+        self.assertEqual(within("default", 6, "ignore", lambda: apply_state(changes, []) or observe()), expected)
+        apply_state({"pandas": {"removed": 1}}, [])
+        self.assertIn("removed=1 (pandas) does not apply", problems.pop())
+
+    def test_a_model_is_read_from_a_pickle_or_any_file_of_joblib(self):
+        import joblib
+        import numpy as np
+
+        contents = [pickle.dumps(np.arange(3), protocol) for protocol in (0, 5)]
+        for compress in (0, 3, "gzip", "bz2", "xz", "lzma"):
+            joblib.dump(np.arange(3), file := io.BytesIO(), compress)
+            contents.append(file.getvalue())
+        with mock.patch("askee._guest_model.sys", platform="wasi"):
+            self.assertEqual([Model.from_bytes(one).load().sum() for one in contents], [3] * 8)
+
+
+@unittest.skipUnless(sys.platform == "linux", "only Linux has a copy of the process")
+class ScriptState(unittest.TestCase):
+    def test_a_setting_that_is_not_sent_is_a_difference_or_else_the_summary_has_a_reservation(self):
+        script = """
+            import library, threading, time
+            options = {"local": True, "modules": ["library"], "compare": "error"}
+            library.scale(2)
+            results, executor = askee.map(library.f, [3], **options), askee.Executor(**options)
+            library.scale(1)
+            print(next(results).error)
+            library.scale(5)
+            future = executor.submit(library.f, 3)
+            library.scale(1)
+            print(future.exception())
+            executor.shutdown()
+            lock = threading.Lock()
+            lock.acquire()
+            threading.Thread(target=lambda: lock.acquire(), daemon=True).start()
+            while not any(frame.f_code.co_name == "<lambda>" for frame in __import__("sys")._current_frames().values()): time.sleep(0.001)
+            results = askee.map(library.f, [3], **options)
+            print(results.values(), results.comparison["summary"])
+        """
+        library = "def scale(n): f.n = n\ndef f(x): return x * vars(f).get('n', 1)"
+        mapped, submitted, threaded = run(script, **{"site-packages/library": library})
+        self.assertRegex(mapped, "is 3 in the sandbox, but 6 in your own Python.*does not send")
+        self.assertRegex(submitted, "is 3 in the sandbox, but 15 in your own Python.*does not send")
+        self.assertRegex(threaded, r"\[3\] .*none differed. That was a new process")
+
+    def test_the_copy_leaves_the_files_and_the_logs_of_the_script_alone_and_ends(self):
+        model = "data, log = open('table.py', 'rb', 0), open('log', 'ab', 0)\ndef f(n): return data.read(n), log.write(b'call')"
+        script = """
+            import model
+            results = askee.map(model.f, [4], local=True, files=["table.py"])
+            print(results.values(), results.comparison["summary"], model.data.tell(), os.path.getsize("log"))
+            with askee.Executor(local=True) as executor:
+                executor.submit(lambda: __import__("missing"), (n for n in ()))
+            try: os.waitpid(-1, os.WNOHANG)
+            except ChildProcessError: print("no child")
+        """
+        self.assertEqual(run(script, model=model, table="data"), ["[(b'data', 4)] Compared 1 of 1 items with your own Python: none differed. 0 0", "no child"])
+
+
 class NativeRun(unittest.TestCase):
     def test_a_difference_is_reported_with_the_item_both_values_and_the_cause(self):
         script = """
@@ -69,7 +149,7 @@ class NativeRun(unittest.TestCase):
                 print(type(executor.submit(total, 10**5).exception()).__name__)
         """
         count, summary, warning, error = run(script)
-        self.assertEqual([count, summary, error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
+        self.assertEqual([count, summary.partition(" That was")[0], error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
 
     def test_a_task_that_dies_only_in_the_sandbox_is_a_difference(self):

@@ -1,6 +1,7 @@
 """CMP-23 in the real sandbox, for `npm run test:platform -- python`. The tests need the `askee` command, the extra `science` and Pillow."""
 
 import importlib.metadata
+import io
 import json
 import pathlib
 import re
@@ -55,6 +56,24 @@ class Learning(unittest.TestCase):
         with mock.patch.object(sklearn, "__version__", "1.6.1"), joblib.parallel_config(backend="askee", **LOCAL):
             self.assertEqual(search(), native)
             self.assertWarnsRegex(UserWarning, "may fail there", askee.map, str, [SVC().fit(X, Y)], **LOCAL)
+
+    def test_settings_reach_a_task_and_joblib_files_come_back(self):
+        def observe(_):
+            scaled = StandardScaler().fit_transform(pd.DataFrame({"a": [1.0, 2.0, 9.0]}))
+            return str(scaled), str(np.array([1 / 3])), Image.MAX_IMAGE_PIXELS
+
+        def save(compress):
+            joblib.dump(StandardScaler().fit(X), file := io.BytesIO(), compress)
+            return file.getvalue()
+
+        before, Image.MAX_IMAGE_PIXELS = Image.MAX_IMAGE_PIXELS, 5
+        self.addCleanup(setattr, Image, "MAX_IMAGE_PIXELS", before)
+        with sklearn.config_context(transform_output="pandas"), pd.option_context("display.precision", 2), np.printoptions(precision=3):
+            self.assertEqual(askee.map(observe, [0], local=True, compare="error").values(), [observe(0)])
+            with joblib.parallel_config(backend="askee", local=True, compare="error"):
+                self.assertEqual(joblib.Parallel()([joblib.delayed(observe)(0)]), [observe(0)])
+        models = map(askee.Model.from_bytes, askee.map(save, [0, 3, "gzip", "bz2", "xz"], **LOCAL).values())
+        self.assertEqual(askee.map(lambda model: model.load().n_features_in_, models, **LOCAL).values(), [3] * 5)
 
     def test_a_model_comes_back_only_wrapped(self):
         bare, wrapped = askee.map(lambda wrap: wrap(KNeighborsClassifier(1).fit(X, Y)), [lambda one: one, askee.Model], **LOCAL)

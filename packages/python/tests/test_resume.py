@@ -120,6 +120,7 @@ class Resuming(unittest.TestCase):
             for CHANGE in CHANGES:
                 offset, model.N = int(CHANGE == "variable"), 1 + (CHANGE == "setting")
                 pathlib.Path("data").write_text("x" * (1 + (CHANGE == "file")))
+                __import__("decimal").getcontext().prec = 28 + (CHANGE == "precision")
                 options = {"f": {"f": 2}, "name": {"name": "n"}, "fresh": {"resume": False}}.get(CHANGE, {})
                 function = (lambda item: work(item)) if CHANGE == "function" else work
                 CHANGE, change = CHANGE if CHANGE == "class" else "", CHANGE
@@ -128,7 +129,7 @@ class Resuming(unittest.TestCase):
         """
         self.write(model="N = 1\ndef value(): return N")
         self.assertEqual(self.script("CHANGES = ['']", script), [1])
-        changes = ["class", "variable", "setting", "file", "f", "name", "function", "initializer"]
+        changes = ["class", "variable", "setting", "precision", "file", "f", "name", "function", "initializer"]
         self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
         self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
         runtime = "import dataclasses; known = askee._runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"

@@ -20,6 +20,22 @@ class Travel(unittest.TestCase):
         expected = ["set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]", "True", "askee/cannot-read"]
         self.assertEqual(run(script, **{"a/data": "1", "b/data": "2"}), expected)
 
+    def test_files_of_one_folder_arrive_in_one_folder_with_its_name(self):
+        script = """
+            import os, pathlib
+            def look(paths): return [(path.parent.name, sorted(os.listdir(path.parent)), path.read_text()) for path in paths], str(paths)
+            names = "one/cats/x.py", "two/../one/cats/index.py", "two/cats/x.py"
+            def send(): return askee.map(look, [list(map(askee.File, names))], local=True, compare="off")
+            first = send()
+            digest = first._calls._rounds[0].batches[0].parcel.digest
+            [(seen, paths)] = first.values()
+            print(seen, [name for name in ("one", "two", pathlib.Path.cwd().name) if name in paths])
+            pathlib.Path(names[2]).write_text("changed")
+            print(send()._calls._rounds[0].batches[0].parcel.digest == digest)
+        """
+        seen = [("cats", ["index.py", "x.py"], "1"), ("cats", ["index.py", "x.py"], "2"), ("cats", ["x.py"], "3")]
+        self.assertEqual(run(script, **{"one/cats/x": "1", "one/cats/index": "2", "two/cats/x": "3"}), [f"{seen} []", "False"])
+
     def test_large_files_among_small_ones_get_a_task_each(self):
         script = """
             askee._calls._BATCH_BYTES = 5000

@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../../packages/python')
-/** One test uses a switch of glibc for x64. */
+/** One test uses a switch of glibc for x64, and two need a copy of the process, which only Linux has. */
 const SUMMARY =
-  process.platform === 'linux' && process.arch === 'x64' ? /\nOK\n$/ : /\nOK( \(skipped=1\))?\n$/
+  process.platform === 'linux' && process.arch === 'x64' ? /\nOK\n$/ : /\nOK( \(skipped=[13]\))?\n$/
 
 describe('askee.map', () => {
   it.each([

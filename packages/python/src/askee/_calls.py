@@ -19,7 +19,7 @@ from ._continuation import Continuation, Group, Reused, notify_rejected
 from ._errors import AskeeError
 from ._files import Files, size_of, user_files
 from ._fingerprint import CallDigests, digest_files, digest_of, digest_runtime
-from ._guest import get_precision
+from ._fork import Fork, fork_process
 from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from ._history import history_of, remember
 from ._inputs import read_input
@@ -28,6 +28,7 @@ from ._positions import MAX_SCATTERED, Positions, format_positions, is_consecuti
 from ._progress import Progress
 from ._request import Options, Submitter
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
+from ._settings import Settings
 from ._shipping import Call, Parcel, Shipment
 from ._snapshot import snapshot_files
 from ._tailoring import missed_package, store_options, unlikely_packages, unreachable_packages
@@ -48,6 +49,9 @@ class Item:
     #: What `Result.input` shows.
     value: Any
     call: Call
+    #: The settings, and perhaps a copy of the process, from when an executor got the call. `map` takes them when it sends its calls.
+    settings: Settings | None = None
+    fork: Fork | None = None
 
 
 @dataclass(frozen=True)
@@ -87,7 +91,6 @@ class Job:
         self.id: str | None = None
         #: Held while a campaign is submitted, so that only one can be the first.
         self.submitting = threading.Lock()
-        self.precision = get_precision()
         #: Derived from the first calls, so that it does not depend on how later ones are grouped.
         self.seed: int | None = None
         #: The registry of the warnings that were shown.
@@ -141,8 +144,8 @@ class Calls:
         modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
         for module in options.modules:
             modules.add_package(getattr(module, "__name__", module))
-        self._shipment = Shipment(modules, None if options.initializer is None else (options.initializer, tuple(options.initargs)))
-        self._shipment.precision = job.precision
+        initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))
+        self._shipment = Shipment(modules, (items[0].settings if items else None) or Settings.read(), initializer)
         self._rounds: collections.deque[_Round] = collections.deque()
         self._count, self._fuel = len(items), 0
         self._has_missed_package = False
@@ -176,7 +179,10 @@ class Calls:
             self._rounds[0].is_merged = size > self._size
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
-            self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
+            fork = fork_process() if is_whole_job else items[0].fork
+            self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes, fork)
+        elif items[0].fork:
+            items[0].fork.kill()
 
     def next_results(self) -> list[Result] | None:
         """
@@ -209,7 +215,7 @@ class Calls:
             return
         digests = CallDigests(shipment, [item.call for item in items])
         calls = {item.index: digests.of_call(item.call) for item in items}
-        setup = digests.of_shared((shipment.initializer, shipment.precision))
+        setup = digests.of_shared((shipment.initializer, shipment.settings))
         files = self._shared_files(())
         context = digest_of(setup, digest_files(files), digest_runtime(self._runtime))
         sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]

@@ -23,6 +23,7 @@ from ._campaign import Result
 from ._difference import Difference, judge, likely_cause
 from ._errors import AskeeError, ResultDiffers, ResultDiffersWarning
 from ._files import Files
+from ._fork import Fork
 from ._guest_main import ANSWER_FILE
 from ._guest_model import Model
 from ._history import History, largest
@@ -34,6 +35,8 @@ from ._shipping import Parcel
 _MAX_COPIED_BYTES = 2**30
 _CHILD = "import sys; sys.path[:] = sys.argv[3:]; from askee._native_main import main; main(int(sys.argv[1]), float(sys.argv[2]))"
 _FMA = "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, your own Python agrees with the sandbox"
+_UNSENT = "a setting or variable in your process that Askee does not send: a new process agrees with the sandbox. Set it in an initializer"
+_NEW_PROCESS = " That was a new process, which has only the settings that Askee sends."
 _TOO_OLD = "the askee command is too old for that: update Askee"
 #: This many `map` calls or executors in a row are all sampled, because they may be no loop but try different inputs.
 _SAMPLED_JOBS = 3
@@ -53,11 +56,18 @@ class Comparison:
         self.skipped: dict[int, str] = {}
         #: Describes the first difference that may be rounding noise.
         self.doubt = ""
+        #: Whether an item was compared without a copy of the script's process.
+        self.lacks_state = False
         #: Why groups of calls were not sampled.
         self._obstacle = ""
         self._is_repetition = False
         self._groups: collections.Counter[Any] = collections.Counter()
         self._next_group: dict[Any, int] = {}
+
+    def is_due(self, function: Any) -> bool:
+        """Whether `select` may sample the function's next group."""
+        key = _key(function)
+        return self.options.compare != "off" and not self._obstacle and self._groups[key] + 1 >= self._next_group.get(key, 1)
 
     def select(self, function: Any, history: History, is_new: bool, arguments: Sequence[Any], sampling: Mapping[str, Any] | None) -> list[int]:
         """
@@ -66,9 +76,9 @@ class Comparison:
         :param is_new: whether the group has larger values than the function's earlier rounds
         :param arguments: those of each call. The call with the largest value is selected too, because it is the most likely to overflow
         """
-        key = getattr(function, "__code__", type(function))
+        key, is_due = _key(function), self.is_due(function)
         self._groups[key] += 1
-        if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
+        if not is_due:
             return []
         if sampling is None and self.options.compare == "error":
             raise AskeeError("askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}")
@@ -93,6 +103,7 @@ class Comparison:
         why = "; ".join(filter(None, reasons))
         if compared:
             summary = f"Compared {compared} of {total} items with your own Python: {differing or 'none'} differed.{self.doubt}"
+            summary += _NEW_PROCESS if self.lacks_state else ""
             summary += f" That is fewer items than planned: {why}." if why else ""
         else:
             default = "the comparison is switched off" if self.options.compare == "off" else "no sampled item has a result"
@@ -101,20 +112,31 @@ class Comparison:
         return {"compared": compared, "differing": differing, "summary": summary}
 
 
-class Sample:
-    """Some calls of a campaign. The constructor starts their native run."""
+def _key(function: Any) -> Any:
+    return getattr(function, "__code__", type(function))
 
-    def __init__(self, comparison: Comparison, parcel: Parcel, files: Files, classes: Mapping[str, type]) -> None:
+
+class Sample:
+    """
+    Some calls of a campaign. The constructor starts their native run.
+
+    That run is in a copy of the script's process if there is one. New processes, which have only what a task gets, explain a difference.
+    """
+
+    def __init__(self, comparison: Comparison, parcel: Parcel, files: Files, classes: Mapping[str, type], fork: Fork | None) -> None:
         self._comparison, self._parcel, self._files, self._classes = comparison, parcel, files, classes
-        self._runs = [_NativeRun(parcel.pickled, files, 0, comparison.seconds_left)]
+        self._first = _NativeRun(parcel.pickled, files, 0, comparison.seconds_left, fork=fork)
+        self._has_fork = fork is not None
+        #: The runs in new processes.
+        self._runs = [] if fork else [self._first]
 
     def stop(self) -> None:
-        for run in self._runs:
+        for run in (self._first, *self._runs):
             run.stop()
 
     def finish(self) -> None:
         self.stop()
-        self._comparison.seconds_left -= self._runs[0].seconds
+        self._comparison.seconds_left -= self._first.seconds
 
     def check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it differs from the native one."""
@@ -149,11 +171,16 @@ class Sample:
             raise _NotComparable("a sampled item has no result")
         if not result.error and isinstance(result.value, Model):
             raise _NotComparable("the function returns only a model")
-        outcomes = [_outcome(result), self._native(result.index, 0)]
+        forked = self._forked(result.index)
+        outcomes = [_outcome(result), forked or self._native(result.index, 0)]
         verdict, difference = judge(*outcomes)
-        if verdict["type"] == "repeat":
+        if forked and verdict["type"] == "repeat":
+            outcomes[1] = self._native(result.index, 0)
+            verdict, difference = _explain(outcomes[0], forked, outcomes[1], self._native(result.index, 1, seed_offset=1))
+        elif verdict["type"] == "repeat":
             outcomes.append(self._native(result.index, 1, seed_offset=1))
             verdict, difference = judge(*outcomes)
+        self._comparison.lacks_state |= not forked and verdict["type"] in ("same", "doubtful")
         if verdict["type"] != "unknown":
             return verdict, difference
         reasons = {
@@ -166,6 +193,8 @@ class Sample:
         raise _NotComparable(reasons.get(verdict["reason"], verdict["reason"]))
 
     def _cause(self, result: Result, verdict: Any, difference: Difference) -> str:
+        if verdict.get("isUnsent"):
+            return _UNSENT
         with contextlib.suppress(Exception):
             if (env := verdict.get("withoutFma")) and judge(_outcome(result), self._native(result.index, 2, env=env))[0]["type"] == "same":
                 return _FMA
@@ -173,17 +202,37 @@ class Sample:
             return "a fault in compiled code, or a call of os._exit, in your own Python"
         return likely_cause(difference, self._parcel.names, verdict.get("isTiny", False))
 
+    def _forked(self, index: int) -> tuple[str, Any] | None:
+        """Returns a call's outcome in the copy of the script's process, or None if a new process may do better."""
+        try:
+            if self._has_fork and isinstance(answer := self._first.answer(index), bytes):
+                return self._decode(index, answer)
+        except _NotComparable:
+            if self._first.is_cut_short:
+                raise
+        return None
+
     def _native(self, index: int, number: int, seed_offset: int = 0, env: Mapping[str, str] | None = None) -> tuple[str, Any]:
-        """Returns a call's outcome in the run with this number, which starts on first use."""
+        """Returns a call's outcome in the new process with this number, which starts on first use."""
         if number == len(self._runs):
             self._runs.append(_NativeRun(self._parcel.pickled, self._files, seed_offset, self._comparison.options.compare_seconds, env))
         answer = self._runs[number].answer(index)
-        if isinstance(answer, tuple):
-            return answer
+        return answer if isinstance(answer, tuple) else self._decode(index, answer)
+
+    def _decode(self, index: int, answer: bytes) -> tuple[str, Any]:
         (result,) = read_answers({ANSWER_FILE: answer}, [(index, None)], self._classes)
         if result.error and (result._exception is None or isinstance(result._exception, (ImportError, MemoryError, OSError))):
             raise _NotComparable(result.error)
         return _outcome(result)
+
+
+def _explain(task: tuple[str, Any], forked: tuple[str, Any], *new: tuple[str, Any]) -> tuple[Any, Difference]:
+    """Judges a task that differs from the copy of the script's process. Two `new` processes with different seeds show what is random."""
+    verdict, difference = judge(task, *new)
+    if verdict["type"] == "different":
+        return verdict, difference
+    verdict, difference = judge(forked, *new)
+    return {**verdict, "isUnsent": True}, Difference(difference.path, difference.native, difference.remote)
 
 
 def _outcome(result: Result) -> tuple[str, Any]:
@@ -197,8 +246,13 @@ class _NotComparable(Exception):
 class _NativeRun:
     """A child process that runs a batch in a temporary folder."""
 
-    def __init__(self, pickled: bytes, files: Files, seed_offset: int, seconds: float, env: Mapping[str, str] | None = None) -> None:
-        self._env = env or {}
+    def __init__(
+        self, pickled: bytes, files: Files, seed_offset: int, seconds: float, env: Mapping[str, str] | None = None, fork: Fork | None = None
+    ) -> None:
+        """:param fork: runs the batch instead of a new process"""
+        self._env, self._fork = env or {}, fork
+        #: Whether the run was stopped, or has reached its time limit.
+        self.is_cut_short = False
         #: How long the run took, once it has ended.
         self.seconds = 0.0
         #: The outcome of the call that ended the process, by its index.
@@ -231,23 +285,28 @@ class _NativeRun:
             if sum(file.stat().st_size for file in files.values() if isinstance(file, Path)) > _MAX_COPIED_BYTES:
                 raise _NotComparable("its files are too large to copy")
             child = {f"{CODE_FOLDER}/askee/_native_main.py": Path(__file__).with_name("_native_main.py")}
-            with staged({**files, **child}, may_link=False) as (folder, _), _start(folder, pickled, seed_offset, seconds, self._env) as process:
+            with staged({**files, **child}, may_link=False) as (folder, _):
+                process = _start(folder, pickled, seed_offset, seconds, self._env, self._fork)
                 try:
                     self._collect(process, folder.parent, started + seconds)
+                    self.is_cut_short = True
                 finally:
                     process.kill()
                     if sys.platform != "win32":
                         # The function may have started processes of its own.
                         with contextlib.suppress(OSError):
                             os.killpg(process.pid, signal.SIGKILL)
+                    process.wait()
         except (OSError, _NotComparable) as error:
             self._reason = str(error)
         finally:
+            if self._fork:
+                self._fork.kill()
             self.seconds = time.monotonic() - started
             atexit.unregister(self.stop)
             self._ended.set()
 
-    def _collect(self, process: subprocess.Popen[bytes], scratch: Path, deadline: float) -> None:
+    def _collect(self, process: subprocess.Popen[bytes] | Fork, scratch: Path, deadline: float) -> None:
         while not self._stopped.wait(0.02) and time.monotonic() < deadline:
             code = process.poll()
             for file in (marker.with_suffix("") for marker in scratch.glob("*.answer.done")):
@@ -263,22 +322,26 @@ class _NativeRun:
                 raise _NotComparable(text)
 
 
-def _start(folder: Path, pickled: bytes, seed_offset: int, seconds: float, settings: Mapping[str, str]) -> subprocess.Popen[bytes]:
+def _start(
+    folder: Path, pickled: bytes, seed_offset: int, seconds: float, settings: Mapping[str, str], fork: Fork | None
+) -> subprocess.Popen[bytes] | Fork:
     temporary = folder.with_name("tmp")
     temporary.mkdir()
-    env = {**os.environ, **dict.fromkeys(("TMPDIR", "MPLCONFIGDIR"), str(temporary)), "MPLBACKEND": "agg", **settings}
-    path = map(os.path.abspath, [str(folder / CODE_FOLDER), str(folder), *sys.path])
-    flags = ["-S"] * sys.flags.no_site + ["-B"] * sys.dont_write_bytecode
     folder.with_name("input").write_bytes(pickled)
-    with folder.with_name("input").open("rb") as stdin:
-        # In a session of its own, the child survives a Ctrl-C after which the loop is resumed.
-        return subprocess.Popen(
-            [sys.executable, *flags, "-c", _CHILD, str(seed_offset), str(seconds), *path],
-            cwd=folder,
-            env=env,
-            stdin=stdin,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-            start_new_session=True,
-            creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
-        )
+    env = {**dict.fromkeys(("TMPDIR", "MPLCONFIGDIR"), str(temporary)), "MPLBACKEND": "agg", **settings}
+    path = [os.path.abspath(one) for one in (folder / CODE_FOLDER, folder)]
+    if fork:
+        fork.start(folder, path, env, seconds)
+        return fork
+    flags = ["-S"] * sys.flags.no_site + ["-B"] * sys.dont_write_bytecode
+    # In a session of its own, the child survives a Ctrl-C after which the loop is resumed.
+    return subprocess.Popen(
+        [sys.executable, *flags, "-c", _CHILD, str(seed_offset), str(seconds), *path, *map(os.path.abspath, sys.path)],
+        cwd=folder,
+        env={**os.environ, **env},
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+        creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+    )

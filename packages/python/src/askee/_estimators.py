@@ -18,10 +18,11 @@ from ._modules import Modules
 _MIN_PYTHON = (3, 11)
 
 
-def reduce_sklearn(value: Any, modules: Modules) -> Any:
+def reduce_sklearn(value: Any, modules: Modules, stated: frozenset[str]) -> Any:
     """
     Returns how to pickle an object of scikit-learn, or `NotImplemented` for the default way.
 
+    :param stated: the names of the parameters that the script may have passed
     :raises AskeeError: `askee/cannot-send`, if the object would fail in a task
     """
     kind, here, there = type(value), sys.modules["sklearn"].__version__, modules.version_of("scikit_learn")
@@ -39,10 +40,10 @@ def reduce_sklearn(value: Any, modules: Modules) -> Any:
     if not is_a(value, "sklearn.base", "BaseEstimator") or any(name.endswith("_") for name in vars(value)):
         return NotImplemented
     modules.files["askee/_remake.py"] = Path(_remake.__file__)
-    return _by_parameters(value)
+    return _by_parameters(value, stated)
 
 
-def _by_parameters(estimator: Any) -> Any:
+def _by_parameters(estimator: Any, stated: frozenset[str]) -> Any:
     """Reduces an unfitted estimator as `sklearn.clone` copies it, and adds the attributes that were set later, as by `set_output`."""
     kind, given = type(estimator), estimator.get_params(deep=False)
     own = {name: one.default for name, one in inspect.signature(kind).parameters.items()}
@@ -50,7 +51,7 @@ def _by_parameters(estimator: Any) -> Any:
     changed = {name: one for name, one in given.items() if name not in defaults}
     constructed = vars(kind(**given))
     added = {name: one for name, one in vars(estimator).items() if name not in constructed}
-    return _remake.remake_estimator, (kind, changed, defaults), added or None
+    return _remake.remake_estimator, (kind, changed, defaults, sorted(stated & defaults.keys())), added or None
 
 
 def _release(version: str) -> list[int]:

@@ -12,9 +12,12 @@ from typing import Any, TypeVar
 from ._calls import Calls, Item, Job
 from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
+from ._fork import fork_process
+from ._guest_settings import is_equal
 from ._interrupts import reporting_interrupts
 from ._progress import Progress
 from ._request import Options
+from ._settings import Settings
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
@@ -51,7 +54,7 @@ class Executor(concurrent.futures.Executor):
 
     It takes the options of `askee.map`, such as `data=`, `f=` and `local=`. Calls that are submitted together
     are batched into one campaign. A call's arguments are serialized only when its batch is sent, so do not
-    change the arguments after `submit`.
+    change the arguments after `submit`. Libraries' settings are those at the time of `submit`.
 
     :param max_workers: the maximum number of tasks for the calls that are submitted together. By default all volunteers
         get work
@@ -84,6 +87,7 @@ class Executor(concurrent.futures.Executor):
         self._is_shut_down = False
         self._is_cancelled = False
         self._submitted = 0
+        self._settings = Settings.read()
         self._progress: Progress | None = None
 
     def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
@@ -91,7 +95,12 @@ class Executor(concurrent.futures.Executor):
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
-            self._pending.append((Item(self._submitted, args, (fn, args, kwargs)), future))
+            # A future's callback, as joblib has, runs in a thread that lacks the caller's settings.
+            is_callback = threading.current_thread().name == _THREAD_NAME
+            if not is_callback and not is_equal(settings := Settings.read(), self._settings):
+                self._settings = settings
+            fork = fork_process() if not (is_callback or self._is_gathering) and self._job.comparison.is_due(fn) else None
+            self._pending.append((Item(self._submitted, args, (fn, args, kwargs), self._settings, fork), future))
             self._submitted += 1
             self._progress = self._progress or Progress(0, self._job.options.progress)
             self._progress.update(added=1)
@@ -136,13 +145,19 @@ class Executor(concurrent.futures.Executor):
         self.shutdown(wait=not is_interrupted, cancel_futures=is_interrupted)
 
     def _work(self, progress: Progress) -> None:
+        gathered: _Pending = []
         try:
             gathered = self._gather()
             started = [one for one in gathered if one[1].set_running_or_notify_cancel()]
             progress.update(done=len(gathered) - len(started))
-            for calls, part in self._start(started, progress):
+            groups: dict[int, _Pending] = {}
+            for one in started:
+                groups.setdefault(id(one[0].settings), []).append(one)
+            for calls, part in [one for group in groups.values() for one in self._start(group, progress)]:
                 self._follow(calls, part, progress)
         finally:
+            if gathered and (fork := gathered[0][0].fork):
+                fork.kill()
             with self._changed:
                 self._threads -= 1
                 if self._threads == 0:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
@@ -27,7 +28,7 @@ class File(os.PathLike[str]):
     """
     A file as an item, or as part of one. Only the volunteers of that item's task receive it.
 
-    The function gets a `pathlib.Path` with the same base name.
+    The function gets a `pathlib.Path` with the same name, in a folder with the same name. Files of one folder arrive in one folder.
     """
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
@@ -41,12 +42,23 @@ class File(os.PathLike[str]):
 
 
 def item_path(file: Path) -> str:
-    """Returns the path of a `File` in a task. It depends on the content, and does not reveal the researcher's folders."""
+    """Returns the path of a `File` in a task. A digest stands for everything above its folder."""
+    folder = file.parent.resolve() if ".." in file.parts else file.parent
+    # A digest confirms a guess, so it covers no more than is needed to tell folders apart. A moved project also keeps its paths.
+    bases = {".": Path.cwd(), "~": Path(os.path.expanduser("~"))}
+    place = next((f"{mark}/{folder.relative_to(base).as_posix()}" for mark, base in bases.items() if folder.is_relative_to(base)), folder)
+    # The command skips the folders of version control, and a task's paths are in UTF-8 and have no backslash.
+    name = re.sub(r"[\\\x00-\x1f\ud800-\udfff]|^\.(?=(git|hg|svn)$)", "_", folder.name) or "_"
+    return f".askee-items/{hashlib.sha256(os.fsencode(place)).hexdigest()[:16]}/{name}/{file.name}"
+
+
+def item_digest(file: Path) -> str:
+    """Returns the digest of a `File`'s content. Raises `AskeeError` if the file cannot be sent."""
     if not file.is_file():
         raise AskeeError("askee/cannot-read", f"cannot read {file}: {'it is not a regular file' if file.exists() else 'there is no such file'}")
     if size_of(file) > _MAX_ITEM_MIB * 2**20:
         raise AskeeError("askee/cannot-send", f"{file} has more than {_MAX_ITEM_MIB} MiB. Split it, or send it to all volunteers with files=")
-    return f".askee-items/{hashlib.sha256(read_file(file)).hexdigest()[:32]}/{file.name}"
+    return hashlib.sha256(read_file(file)).hexdigest()[:32]
 
 
 def size_of(source: bytes | Path) -> int:

@@ -10,8 +10,6 @@ from typing import Any
 
 from . import _codec
 
-_PRECISION: dict[str, dict[str, Any]] = {"decimal": {"prec": 28, "rounding": "ROUND_HALF_EVEN"}, "mpmath": {"prec": 53}}
-
 #: The lines of the researcher's files that were sent, by file name and line number.
 sources: dict[str, dict[int, str]] = {}
 #: The globals of the rebuilt code, by `id`.
@@ -149,7 +147,8 @@ def fill_dispatcher(dispatcher: Any, registry: dict[type, Any]) -> None:
         dispatcher.register(kind, function)
 
 
-def make_path(text: str) -> Any:
+def make_path(text: str, _digest: str = "") -> Any:
+    """:param _digest: that of a `File`'s content, which makes calls with different contents different work"""
     import pathlib
 
     return pathlib.Path(text)
@@ -166,21 +165,3 @@ def load_value(path: str) -> Any:
 
 def call_all(calls: list[tuple[Any, Any, Any]]) -> list[Any]:
     return [function(*args, **kwargs) for function, args, kwargs in calls]
-
-
-def get_precision() -> dict[str, Any]:
-    """Returns the settings of the loaded libraries for arbitrary precision, where they are not the defaults."""
-    found = {name: {key: getattr(_context(name), key) for key in keys} for name, keys in _PRECISION.items() if name in sys.modules}
-    return {name: settings for name, settings in found.items() if settings != _PRECISION[name]}
-
-
-def set_precision(changed: dict[str, Any]) -> None:
-    for name, defaults in _PRECISION.items():
-        if name in changed or name in sys.modules:
-            with contextlib.suppress(ImportError):
-                for key, value in changed.get(name, defaults).items():
-                    setattr(_context(name), key, value)
-
-
-def _context(name: str) -> Any:
-    return __import__(name).getcontext() if name == "decimal" else __import__(name).mp

@@ -17,6 +17,7 @@ from typing import Any
 from . import _codec, _guest, _stand_ins
 from ._guest_files import CHANGES, FileTracker
 from ._guest_random import OWN_DRAWS, SHARED_DRAWS, Entropy, fingerprint, is_generator, is_global_generator, reseed
+from ._guest_settings import PRECISION, apply_filters, apply_state, problems, read_changes, reset_precision
 from ._guest_state import Snapshot, copy_call, is_iterator, reachable
 
 #: The file with a task's answers. Standard output would mix them with what compiled code prints.
@@ -103,11 +104,11 @@ class Batch:
         while isinstance(update := next(parts), tuple):
             for module, *assignment in update:
                 self._assignments.setdefault(module, []).append(assignment)
-        self._own, self._classes, precision = update
+        self._own, self._classes, (changes, variables, self._filters), self._seeded = update
         for name, module in list(sys.modules.items()):
             if name.partition(".")[0] in self._own:
                 self._imported(module)
-        _guest.set_precision({**_guest.get_precision(), **precision})
+        apply_state(changes, variables)
         # Unpickling a generator seeds it before it sets its state.
         self._entropy.has_drawn = False
         if initializer is not None:
@@ -169,8 +170,8 @@ class Batch:
         return [*_guest.scopes.values(), *map(vars, self._modules)]
 
     def _capture(self) -> None:
-        self._precision = _guest.get_precision()
         scopes = self._scopes()
+        self._precision = read_changes(PRECISION)
         for scope in scopes:
             for name, value in scope.items():
                 if is_generator(value) and not is_global_generator(value):
@@ -211,6 +212,7 @@ class Batch:
         with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]), _recorded_warnings() as warned:
             try:
                 (function, args, kwargs), passed = copy_call(call)
+                apply_filters(self._filters)
                 self._index = index
                 self._start_generators(index, passed)
                 self._entropy.start(index)
@@ -221,7 +223,7 @@ class Batch:
                 outcome = describe(error)
         self._index = None
         os.chdir(folder)
-        _guest.set_precision(self._precision)
+        reset_precision(self._precision)
         drawn = {key: before for key, (generator, before) in self._started.items() if fingerprint(generator) != before}
         for name in (self._named[key][1] for key in drawn if key in self._named and index > 0):
             text = f"each item draws from its own stream of the global generator {name}, so the numbers are not those of a loop"
@@ -230,7 +232,11 @@ class Batch:
             text = f"each item gets the same values from a global iterator ({type(iterator).__name__}), and needs a task of its own"
             warned[(("builtins:UserWarning",), f"{text}. Pass its values as items", "askee", 0)] = None
         stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
-        draws = SHARED_DRAWS if self._has_shared_draws else OWN_DRAWS * (self._entropy.finish() or not drawn.keys().isdisjoint(self._named))
+        has_drawn = self._entropy.finish()
+        draws = SHARED_DRAWS if self._has_shared_draws else OWN_DRAWS * (has_drawn or not drawn.keys().isdisjoint(self._named))
+        unseeded = "{0}.seed() in your script does not reach a task, where each item draws from its own stream. Call it in the function"
+        for text in (*problems, *(unseeded.format(name) for name in self._seeded if name in self._entropy.used_modules)):
+            warned[(("builtins:UserWarning",), text, "askee", 0)] = None
         return outcome, stdout, stderr, list(warned), list(drawn.values()), draws, index
 
 

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import io
 import pickle
 import sys
 from typing import Any
+
+#: The first bytes of zlib, gzip, bzip2, xz, LZMA and LZ4. joblib also reads a plain pickle that starts with one of them.
+_COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")
 
 
 class Model:
@@ -22,7 +26,7 @@ class Model:
 
     @staticmethod
     def from_bytes(content: bytes) -> Model:
-        """Wraps the result of `bytes(model)`, or a pickle that a script's task wrote, without loading it."""
+        """Wraps the result of `bytes(model)`, or what a task wrote with `pickle.dump` or `joblib.dump`, without loading it."""
         model = object.__new__(Model)
         model._pickled = content
         return model
@@ -37,6 +41,11 @@ class Model:
         """Returns the fitted object in a task. Raises `PermissionError` anywhere else."""
         if sys.platform != "wasi":
             raise PermissionError("an askee.Model is loaded only in the sandbox. Use its predict() or call(), or pass it to askee.map")
+        # joblib may compress its pickle, and stores arrays between the pickle's instructions.
+        if self._pickled[:1] in _COMPRESSED or b"joblib.numpy_pickle" in self._pickled:
+            import joblib
+
+            return joblib.load(io.BytesIO(self._pickled))
         return pickle.loads(self._pickled)
 
     def predict(self, samples: Any) -> Any:

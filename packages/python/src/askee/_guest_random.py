@@ -50,6 +50,8 @@ class Entropy:
         """Starts the streams of the call at `index`."""
         self._unseeded.clear()
         self.has_drawn = False
+        #: The modules from whose global generator the call has drawn before seeding it.
+        self.used_modules: set[str] = set()
         self._stream = random.Random(self._seed << 64 | index + 1)
         random.seed(self._stream.getrandbits(128))
         self._unseeded[vars(random)["_inst"]] = random.getstate()
@@ -79,8 +81,9 @@ class Entropy:
 
     def _settle(self, generator: Any) -> None:
         # A subclass may not be hashable.
-        if any(generator is one for one in self._unseeded):
-            self.has_drawn |= self._unseeded.pop(generator) != _comparable_state(generator)
+        if any(generator is one for one in self._unseeded) and self._unseeded.pop(generator) != _comparable_state(generator):
+            self.has_drawn = True
+            self.used_modules.add("random" if isinstance(generator, random.Random) else "numpy.random")
 
     def _counting_as_draw(self, restore: Any) -> Any:
         """A state that is restored may be the unseeded one."""

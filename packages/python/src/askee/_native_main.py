@@ -1,4 +1,4 @@
-"""The child process that `_comparison` starts. It runs a batch in the researcher's own Python, and writes each answer at once."""
+"""The child process that `_comparison` starts or forks. It runs a batch in the researcher's own Python, and writes each answer at once."""
 
 from __future__ import annotations
 
@@ -50,13 +50,15 @@ def main(seed_offset: int, seconds: float) -> None:
             os.rmdir(marker)
             return answer
 
+    with open(os.path.join(scratch, "input"), "rb") as file:
+        pickled = file.read()
     # Worker processes would not have the hooks.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     _stand_ins.install_pools()
     sys.addaudithook(protect_files)
     sys.addaudithook(refuse_pickles)
     try:
-        for index, answer in MarkedBatch(sys.stdin.buffer.read(), seed_offset).answers():
+        for index, answer in MarkedBatch(pickled, seed_offset).answers():
             write(f"{index}.answer", _codec.dumps([answer]))
     except SharedState as error:
         stop(f"the items share {error}")

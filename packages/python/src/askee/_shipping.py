@@ -28,14 +28,16 @@ from . import _codec, _guest
 from ._clock import CLOCKS
 from ._errors import AskeeError, ResultDiffersWarning
 from ._estimators import reduce_sklearn
-from ._files import File, item_path
+from ._files import File, item_digest, item_path
 from ._guest_model import Model
 from ._guest_random import GLOBAL_GENERATORS, is_generator
 from ._guest_state import CACHED_FUNCTION
+from ._library_variables import scan_script
 from ._members import changed_members, deleted_members, patched_members
 from ._modules import Modules
 from ._numba import reduce_numba
 from ._session import Assignment, assignments, closure_of, formula_names
+from ._settings import Settings, TaskState
 from ._source import Source, class_source, codes_in, function_source, global_names
 
 #: A function with its positional and keyword arguments.
@@ -63,20 +65,22 @@ class Parcel:
 class Shipment:
     """The modules, large values and classes that the tasks of one campaign need."""
 
-    def __init__(self, modules: Modules, initializer: tuple[Any, tuple[Any, ...]] | None = None) -> None:
+    def __init__(self, modules: Modules, settings: Settings, initializer: tuple[Any, tuple[Any, ...]] | None = None) -> None:
         #: Seeds the unseeded random numbers of each call, together with its index.
         self.seed = 0
         self.initializer = initializer
         self._now = time.time()
         self._first_index: int | None = None
         self._assignments: dict[Any, tuple[list[Assignment], set[str]]] = {}
-        #: The settings of `decimal` belong to a thread, so the submitting thread supplies them.
-        self.precision: dict[str, Any] = {}
+        self.script = scan_script()
+        self._state = TaskState(settings, self.script, modules, self.can_send)
+        #: The settings that the calls so far have needed.
+        self.settings: Any = None
         self.modules = modules
         #: Large values and the files among the items, by their path in a task.
         self.values: dict[str, bytes | pathlib.Path] = {}
-        #: The path of each `File` in a task.
-        self.item_files: dict[pathlib.Path, str] = {}
+        #: The path of each `File` in a task, and the digest of its content.
+        self.item_files: dict[pathlib.Path, tuple[str, str]] = {}
         #: The classes whose instances may come back.
         self.classes: dict[str, type] = {}
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
@@ -100,12 +104,13 @@ class Shipment:
         return frozenset(pickler.code), pickler.variables
 
     def _pickle(self, calls: list[Call]) -> tuple[bytes, _Pickler]:
-        """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and precision."""
+        """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and settings."""
         file = io.BytesIO()
         pickler = _Pickler(file, self, calls)
         try:
             self.dump(pickler, (self.initializer, calls))
-            pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.precision])
+            self.settings = self._state.select(pickler.mentioned)
+            pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.settings, self._state.seeded])
         except _PICKLING_ERRORS as error:
             used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))})" if pickler.names else ""
             raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
@@ -149,11 +154,11 @@ class Shipment:
             self._stored[id(value)] = value, name
         return self._stored[id(value)][1]
 
-    def attach(self, file: pathlib.Path) -> str:
-        """Adds a `File` to the values, and returns its path in a task."""
+    def attach(self, file: pathlib.Path) -> tuple[str, str]:
+        """Adds a `File` to the values, and returns its path in a task and its digest."""
         if file not in self.item_files:
-            self.item_files[file] = item_path(file)
-            self.values[self.item_files[file]] = file
+            self.item_files[file] = item_path(file), item_digest(file)
+            self.values[self.item_files[file][0]] = file
         return self.item_files[file]
 
     def allow(self, kind: type) -> str:
@@ -224,13 +229,14 @@ class _Pickler(pickle.Pickler):
         if isinstance(value, pathlib.Path):
             return _guest.make_path, (value.as_posix(),)
         if isinstance(value, File):
-            self.values.add(path := self._shipment.attach(value.path))
-            return _guest.make_path, (path,)
+            path, digest = self._shipment.attach(value.path)
+            self.values.add(path)
+            return _guest.make_path, (path, digest)
         if isinstance(value, Model):
             self._modules.imports.add("sklearn")
             return self._data(value)
         if type(value).__module__.startswith("sklearn."):
-            return reduce_sklearn(value, self._modules)
+            return reduce_sklearn(value, self._modules, self._shipment.script.words)
         return self._data(value) if _is_table(value) else NotImplemented
 
     def _data(self, value: Any) -> Any:

@@ -1,0 +1,70 @@
+"""Tests that the script's settings reach a task, with the stand-in for the sandbox of `test_shipping`."""
+
+import unittest
+
+from test_pool import run
+
+LIBRARY = """
+N, OPTIONS, NAMES, API_KEY, HANDLE, _unit = 1, {"a": 1, "b": 1}, [], None, None, "m"
+class Config:
+    size = 1
+config = Config()
+def rate(): return 1
+def set_unit(unit): _store(unit)
+def _store(unit):
+    global _unit
+    _unit = unit
+def report(_): return N, OPTIONS, NAMES, API_KEY, _unit, config.size, rate()
+"""
+
+
+class Settings(unittest.TestCase):
+    def test_each_call_has_the_settings_from_when_it_was_submitted(self):
+        script = """
+            import csv, decimal, sys
+            runtime = askee._runtime._runtimes[None]
+            object.__setattr__(runtime, "modules", runtime.modules | {"csv"})
+            class Strict(UserWarning): pass
+            def raises(action, *args):
+                try: action(*args)
+                except (Warning, ArithmeticError): return True
+                return False
+            def observe(_):
+                digits = getattr(sys, "get_int_max_str_digits", int)()
+                errors = raises(warnings.warn, "x", Strict), raises(warnings.warn, "spared", Strict), raises(decimal.Decimal, 0.5)
+                return sys.getrecursionlimit(), digits, csv.field_size_limit(), decimal.getcontext().prec, errors
+            with askee.Executor(local=True, compare="off") as executor:
+                futures, expected = [executor.submit(observe, 0)], [observe(0)]
+                sys.setrecursionlimit(5000), getattr(sys, "set_int_max_str_digits", int)(0), csv.field_size_limit(10**6)
+                with decimal.localcontext() as context, warnings.catch_warnings():
+                    context.prec, context.traps[decimal.FloatOperation] = 5, True
+                    warnings.simplefilter("error", Strict)
+                    warnings.filterwarnings("ignore", "spared")
+                    futures.append(executor.submit(observe, 0))
+                    expected.append(observe(0))
+            print([one.result() for one in futures] == expected, expected[1])
+        """
+        self.assertEqual(run(script), ["True (5000, 0, 1000000, 5, (True, False, True))"])
+
+    def test_variables_of_a_library_are_sent_without_credentials_or_cause_a_warning(self):
+        script = """
+            import library as lib, prepare
+            from library import OPTIONS, config
+            lib.N, lib.API_KEY, lib.HANDLE, lib.rate = 2, "private", open(__file__), lambda: 9
+            OPTIONS["a"], config.size = 3, 4
+            lib.set_unit("km")
+            print(unchecked(lib.report, [0], modules=["library"]).values(), *warned, sep="\\n")
+            warned.clear()
+            print(unchecked(abs, [0])._calls._shipment.settings[1], warned)
+        """
+        values, warning, unused = run(script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY})
+        self.assertEqual([values, unused], ["[(2, {'a': 3, 'b': 1}, ['x'], None, 'km', 4, 9)]", "[] []"])
+        self.assertIn("changes library.HANDLE, which cannot be sent", warning)
+
+    def test_a_seed_of_the_script_causes_a_warning_only_for_a_call_that_relies_on_it(self):
+        script = """
+            random.seed(1)
+            results = unchecked(lambda n: (n and random.seed(n), random.random()), [0, 1])
+            print([len(one._warnings) for one in results], *warned)
+        """
+        self.assertRegex(run(script)[0], r"^\[1, 0\] random.seed\(\) in your script does not reach a task")
