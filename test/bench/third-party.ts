@@ -1,9 +1,10 @@
 /**
  * M-19: CPU time of third-party programs as tasks, divided by that of their native builds and of the same modules on bare V8.
- * A task's time includes starting its process and compiling its module, as for the first task of a campaign.
+ * Compiling is left out of these ratios and reported in seconds, because a long task hardly pays for it.
  */
-import { readFileSync } from 'node:fs'
-import { loadavg } from 'node:os'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { loadavg, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { type Fuel, utf8 } from '@askee/core'
 import { IS_SMOKE_RUN } from '@askee/core/testing'
 import { chooseExecutor, createPortableExecutor, type Executor } from '@askee/sandbox'
@@ -27,21 +28,29 @@ const LIMITS = {
   wallTime: 3_600_000,
 }
 
-/** Runs a module with Node's own WASI: without Askee's adapter, instrumentation or sandbox. */
+/**
+ * Runs a module with Node's own WASI: without Askee's adapter, instrumentation or sandbox. It writes the milliseconds of CPU time
+ * after compiling to the file that its first argument names.
+ */
 const BARE_V8 = `
-  const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args: process.argv.slice(1), preopens: { '/': '.' }, returnOnExit: false })
-  const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
-  wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))`
+  const [fs, [, timeFile, ...args]] = [require('node:fs'), process.argv]
+  const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args, preopens: { '/': '.' } })
+  const module = new WebAssembly.Module(fs.readFileSync(args[0]))
+  const compiled = process.cpuUsage()
+  process.exitCode = wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))
+  const { user, system } = process.cpuUsage(compiled)
+  fs.writeFileSync(timeFile, String((user + system) / 1000))`
+const EAGER_COMPILATION = ['--no-liftoff', '--no-wasm-lazy-compilation']
 
-/** The ways to run a program. */
-const EVERY_ROUND = ['native', 'bare V8', 'Askee'] as const
-const VARIANTS = [...EVERY_ROUND, 'tiered V8', 'control'] as const
+/** The ways to run a program. `Askee` reuses the process and the compiled code of an earlier task, and `first task` does not. */
+const EVERY_ROUND = ['Askee', 'first task', 'native', 'bare V8'] as const
+const VARIANTS = [...EVERY_ROUND, 'control'] as const
 type Variant = (typeof VARIANTS)[number]
 
 /** A program's median CPU time in each variant, in milliseconds. */
 type Row = { readonly name: string } & Readonly<Record<Variant, number>>
 
-const BOUNDS = { native: { least: 1.6, aim: 1.3 }, 'bare V8': { least: 1.25, aim: 1.1 } }
+const BOUNDS = { native: { least: 1.7, aim: 1.4 }, 'bare V8': { least: 1.3, aim: 1.1 } }
 
 export interface ThirdPartyOptions {
   readonly rounds: number
@@ -73,18 +82,12 @@ export async function measureThirdPartyPrograms(
   const rows: Row[] = []
   const unpin = pinToOneCpu()
   try {
-    log('| program | native, s | bare V8, s | with default flags, s | Askee, s | ÷ native | ÷ bare V8 |')
+    log('| program | native, s | bare V8, s | Askee, s | compiling, s | ÷ native | ÷ bare V8 |')
     for (const program of built) {
       const row = await measureProgram(program, program.job(scale), rounds)
       const { native, 'bare V8': bare, Askee: askee } = row
-      const figures = [
-        native / 1000,
-        bare / 1000,
-        row['tiered V8'] / 1000,
-        askee / 1000,
-        askee / native,
-        askee / bare,
-      ]
+      const times = [native, bare, askee, compileTimeOf(row)].map((time) => time / 1000)
+      const figures = [...times, askee / native, askee / bare]
       log(`| ${row.name} | ${figures.map((figure) => figure.toFixed(2)).join(' | ')} |`)
       rows.push(row)
     }
@@ -105,19 +108,28 @@ export async function measureThirdPartyPrograms(
   return { results, userTable: tabulate(rows) }
 }
 
+/** Includes starting the task's process. Noise can exceed it for a small program. */
+function compileTimeOf(row: Row): number {
+  return Math.max(0, row['first task'] - row.Askee)
+}
+
 function tabulate(rows: readonly Row[]): Table {
-  const slowdown = (row: Row): number => row.Askee / row.native
-  const seconds = (milliseconds: number): string => `${(milliseconds / 1000).toFixed(2)} s`
+  const slowdowns = (group: readonly Row[]): string[] =>
+    (['native', 'bare V8'] as const).map(
+      (base) => `${geometricMean(group.map((row) => row.Askee / row[base])).toFixed(2)} ×`,
+    )
+  const seconds = (milliseconds: number, digits = 2): string => `${(milliseconds / 1000).toFixed(digits)} s`
   return [
-    ['program', 'native', 'as a task', 'slowdown'],
-    ['**geometric mean**', '', '', `**${geometricMean(rows.map(slowdown)).toFixed(2)} ×**`],
+    ['program', 'native', 'as a task', 'slowdown', 'against bare V8', 'compiling, once'],
+    ['**geometric mean**', '', '', ...slowdowns(rows).map((text) => `**${text}**`), ''],
     ...rows
-      .toSorted((a, b) => slowdown(b) - slowdown(a))
+      .toSorted((a, b) => b.Askee / b.native - a.Askee / a.native)
       .map((row, rank) => [
         rank === 0 ? `${row.name} (the worst)` : row.name,
         seconds(row.native),
         seconds(row.Askee),
-        `${slowdown(row).toFixed(2)} ×`,
+        ...slowdowns([row]),
+        seconds(compileTimeOf(row), 1),
       ]),
   ]
 }
@@ -132,14 +144,14 @@ function summarize(
   const ratio = (variant: Variant): number => combine(rows.map((row) => row[variant] / row[base]))
   return {
     id: 'M-19',
-    what: `CPU time with checkpoints ÷ ${base}, ${what}`,
+    what: `CPU time with checkpoints, without compiling ÷ ${base}, ${what}`,
     value: ratio('Askee'),
     unit: '×',
     ...BOUNDS[base],
     better: 'lower',
     references: [
       { what: 'bare V8', value: ratio('bare V8') },
-      { what: 'with its default flags', value: ratio('tiered V8') },
+      { what: 'with compiling', value: ratio('first task') },
     ],
     control: { what: "V8's baseline compiler alone", value: ratio('control') },
   }
@@ -147,31 +159,55 @@ function summarize(
 
 /** The variants of a round share one CPU in time slices, because a virtual CPU's speed changes by a third within seconds. */
 async function measureProgram(program: BuiltProgram, job: ProgramJob, rounds: number): Promise<Row> {
-  const runners = await createRunners(program, job)
+  const runTaskOn = await createTaskRunner(program, job)
+  const runOnNew = (executor: Executor): Promise<TimedResult> => withExecutor(executor, runTaskOn)
+  // The default policy runs long tasks on V8, but could move a short one to wasmtime, which would compile it again.
+  const createSandbox = (): Executor =>
+    chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'v8', priority: 'normal' })
   const times: Record<Variant, number[]> = {
+    Askee: [],
+    'first task': [],
     native: [],
     'bare V8': [],
-    Askee: [],
-    'tiered V8': [],
     control: [],
   }
-  const { result: expected } = await runners.native()
   for (let round = 1; round <= rounds; round++) {
-    const runs = (round === 1 ? VARIANTS : EVERY_ROUND).map(async (variant) => {
-      const { result, cpuTime } = await runners[variant]()
-      assertSameResult(job, expected, result, `${program.name}, ${variant}`)
-      times[variant].push(cpuTime)
+    await withExecutor(createSandbox(), async (warm) => {
+      const runners: Record<Variant, () => Promise<TimedResult>> = {
+        Askee: () => runTaskOn(warm),
+        'first task': () => runOnNew(createSandbox()),
+        native: () => runJobTimed([program.native], job),
+        'bare V8': () => runOnBareV8(program, job),
+        control: () =>
+          runOnNew(
+            createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] }),
+          ),
+      }
+      const { result: received } = await runTaskOn(warm)
+      const runs = (round === 1 ? VARIANTS : EVERY_ROUND).map(async (variant) => {
+        const { result, cpuTime } = await runners[variant]()
+        assertSameResult(job, result, received, `${program.name}, a task against ${variant}`)
+        times[variant].push(cpuTime)
+      })
+      await Promise.all(runs)
     })
-    await Promise.all(runs)
   }
   const medians = VARIANTS.map((variant) => [variant, median(times[variant])])
   return { name: program.name, ...Object.fromEntries(medians) }
 }
 
-async function createRunners(
+async function runOnBareV8({ wasm }: BuiltProgram, job: ProgramJob): Promise<TimedResult> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'askee-bench-'))
+  const timeFile = join(folder.path, 'time')
+  const command = [process.execPath, ...EAGER_COMPILATION, '-e', BARE_V8, timeFile, wasm]
+  const { result } = await runJobTimed(command, job)
+  return { result, cpuTime: Number(readFileSync(timeFile, 'utf8')) }
+}
+
+async function createTaskRunner(
   program: BuiltProgram,
   job: ProgramJob,
-): Promise<Record<Variant, () => Promise<TimedResult>>> {
+): Promise<(executor: Executor) => Promise<TimedResult>> {
   const { memoryBytes } = LIMITS
   const task = await prepareTask(readFileSync(program.wasm), {
     memoryBytes,
@@ -189,18 +225,7 @@ async function createRunners(
     files: Object.entries(job.files).map(([path, text]) => ({ path, bytes: utf8(text) })),
     seed: new Uint8Array(8),
   })
-  // Each run gets a new executor, so nothing that was compiled or learned carries over.
-  const runOn = (executor: Executor): Promise<TimedResult> =>
-    withExecutor(executor, () => runTask(executor, module, input, job))
-  return {
-    native: () => runJobTimed([program.native], job),
-    'bare V8': () => runJobTimed([process.execPath, '--no-liftoff', '-e', BARE_V8, program.wasm], job),
-    // Optimizing only the hot functions saves compile time, but a long-running call stays in baseline code.
-    'tiered V8': () => runJobTimed([process.execPath, '-e', BARE_V8, program.wasm], job),
-    Askee: () => runOn(chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best', priority: 'normal' })),
-    control: () =>
-      runOn(createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] })),
-  }
+  return (executor) => runTask(executor, module, input, job)
 }
 
 async function runTask(
@@ -209,7 +234,7 @@ async function runTask(
   input: Uint8Array,
   { resultFile }: ProgramJob,
 ): Promise<TimedResult> {
-  const execution = await executor.execute({ module, input, limits: LIMITS })
+  const execution = await executor.execute({ module, input, limits: LIMITS, series: 'M-19' })
   const outcome = await execution.outcome
   if (outcome.kind !== 'completed')
     throw new Error(
