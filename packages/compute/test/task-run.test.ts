@@ -87,7 +87,7 @@ describe('a task run', () => {
       delay = 0,
       remote = null as object | null,
       upgraded = undefined as Promise<object> | undefined,
-      addProvisionalTime = (_permit: unknown, _cpuTime: number): boolean => false,
+      recorded = [] as boolean[],
     } = {},
   ) {
     const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
@@ -97,7 +97,7 @@ describe('a task run', () => {
       intervalOf: () => 0,
       isPaused: () => false,
       stopping: () => new AbortController().signal,
-      modules: { get: () => upgraded, addProvisionalTime },
+      modules: { get: () => upgraded, recordTask: (_: unknown, isLong: boolean) => recorded.push(isLong) },
       init: {
         checkpointFuel: 10n * STEP_FUEL,
         checkpointPeriod: 12 * STEP_CPU_TIME_MS,
@@ -163,7 +163,8 @@ describe('a task run', () => {
     const time = new VirtualTime()
     const executor = new SteppingExecutor(9, { allowed: 7 })
     const [upgraded, bytes] = [Promise.withResolvers<object>(), new Uint8Array(1)]
-    const { ended } = start(executor, time, { upgraded: upgraded.promise })
+    const recorded: boolean[] = []
+    const { ended } = start(executor, time, { upgraded: upgraded.promise, recorded })
     await time.until(() => executor.step === 7)
     await time.advance(5000)
     expect(executor.starts).toEqual([0])
@@ -172,17 +173,22 @@ describe('a task run', () => {
     executor.advanceTo(9)
     expect((await ended).outcome.kind).toBe('completed')
     expect(executor.requests[1]?.module).toBe(bytes)
+    expect(recorded).toEqual([true])
   })
 
-  it('CMP-21 upgrades a provisional module for a short task, once earlier tasks have used it for long', async () => {
+  it('CMP-21 never restarts a short task of a provisional module, however many have run', async () => {
     const time = new VirtualTime()
-    const executor = new SteppingExecutor(9, { allowed: 2 })
-    const [bytes, counted] = [new Uint8Array(1), [] as number[]]
-    const addProvisionalTime = (_permit: unknown, cpuTime: number) => counted.push(cpuTime) === 5
-    start(executor, time, { upgraded: Promise.resolve({ bytes }), addProvisionalTime })
-    await time.until(() => executor.starts.length === 2, 10_000)
-    expect(executor.requests[1]?.module).toBe(bytes)
-    expect(counted.reduce((sum, one) => sum + one)).toBe(2 * STEP_CPU_TIME_MS)
+    const recorded: boolean[] = []
+    for (let spent = 0; spent < 6 * 60_000; spent += 5 * STEP_CPU_TIME_MS) {
+      const executor = new SteppingExecutor(5, { allowed: 4 })
+      const { ended } = start(executor, time, { upgraded: Promise.resolve({}), recorded })
+      await time.until(() => executor.step === 4)
+      await time.advance(2000)
+      executor.advanceTo(5)
+      await ended
+      expect(executor.starts).toEqual([0])
+    }
+    expect(new Set(recorded)).toEqual(new Set([false]))
   })
 
   it('WSM-7 does not keep a checkpoint in memory while the task continues from it', async () => {

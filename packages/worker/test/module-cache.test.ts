@@ -16,7 +16,7 @@ function buildLargeTask(): Uint8Array {
   return Buffer.concat([code, head, new Uint8Array(LARGE_MODULE_BYTES)])
 }
 
-it('CMP-21 adds checkpoints to a large module once a task needs them, and prepares each form once', async () => {
+it('CMP-21 adds checkpoints to a large module only for the tasks that need them, and prepares each form once', async () => {
   const [task, disk, ledger] = [buildLargeTask(), new Map<Digest, Uint8Array>(), openLedger(':memory:')]
   let downloads = 0
   const gated = {
@@ -48,34 +48,22 @@ it('CMP-21 adds checkpoints to a large module once a task needs them, and prepar
   setImmediate(() => aborting.abort())
   await expect(aborted).rejects.toThrow()
   expect(await hasCheckpoints(cache, false)).toBe(false)
-  expect([await hasCheckpoints(cache, true), await hasCheckpoints(cache, false)]).toEqual([true, true])
-  expect([await hasCheckpoints(restart(), false), downloads]).toEqual([true, 3])
+  expect([await hasCheckpoints(cache, true), await hasCheckpoints(cache, false)]).toEqual([true, false])
+  const restarted = restart()
+  const both = await Promise.all([hasCheckpoints(restarted, true), hasCheckpoints(restarted, false)])
+  expect([both, await hasCheckpoints(restart(), false), downloads]).toEqual([[true, false], false, 3])
   disk.clear()
   expect(await hasCheckpoints(restart('browser'), false)).toBe(true)
 }, 120_000)
 
-it('CMP-21 asks for an upgrade after every five minutes that one consent spent on a provisional module', () => {
-  const cache = new ModuleCache({ init: { modules: 4, moduleBytes: 1 } } as never)
-  const spend = (consent: string, minutes: number): boolean =>
-    cache.addProvisionalTime({ consent, manifest: { module: 'm', resources: {} } } as never, minutes * 60_000)
-  expect([spend('a', 3), spend('b', 3), spend('a', 2), spend('a', 4), spend('a', 1)]).toEqual([
-    false,
-    false,
-    true,
-    false,
-    true,
-  ])
-})
-
-it('CMP-21 serves a provisional module that exceeds the cache while its upgrade runs', async () => {
+/** Creates a cache that is too small for its one module, and whose passes return at once, except that it awaits `convert`. */
+function createQuickCache(convert = async (): Promise<void> => {}): ModuleCache {
   const task = buildLargeTask()
-  const upgrading = Promise.withResolvers<void>()
   const instrument = async (bytes: Uint8Array, { checkpoints }: { checkpoints: boolean }) => {
-    if (!checkpoints) return { bytes, admission: { entry: 'run' } }
-    upgrading.resolve()
-    return new Promise(() => {})
+    if (checkpoints) await convert()
+    return { bytes, admission: { entry: 'run' } }
   }
-  const cache = new ModuleCache({
+  return new ModuleCache({
     gated: { fetch: async () => task, keep: async () => () => {} },
     executor: { describe: () => ({ name: 'native' }) },
     init: { modules: 4, moduleBytes: 1 },
@@ -83,12 +71,39 @@ it('CMP-21 serves a provisional module that exceeds the cache while its upgrade 
     supports: () => false,
     instrument,
   } as never)
-  const permit = { consent: 'c', manifest: { module: 'm', resources: { memoryBytes: 2 ** 25 } } } as never
-  const { signal } = new AbortController()
+}
+
+const { signal } = new AbortController()
+const permitFor = (campaign: string): never =>
+  ({ consent: 'c', campaign, manifest: { module: 'm', resources: { memoryBytes: 2 ** 25 } } }) as never
+
+// Each letter is a task of the campaign with that letter, and a capital marks a long task.
+it.each([
+  { tasks: 'Aaa', starts: '---', what: 'no short task after a long one' },
+  { tasks: 'AAAAaa', starts: '--+++-', what: 'a series of long tasks, until a short one' },
+  { tasks: 'AAAbb', starts: '--+--', what: 'not the campaign after such a series' },
+  { tasks: 'ABCD', starts: '--++', what: 'a series of campaigns of long tasks' },
+])('CMP-21 starts with checkpoints $what', async ({ tasks, starts }) => {
+  const cache = createQuickCache()
+  let received = ''
+  for (const task of tasks) {
+    const [permit, isLong] = [permitFor(task.toLowerCase()), task !== task.toLowerCase()]
+    received += (await cache.get(permit, signal)).isProvisional ? '-' : '+'
+    if (isLong) await cache.get(permit, signal, true)
+    cache.recordTask(permit, isLong)
+  }
+  expect(received).toBe(starts)
+})
+
+it('CMP-21 serves a provisional module that exceeds the cache while its conversion runs, even after long tasks', async () => {
+  const converting = Promise.withResolvers<void>()
+  const cache = createQuickCache(() => new Promise(() => converting.resolve()))
+  const permit = permitFor('a')
   await cache.get(permit, signal)
-  cache.addProvisionalTime(permit, 1000)
   void cache.get(permit, signal, true)
-  await upgrading.promise
+  await converting.promise
+  cache.recordTask(permit, true)
+  cache.recordTask(permit, true)
   const blocked = new Promise((resolve) => setImmediate(resolve, false))
   expect(await Promise.race([cache.get(permit, signal).then((one) => one.isProvisional), blocked])).toBe(true)
 })

@@ -1,10 +1,10 @@
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
-import { BoundedMap, digestOf, type Milliseconds, utf8 } from '@askee/core'
+import { BoundedMap, type CampaignId, digestOf, type Milliseconds, utf8 } from '@askee/core'
 import { instrumentInThread, LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/gated-work.ts'
-import { MAX_PROVISIONAL_TIME, MODULE_LINGER } from '../timing.ts'
+import { MODULE_LINGER } from '../timing.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { LruCache } from './lru-cache.ts'
 import { ProgramDownload } from './program-download.ts'
@@ -12,13 +12,25 @@ import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modul
 
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
 const CONCURRENT_PASSES = 1
+/** After this many long tasks in a row, the next one is expected to be long too. */
+const LONG_TASKS_TO_EXPECT_MORE = 2
+
+/** A large module without and with checkpoints. A small one has only one form, with checkpoints. */
+type Form = 'provisional' | 'converted'
+
+/** The long tasks that a module has completed since its last short one, and the campaigns of the first and the last of them. */
+interface LongStreak {
+  readonly tasks: number
+  readonly first: CampaignId
+  readonly last: CampaignId
+}
 
 /**
  * Fetches, instruments and caches task modules. Each consent has its own entries, so that one consent's disk use, cancellation
  * or slow download does not affect another consent.
  *
- * Adding checkpoints to a large module takes five times as long as metering it, and changes no result. So a large module is
- * provisional at first, and is upgraded when a task needs checkpoints, or when the faster code of that pass is worth its cost.
+ * Adding checkpoints to a large module takes five times as long as metering it, makes its code slower, and changes no result. So
+ * its tasks start with a provisional form, and only those that need checkpoints get the converted one.
  */
 export class ModuleCache {
   /** Passes programs on to other volunteers. */
@@ -27,9 +39,9 @@ export class ModuleCache {
   readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
-  /** The keys of the provisional modules that have been given checkpoints. */
-  readonly #upgraded = new BoundedMap<string, true>(256)
-  readonly #provisionalTimes = new BoundedMap<string, Milliseconds>(256)
+  /** The forms of large modules that have been loaded, as `key/form`. */
+  readonly #forms = new BoundedMap<string, true>(256)
+  readonly #streaks = new BoundedMap<string, LongStreak>(256)
   #idleTime: Milliseconds = 0
 
   constructor(context: WorkerContext) {
@@ -43,35 +55,40 @@ export class ModuleCache {
   /**
    * Returns the instrumented module. Concurrent tasks share one download, which continues while any of them waits.
    * @param signal the task's abort signal
-   * @param needsCheckpoints excludes a provisional module, for later tasks too
+   * @param needsCheckpoints excludes a provisional module
    * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `fault/*`, or the signal's reason
    */
   async get(permit: Permit, signal: AbortSignal, needsCheckpoints = false): Promise<InstrumentedModule> {
     this.#idleTime = 0
     const key = keyOf(permit)
     // A browser can throttle and stop a task only between its steps.
-    const mayBeProvisional = !needsCheckpoints && this.#context.executor.describe().name !== 'browser'
-    // Tasks that can use the provisional module must not join the load of its upgrade.
-    const isUpgrade = !mayBeProvisional && this.#provisionalTimes.has(key)
-    if (!this.#upgraded.has(key) && !isUpgrade) {
-      const found = await this.#cache.get(key, signal, (wanted) =>
-        this.#load(permit, key, mayBeProvisional, wanted),
-      )
-      if (mayBeProvisional || !found.isProvisional) return found
+    const isBrowser = this.#context.executor.describe().name === 'browser'
+    // A mere expectation starts no conversion, which could fail for lack of memory.
+    const isExpected = this.#expectsLongTask(permit) && this.#forms.has(`${key}/converted`)
+    const form = needsCheckpoints || isBrowser || isExpected ? 'converted' : 'provisional'
+    const load = (wanted: AbortSignal): Promise<InstrumentedModule> => this.#load(permit, key, form, wanted)
+    const isLarge = (): boolean =>
+      this.#forms.has(`${key}/provisional`) || this.#forms.has(`${key}/converted`)
+    // Until the module is known to be large, all tasks share one load, which may yield the other form.
+    if (!isLarge()) {
+      const found = await this.#cache.get(key, signal, load)
+      if (form === 'converted' ? !found.isProvisional : found.isProvisional || !isLarge()) return found
     }
-    const upgraded = await this.#cache.get(`${key}/upgraded`, signal, (wanted) =>
-      this.#load(permit, key, false, wanted),
-    )
-    this.#upgraded.set(key, true)
-    return upgraded
+    return this.#cache.get(`${key}/${form}`, signal, load)
   }
 
-  /** Counts CPU time that a task spent on a provisional module. Returns true each time that the sum justifies an upgrade. */
-  addProvisionalTime(permit: Permit, cpuTime: Milliseconds): boolean {
+  /** Records a completed task. In a series of long tasks, each would otherwise be restarted to get its checkpoints. */
+  recordTask(permit: Permit, isLong: boolean): void {
     const key = keyOf(permit)
-    const total = (this.#provisionalTimes.get(key) ?? 0) + cpuTime
-    this.#provisionalTimes.set(key, total % MAX_PROVISIONAL_TIME)
-    return total >= MAX_PROVISIONAL_TIME
+    const { tasks = 0, first = permit.campaign } = this.#streaks.get(key) ?? {}
+    if (isLong) this.#streaks.set(key, { tasks: tasks + 1, first, last: permit.campaign })
+    else this.#streaks.delete(key)
+  }
+
+  /** One campaign's tasks predict nothing about another's, unless long tasks come in several campaigns, as in rounds of training. */
+  #expectsLongTask(permit: Permit): boolean {
+    const { tasks = 0, first, last } = this.#streaks.get(keyOf(permit)) ?? {}
+    return tasks >= LONG_TASKS_TO_EXPECT_MORE && (last === permit.campaign || last !== first)
   }
 
   /** Counts time in which no task ran. An idle worker empties the cache, because a consent may last for months. */
@@ -88,23 +105,21 @@ export class ModuleCache {
   async #load(
     permit: Permit,
     key: string,
-    mayBeProvisional: boolean,
+    form: Form,
     signal: AbortSignal,
   ): Promise<InstrumentedModule> {
     const { logger, instrument = instrumentInThread } = this.#context
     const { module, resources } = permit.manifest
-    const provisionalKey = `${key}/provisional`
-    const stored =
-      (await this.#stored.load(permit, key)) ??
-      (mayBeProvisional ? await this.#stored.load(permit, provisionalKey) : undefined)
+    const formKey = `${key}/${form}`
+    const ofForm = await this.#stored.load(permit, formKey)
+    if (ofForm !== undefined) this.#forms.set(formKey, true)
+    const stored = ofForm ?? (await this.#stored.load(permit, key))
     if (stored !== undefined) return stored
     let fetched = await new ProgramDownload(this.#context, this.swarm, permit).run(signal)
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
-    const isProvisional =
-      mayBeProvisional &&
-      fetched.byteLength >= LARGE_MODULE_BYTES &&
-      surveyModule(fetched).exports.includes('run')
+    const hasForms = fetched.byteLength >= LARGE_MODULE_BYTES && surveyModule(fetched).exports.includes('run')
+    const isProvisional = hasForms && form === 'provisional'
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: !isProvisional } as const
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
     const pass = () => {
@@ -122,8 +137,9 @@ export class ModuleCache {
       ...(isProvisional && { isProvisional }),
       ...(reason !== undefined && { lacksCheckpoints: true as const }),
     }
+    if (hasForms) this.#forms.set(formKey, true)
     if (bytes.byteLength < LARGE_MODULE_BYTES) return { ...common, digest: digestOf(bytes) }
-    const name = isProvisional ? provisionalKey : key
+    const name = hasForms ? formKey : key
     // No executor caches the compiled code of a large module, so any unique digest serves, and hashing it takes long.
     const large = { ...common, digest: digestOf(utf8(name)) }
     await this.#stored.save(permit, name, large)

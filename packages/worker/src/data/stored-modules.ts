@@ -22,7 +22,7 @@ export interface InstrumentedModule {
   readonly memoryBytes: number
   /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
   readonly entry: 'run' | 'step'
-  /** Set if the module has no checkpoints only because no task has needed them yet. */
+  /** Set if the module has no checkpoints only because its task has not needed them yet. */
   readonly isProvisional?: true | undefined
   /** Set if the module cannot be given checkpoints. */
   readonly lacksCheckpoints?: true | undefined

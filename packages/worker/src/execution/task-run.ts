@@ -37,7 +37,7 @@ export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
   readonly diskBudget: DiskWriteBudget
   readonly exchange: CheckpointExchange
-  readonly modules: Pick<ModuleCache, 'get' | 'addProvisionalTime'>
+  readonly modules: Pick<ModuleCache, 'get' | 'recordTask'>
 }
 
 export interface RunnableTask
@@ -92,7 +92,7 @@ export class TaskRun {
   async run(
     onStart: () => void,
   ): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
-    const { saved, exchange } = this.#context
+    const { saved, exchange, modules } = this.#context
     const { lease } = this.#task.run
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
     // confined to methods that return before the task runs.
@@ -105,6 +105,7 @@ export class TaskRun {
         const ended = await this.#advance(onStart)
         if (ended === undefined) continue
         const { cpuTime } = this.#position(ended.spent)
+        if (ended.outcome.kind === 'completed') modules.recordTask(this.#task.permit, this.#isLong(cpuTime))
         return { ...ended, cpuTime, isResumed: (this.#progress?.inherited ?? null) !== null }
       }
     } finally {
@@ -232,24 +233,19 @@ export class TaskRun {
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
   async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
-    const { gated, clock, timers, exchange, intervalOf, modules } = this.#context
+    const { gated, clock, timers, exchange, intervalOf } = this.#context
     const { progressPeriod, checkpointPeriod } = this.#context.init
     const { permit, run } = this.#task
     const { lease, signal } = run
     const { execution, before, limits, period } = await this.#startSegment()
     onStart()
-    let counted = 0
     const poll = async (): Promise<void> => {
       const { cpuTime, peakMemoryBytes } = await execution.usage()
       run.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
-      if (this.#task.isProvisional) {
-        if (cpuTime >= checkpointPeriod / 2 || modules.addProvisionalTime(permit, cpuTime - counted))
-          this.#restartWithCheckpoints(execution)
-        counted = cpuTime
-      }
+      if (this.#task.isProvisional && this.#isLong(cpuTime)) this.#restartWithCheckpoints(execution)
       const isDue = cpuTime >= period
       const shouldSave = isDue && canSave(this.#context, permit.consent, peakMemoryBytes)
       if (isDue && !shouldSave)
@@ -295,6 +291,11 @@ export class TaskRun {
     } finally {
       stopPolling()
     }
+  }
+
+  /** Whether a task with this CPU time needs checkpoints. */
+  #isLong(cpuTime: Milliseconds): boolean {
+    return cpuTime >= this.#context.init.checkpointPeriod / 2
   }
 
   /**
