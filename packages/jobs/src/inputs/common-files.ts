@@ -198,10 +198,14 @@ export class CommonFiles {
   /**
    * The image of the shared files, read from disk on demand; undefined if there are none.
    * @param replaced other content of the same size for one local file
+   * @param added files that do not affect any result, such as licenses. One is left out if the user has a file at its path
    * @throws AskeeError `cli/usage` beyond the limits for shared data
    */
-  async image(replaced?: { source: string; bytes: Uint8Array }): Promise<SharedImageReader | undefined> {
-    const files = this.#shared
+  async image(
+    replaced?: { source: string; bytes: Uint8Array },
+    added: readonly MountedFile[] = [],
+  ): Promise<SharedImageReader | undefined> {
+    const files = [...this.#shared, ...added.filter(({ path }) => !this.has(path))]
     if (files.length === 0) return undefined
     const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
     if (files.length > MAX_SHARED_FILES)

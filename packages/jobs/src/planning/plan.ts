@@ -13,6 +13,7 @@ import type { RunOptions } from '../options.ts'
 import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../program/python-archive.ts'
 import { hasEarlierWork } from '../program/python-earlier.ts'
+import { findRuntimeLicenses } from '../program/python-licenses.ts'
 import { listUnreachablePackages } from '../program/python-packages.ts'
 import { isDefaultRuntime } from '../program/python-runtime.ts'
 import { readModule } from '../program/read.ts'
@@ -38,7 +39,7 @@ export interface PlannedJob {
   readonly source: Source
   /** The image of the files that all tasks share. */
   readonly shared: SharedImageReader | undefined
-  /** Returns that image without the Python packages that the script cannot import. */
+  /** Returns that image as it is sent: with the Python runtime's licenses, and without the packages that the script cannot import. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
   /** The files of the installed Python packages that are sent. */
   readonly packages?: readonly MountedFile[]
@@ -161,22 +162,27 @@ function sizeOf(files: readonly MountedFile[]): number {
     .reduce((sum, size) => sum + size, 0)
 }
 
-function createTrimmer(
-  job: PlannedJob,
-  { module, library, code, packages }: ProgramToRun,
-): PlannedJob['trimShared'] {
-  const source = library[0]?.source
+function createTrimmer(job: PlannedJob, program: ProgramToRun): PlannedJob['trimShared'] {
+  const source = program.library[0]?.source
+  if (source === undefined) return undefined
+  const [omitted, licenses] = [listOmittedPackages(job, program), findRuntimeLicenses(program.library)]
+  if (omitted.length + licenses.length === 0) return undefined
+  return async () => {
+    const trimmed = omitted.length > 0 ? { source, bytes: await omitPackages(source, omitted) } : undefined
+    return job.invocation.common.image(trimmed, licenses)
+  }
+}
+
+function listOmittedPackages(job: PlannedJob, { module, code, packages }: ProgramToRun): readonly string[] {
   const hidesFailure = job.options.okExit?.includes(OMITTED_PACKAGE_EXIT_CODE)
-  if (source === undefined || !isDefaultRuntime(module) || hidesFailure) return undefined
+  if (!isDefaultRuntime(module) || hidesFailure) return []
   const modules = [...code, ...packages.filter(({ path }) => path.endsWith('.py'))]
   const scanned = new Set(modules.map((file) => file.source))
   const sent = listSentFiles({ ...job, context: { ...job.context, emit: () => {} } })
-  const omitted = listUnreachablePackages(
+  return listUnreachablePackages(
     [...scanned].map((path) => readFileSync(path, 'utf8')),
     new Set(sent.map((file) => file.source)).difference(scanned),
   )
-  if (omitted.length === 0) return undefined
-  return async () => job.invocation.common.image({ source, bytes: await omitPackages(source, omitted) })
 }
 
 /** Makes the options' paths start at `root`. Patterns are resolved when they are expanded. */

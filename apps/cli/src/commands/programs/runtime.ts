@@ -1,9 +1,11 @@
+import { dirname } from 'node:path'
 import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
   compareValues,
   describeOmittablePackages,
   findRuntime,
+  findRuntimeLicenses,
   type InterpreterRuntime,
   type JobContext,
   listRuntimeContents,
@@ -85,6 +87,8 @@ async function show(options: RuntimeOptions): Promise<void> {
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
+  const [license] = findRuntimeLicenses(runtime.library)
+  if (license !== undefined) printNote(`Their licenses are in ${dirname(license.source)}`)
   for (const { advice } of contents.limits.formats) printNote(advice)
 }
 
@@ -105,7 +109,10 @@ async function store(
   }
   const common = await CommonFiles.find(files, context)
   const source = runtime.library[0]?.source ?? ''
-  const image = await common.image(omit && { source, bytes: await omitPackages(source, omit) })
+  const image = await common.image(
+    omit && { source, bytes: await omitPackages(source, omit) },
+    findRuntimeLicenses(runtime.library),
+  )
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
   const task = await readAndPrepareModule(
     runtime.module,
