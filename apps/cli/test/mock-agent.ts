@@ -46,6 +46,9 @@ export class MockAgent {
   admission = 'anyone'
   /** How many volunteers the project has had. */
   volunteers = 0
+  /** How many of them are trusted, and how many are the researcher's own. */
+  trusted = 0
+  own = 0
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
@@ -122,8 +125,9 @@ export class MockAgent {
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
     if (route === 'admission') return { mode: this.admission, fleet: null }
-    if (route === 'volunteers')
-      return { ...(emptyValue(ROUTES.volunteers.response as z.ZodType) as object), matches: this.volunteers }
+    if (route === 'volunteers') return this.#volunteers()
+    if (route === 'trust-summary')
+      return { zones: { trusted: this.trusted, monitored: 0, quarantined: 0, isolated: 0 }, nodes: [] }
     if (route === 'volunteer-warnings') return { total: 0, warnings: [] }
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
@@ -132,6 +136,16 @@ export class MockAgent {
     if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+  }
+
+  #volunteers(): unknown {
+    const page = ROUTES.volunteers.response as z.ZodObject<{ volunteers: z.ZodArray<z.ZodType> }>
+    const own = { ...(emptyValue(page.shape.volunteers.element) as object), own: true }
+    return {
+      ...(emptyValue(page) as object),
+      matches: this.volunteers,
+      volunteers: Array(this.own).fill(own),
+    }
   }
 
   #overview(index: number): unknown {

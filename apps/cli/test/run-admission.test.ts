@@ -9,6 +9,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   ...(await original<object>()),
   printNote: vi.fn(),
   printResult: vi.fn(),
+  printToStdout: vi.fn(),
   writeStdout: vi.fn(),
 }))
 
@@ -39,17 +40,37 @@ it('CMP-16 --admit sends nothing to an agent that would ignore it', async () => 
   expect(agent.requests).toEqual([])
 })
 
-it('CMP-17 run suggests adaptive only where an open project has many tasks for each volunteer', async () => {
+it('CMP-17 run suggests adaptive once, and only where it can be used and would save much', async () => {
   const { call, agent } = await createResearcherFixture()
   agent.answer = () => ({ output: new Uint8Array(), trap: 'unreachable' })
-  const suggests = async (tasks: number, ...words: string[]): Promise<boolean> =>
-    (await call(runProgramCommand(), '--sweep', `n=1..${tasks}`, ...words, '--', '{n}')).notes.includes(
-      '--assurance adaptive',
-    )
-  expect([await suggests(500), await suggests(20)]).toEqual([true, false])
-  expect([await suggests(500, '--admit', 'invited'), await suggests(500, '--f', '0')]).toEqual([false, false])
-  agent.volunteers = 6
-  expect(await suggests(500)).toBe(false)
+  const mentions = async (tasks: number, ...words: string[]): Promise<number> => {
+    const { notes } = await call(runProgramCommand(), '--sweep', `n=1..${tasks}`, ...words, '--', '{n}')
+    return notes.match(/--assurance adaptive would save about a third.*guarantee is weaker/g)?.length ?? 0
+  }
+  const planned = (tasks: number, ...words: string[]) => mentions(tasks, '--dry-run', ...words)
+  expect([await planned(500), await planned(499), await planned(500, '--data', 'no-agent')]).toEqual([
+    1, 0, 1,
+  ])
+  Object.assign(agent, { volunteers: 2, trusted: 2 })
+  expect([await mentions(100, '--admit', 'invited'), await planned(99)]).toEqual([1, 0])
+  Object.assign(agent, { volunteers: 6, trusted: 5 })
+  expect([await planned(225), await planned(224)]).toEqual([1, 0])
+  for (const words of [
+    '--assurance audited',
+    '--f 0',
+    '--engines diverse',
+    '--provisional 0',
+    '--output-kb 1025',
+    '--local',
+  ])
+    expect(await planned(500, ...words.split(' ')), words).toBe(0)
+  for (const project of [
+    { volunteers: 6, trusted: 0 },
+    { volunteers: 4, trusted: 4, own: 2 },
+  ]) {
+    Object.assign(agent, project)
+    expect(await planned(500)).toBe(0)
+  }
 })
 
 it('CMP-16 the folder of a deleted job sends nothing until its --admit is repeated or changed', async () => {

@@ -2,6 +2,7 @@
  * Jobs: a program that runs once for each of many inputs. `planJob` lists the tasks, and `runJobOnMesh` or `runJobLocally`
  * runs them. The package prints nothing: it emits events.
  */
+export { adviseAdaptive } from './campaign/adaptive-advice.ts'
 export {
   explainTraps,
   type FailureAdviceContext,

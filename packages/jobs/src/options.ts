@@ -19,6 +19,8 @@ export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode
+  /** Whether the user has chosen `assurance`, or cannot choose it, so that no other is suggested. */
+  readonly isAssuranceFixed?: boolean
   readonly provisional: number
   readonly minReputation: number
   /** If undefined, the campaign lasts as long as it makes progress. */

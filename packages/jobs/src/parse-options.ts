@@ -14,7 +14,7 @@ export interface ParsedRunOptions extends Omit<RunOptions, 'isStaging'> {
   /** Whether the job runs on this machine, and sends nothing. */
   readonly local?: boolean
 }
-type Name = keyof ParsedRunOptions
+type Name = Exclude<keyof ParsedRunOptions, 'isAssuranceFixed'>
 
 /** The minimum and maximum of each option that is a whole number. */
 export const OPTION_RANGES = {
@@ -122,7 +122,7 @@ export function parseRunOptions(given: object): ParsedRunOptions {
     throw usageError(phrase`${spell('retryFailed')} needs the ${spell('outputDir')} of the earlier run`)
   if (has('refereeBudget') && options.referee === false)
     throw usageError(phrase`${spell('refereeBudget')} needs a referee`)
-  return options
+  return entries.some(([name]) => name === 'assurance') ? { ...options, isAssuranceFixed: true } : options
 }
 
 function parseValue(name: string, value: unknown): unknown {

@@ -7,16 +7,10 @@ import {
   type NodeStatusView,
   SHORTAGE_PEERS,
 } from '@askee/client'
-import { formatCount } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
-import { DEFAULT_LIMIT_OPTIONS } from './limits.ts'
-
-/** From this many tasks a volunteer, most are computed after it has become trusted. */
-const TASKS_TO_PROFIT = 100
-/** A new project does not know its volunteers yet. */
-const MIN_ASSUMED_VOLUNTEERS = 5
+import { adviseAdaptive } from './adaptive-advice.ts'
 
 /** States who can read the data at the project's first job, whether volunteers are lacking, and whether `adaptive` would save much. */
 export async function listAudienceNotes(
@@ -26,19 +20,11 @@ export async function listAudienceNotes(
   tasks: number,
 ): Promise<JobNotice[]> {
   if (!hasAgentFeature(status, 'admission')) return []
-  const mode = options.admit ?? (await client.admission()).mode
   const notes: JobNotice[] = []
   if (options.admit === undefined && (await isFirstJob(client)))
-    notes.push(note('admission', describeAdmission(mode)))
-  const shortage = await noteShortage(client, options)
-  if (shortage !== undefined) notes.push(shortage)
-  if (mode === 'anyone' && (await wouldAdaptiveSave(client, options, tasks)))
-    notes.push(
-      note(
-        'advice',
-        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It limits each output to ${DEFAULT_LIMIT_OPTIONS.outputKb} KiB, and may miss one that cheats rarely (askee help researchers/trust#avoid-computing-everything-twice).`,
-      ),
-    )
+    notes.push(note('admission', describeAdmission((await client.admission()).mode)))
+  for (const advice of [await noteShortage(client, options), await adviseAdaptive(client, options, tasks)])
+    if (advice !== undefined) notes.push(advice)
   return notes
 }
 
@@ -69,18 +55,4 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
 /** Jobs with a mode of their own do not count, nor do those of versions without admission, which recorded no format. */
 async function isFirstJob(client: ControlClient): Promise<boolean> {
   return (await client.campaigns()).every(({ job, admission }) => !job?.format || admission)
-}
-
-async function wouldAdaptiveSave(
-  client: ControlClient,
-  options: CampaignOptions,
-  tasks: number,
-): Promise<boolean> {
-  const maxVolunteers = tasks / TASKS_TO_PROFIT
-  if (selectAssuranceLevel(options) !== 'audited' || options.f === 0) return false
-  const hasLargeOutputs = (options.outputKb ?? 0) > DEFAULT_LIMIT_OPTIONS.outputKb
-  if (hasLargeOutputs || maxVolunteers < MIN_ASSUMED_VOLUNTEERS) return false
-  const { matches, volunteers } = await client.volunteers()
-  // The researcher's own machines work alone already.
-  return matches <= maxVolunteers && (matches === 0 || volunteers.some(({ own }) => !own))
 }

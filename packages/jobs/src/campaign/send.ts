@@ -132,8 +132,9 @@ export async function submitCampaign(
 ): Promise<string> {
   const { task, options } = plan
   assertAgentHasOptions(status, options)
+  const tasks = inputs.length + (part?.job?.unsent ?? 0)
   if (part?.job?.id === undefined)
-    for (const notice of await listAudienceNotes(client, status, options, inputs.length)) emit(notice)
+    for (const notice of await listAudienceNotes(client, status, options, tasks)) emit(notice)
   const slow =
     estimated.length > 0 &&
     (await noteTransferTime(client, status, await measureJob(client, status, plan, estimated)))

@@ -125,9 +125,9 @@ async function resolve(client: ControlClient, settings: RunSettings): Promise<Re
   const { time, wallSeconds, ...others } = settings
   if (time !== undefined && wallSeconds !== undefined)
     throw usageError(phrase`give ${option('time')} or ${option('wall-seconds')}, not both`, 'limit')
-  const { memoryMb, outputKb, fuel } = settings
+  const { memoryMb, outputKb, fuel, assurance } = settings
   const options = {
-    ...parseRunOptions({ memoryMb, outputKb, fuel }),
+    ...parseRunOptions({ memoryMb, outputKb, fuel, assurance }),
     ...others,
     time: parseTime(time ?? wallSeconds),
   }

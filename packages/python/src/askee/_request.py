@@ -13,6 +13,7 @@ import logging
 import os
 import re
 import secrets
+import threading
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
@@ -33,6 +34,9 @@ _POLL_SECONDS = 0.5
 #: How long the rounds of one job reuse the agent's plan. The agent checks each submission anyway.
 _PLAN_SECONDS = 5.0
 _LOG = logging.getLogger("askee")
+#: Shown once in a process, which may run many jobs in a loop.
+_ADAPTIVE_ADVICE = {"option": "assurance", "value": "adaptive"}
+_has_advised = threading.Event()
 
 
 @dataclass(frozen=True)
@@ -203,6 +207,10 @@ class Submitter:
         else:
             submitted = self._post("/v1/runs", body)
         for note in submitted.get("notes", ()):
+            if _ADAPTIVE_ADVICE in note:
+                if _has_advised.is_set():
+                    continue
+                _has_advised.set()
             _LOG.warning("%s", with_keywords(note))
         return submitted
 

@@ -102,12 +102,7 @@ export class ModuleCache {
     this.#cache.clear()
   }
 
-  async #load(
-    permit: Permit,
-    key: string,
-    form: Form,
-    signal: AbortSignal,
-  ): Promise<InstrumentedModule> {
+  async #load(permit: Permit, key: string, form: Form, signal: AbortSignal): Promise<InstrumentedModule> {
     const { logger, instrument = instrumentInThread } = this.#context
     const { module, resources } = permit.manifest
     const formKey = `${key}/${form}`

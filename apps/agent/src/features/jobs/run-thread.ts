@@ -65,6 +65,7 @@ async function run(): Promise<boolean> {
     // An uploaded program must never run outside the sandbox.
     compare: false,
     isStaging: true,
+    isAssuranceFixed: true,
     ...settings,
     ...(inputFolders.length > 0 && { inputDir: inputFolders }),
     ...(shared.length > 0 && { files: shared }),

@@ -1,8 +1,10 @@
 import { relative } from 'node:path'
+import type { ControlClient } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import {
+  adviseAdaptive,
   DEFAULT_COMPARE_TIME,
   DEFAULT_RUN_OPTIONS,
   listSentFiles,
@@ -162,7 +164,12 @@ function parseSweepOption(text: string, earlier?: readonly ParameterSweep[]): Pa
   }
 }
 
-async function run(program: string, args: readonly string[], options: RunCommandOptions): Promise<void> {
+async function run(
+  program: string,
+  args: readonly string[],
+  options: RunCommandOptions,
+  command: Command,
+): Promise<void> {
   const {
     data: _data,
     control: _control,
@@ -172,7 +179,8 @@ async function run(program: string, args: readonly string[], options: RunCommand
     dryRun,
     ...given
   } = options
-  const parsed = parseRunOptions({ ...given, ...legacyPythonOptions(options.files) })
+  const assurance = command.getOptionValueSource('assurance') === 'default' ? undefined : given.assurance
+  const parsed = parseRunOptions({ ...given, assurance, ...legacyPythonOptions(options.files) })
   const again = options.outputDir === undefined ? undefined : ', and the same command resumes it'
   const notice = new InterruptNotice(again)
   const context = createTerminalContext(
@@ -180,12 +188,25 @@ async function run(program: string, args: readonly string[], options: RunCommand
     notice.onEvent,
   )
   const job = await planJob(program, args, parsed, context)
-  if (dryRun === true) printTaskCommands(job)
-  else if (options.local === true) process.exitCode ||= await runJobLocally(job)
+  if (dryRun === true) {
+    printTaskCommands(job)
+    if (options.local !== true) await adviseOnDryRun(job, options)
+  } else if (options.local === true) process.exitCode ||= await runJobLocally(job)
   else {
     using _listener = notice.listen()
     if (!(await runJobOnMesh(job, createClient(options)))) process.exitCode = EXIT_CODES.failure
   }
+}
+
+/** A dry run needs no agent, so it neither offers to start one nor logs in to a server. */
+async function adviseOnDryRun(
+  { options, definitions, context }: PlannedJob,
+  agent: ClientOptions,
+): Promise<void> {
+  const advise = (client?: ControlClient) => adviseAdaptive(client, options, definitions.length)
+  const client = agent.host === undefined ? createClient({ ...agent, json: true }) : undefined
+  const advice = await advise(client).catch(() => advise())
+  if (advice !== undefined) context.emit(advice)
 }
 
 /** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */

@@ -95,7 +95,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     work,
     limits,
     areCeilings: false,
-    options,
+    options: { ...options, isAssuranceFixed: true },
   }
 
   using _listener = notice.listen()
