@@ -30,7 +30,7 @@ def loop(steps):
     return x
 for line in sys.stdin:
     try:
-        options = dict(data="requester", compare="off", referee=False, snapshot=False, progress=False)
+        options = dict(data="requester", compare="off", referee=False, snapshot=False, progress=False, resume=False)
         print(len(askee.map(loop, list(map(int, line.split())), batch_size=1, **options).values()), flush=True)
     except askee.AskeeError as error:
         print(error.code, flush=True)
