@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import type { Worker } from 'node:worker_threads'
 import type { Milliseconds } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
@@ -10,6 +11,14 @@ type Matcher = Extract<keyof Assertion, `to${string}`>
 type AsyncMatchers = Record<Matcher, (...expected: unknown[]) => Promise<void>>
 
 const isFileBusy = (): boolean => process.getActiveResourcesInfo().some((name) => /^(FS|Close)Req/.test(name))
+
+const isPrimitive = (value: unknown): boolean => Object(value) !== value
+
+/** Copies a primitive or an array of primitives. Returns undefined for other values, which may change in place. */
+function snapshotOf(value: unknown): { value: unknown } | undefined {
+  if (isPrimitive(value)) return { value }
+  return Array.isArray(value) && value.every(isPrimitive) ? { value: [...value] } : undefined
+}
 
 /**
  * Virtual time that jumps to its next timer whenever no code can run, so a test simply awaits what it needs. It starts with its
@@ -40,13 +49,21 @@ export class RunningTime extends VirtualTime {
       const cancel = this.after(timeout, () => {
         isLate = true
       })
+      let rejected: unknown
+      const isLastTry = (): boolean => isLate || this.#state === 'stopped'
       for (;;) {
         try {
-          const assertion = expect(await probe())
-          Reflect.apply(assertion[matcher] as () => void, assertion, expected)
-          return cancel()
+          const value = await probe()
+          const snapshot = snapshotOf(value)
+          // A failing assertion costs more than most timers, and most timers do not change the value.
+          if (snapshot === undefined || !isDeepStrictEqual(snapshot, rejected) || isLastTry()) {
+            rejected = snapshot
+            const assertion = expect(value)
+            Reflect.apply(assertion[matcher] as () => void, assertion, expected)
+            return cancel()
+          }
         } catch (error) {
-          if (isLate || this.#state === 'stopped') throw error
+          if (isLastTry()) throw error
         }
         await this.#step.promise
       }
