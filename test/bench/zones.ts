@@ -62,14 +62,19 @@ export async function measureSpread(size: number, slanderShare: number) {
  * A first project exposes six colluders among twelve volunteers. All twelve then join a project that follows the first. There
  * the colluders are careful: they pass probes, and lie only in some of the tasks of which they hold every replica.
  */
-export async function measureSecondProject(seed: number, isGossiping: boolean, campaigns: number) {
+export async function measureSecondProject(
+  seed: number,
+  isGossiping: boolean,
+  campaigns: number,
+  firstTasks = 200,
+) {
   const mesh = new ZoneMesh(seed)
   mesh.isGossiping = isGossiping
   const [first, second] = [await mesh.addAgent(), await mesh.addAgent()]
   second.notices.follow(first.identity.id)
   const honest = Array.from({ length: 6 }, () => mesh.createParticipant())
   const colluders = honest.map(() => mesh.createParticipant('colluder'))
-  await mesh.runCampaign(first, [...honest, ...colluders], 200)
+  await mesh.runCampaign(first, [...honest, ...colluders], firstTasks)
   const exposed = colluders.filter(({ identity }) => !first.trust.mayWork(identity.id))
   const careful = exposed.map(({ identity }) => ({ identity, cheats: ['plotter' as const] }))
   const total = { exposed: exposed.length, results: 0, wrong: 0, corrected: 0, readmitted: 0 }

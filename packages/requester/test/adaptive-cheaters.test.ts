@@ -22,7 +22,7 @@ describe('adaptive replication over thousands of tasks', () => {
   })
 
   it('CMP-5 accepts fewer than 16 wrong results on average from a node that cheats occasionally', () => {
-    const seeds = Array.from({ length: 20 }, (_, seed) => seed)
+    const seeds = Array.from({ length: chooseCaseCount(6, 20) }, (_, seed) => seed)
     const lost = seeds.map((seed) => {
       const setting = { seed, f: 1, campaigns: [600], provisional: 1000, lies: 0.1 }
       return simulateCrowd({ ...setting, nodes: createTwentyNodeBehaviors('sneak') }).wrong

@@ -27,7 +27,9 @@ describe('the light model at a small size', () => {
     { timeout: 300_000 },
     async ([, changes, seeds]) => {
       const init = { ...MESH, ...changes }
-      const light = Array.from({ length: 32 }, (_, i) => simulateMesh({ ...init, seed: i + 1 }))
+      const light = Array.from({ length: chooseCaseCount(8, 32) }, (_, i) =>
+        simulateMesh({ ...init, seed: i + 1 }),
+      )
       const real = []
       for (const seed of seeds) real.push(await simulateRealMesh({ ...init, seed }))
       for (const report of [...light, ...real]) {

@@ -1,3 +1,4 @@
+import { chooseCaseCount } from '@askee/core/testing'
 import { HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { drawRun } from '../../../test/fuzz/draw-run.ts'
@@ -33,10 +34,11 @@ async function run(
 describe('the real requester and workers on virtual time', () => {
   it('SIM-3 give the same event log for the same seed', async () => {
     const hashOf = async (seed: number) => (await runScenario(drawScenario(seed))).world.digest()
+    const seeds = chooseCaseCount([1, 2], [1, 2, 3, 4])
     const hashes = []
-    for (const seed of [1, 2, 3, 4, 1, 2, 3, 4]) hashes.push(await hashOf(seed))
-    expect(hashes.slice(4)).toEqual(hashes.slice(0, 4))
-    expect(new Set(hashes).size).toBe(4)
+    for (const seed of [...seeds, ...seeds]) hashes.push(await hashOf(seed))
+    expect(hashes.slice(seeds.length)).toEqual(hashes.slice(0, seeds.length))
+    expect(new Set(hashes).size).toBe(seeds.length)
   })
 
   it('CMP-14 start tasks on two fast volunteers while the third lags', async () => {

@@ -24,13 +24,13 @@ describe('campaigns on virtual time', () => {
   })
 
   it('TRU-6 accept no wrong result from liars that a followed project has exposed, unlike without gossip', async () => {
-    const campaigns = chooseCaseCount(3, 10)
-    expect(await measureSecondProject(1, true, campaigns)).toMatchObject({
+    const [campaigns, firstTasks] = chooseCaseCount([3, 48], [10, 200])
+    expect(await measureSecondProject(1, true, campaigns, firstTasks)).toMatchObject({
       exposed: 6,
       wrong: 0,
       corrected: 0,
     })
-    const { wrong, corrected } = await measureSecondProject(1, false, campaigns)
+    const { wrong, corrected } = await measureSecondProject(1, false, campaigns, firstTasks)
     expect(wrong + corrected).toBeGreaterThan(0)
   })
 
