@@ -13,7 +13,7 @@ import {
   createNewTaskCommand,
   formatNextSteps,
 } from '../../../apps/cli/src/commands/programs/new.ts'
-import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
+import { COMPILER_PATH, findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
 
 const BINARIES = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
 const MEMORY = { memoryBytes: 64 * 1_048_576 }
@@ -32,7 +32,8 @@ describe('askee new', () => {
           .replace('askee c++', 'clang++ --target=wasm32-wasi -fno-exceptions')
           .replace('npx --yes --package assemblyscript asc', `'${BINARIES}/asc'`)
           .replace('rustc -O --target wasm32-wasip1', `${rustc} -O --target ${target}`)
-        const built = spawnSync('sh', ['-c', command], { cwd: folder, encoding: 'utf8' })
+        const env = { ...process.env, PATH: COMPILER_PATH }
+        const built = spawnSync('sh', ['-c', command], { cwd: folder, env, encoding: 'utf8' })
         if (built.status === 127 || /can't find crate|file not found/.test(built.stderr)) {
           return skip(`no compiler and library for ${language} here: ${built.stderr.split('\n')[0]}`)
         }

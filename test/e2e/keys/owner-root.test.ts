@@ -4,7 +4,7 @@ import { systemRandom } from '@askee/core'
 import { createIdentity, createOwnerRoot, signAdoption } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { forgeShare } from '../../../packages/keys/test/support/forge-share.ts'
-import { askee } from '../../fixtures/askee.ts'
+import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import { AgentMeshFixture, waitForCondition } from '../../fixtures/mesh.ts'
 
 const DEADLINE_MS = 1_200_000
@@ -17,7 +17,7 @@ afterEach(() => mesh.stop())
 
 const inMesh = (name: string): string => join(mesh.directory, name)
 const root = async (...args: string[]) =>
-  JSON.parse((await askee(['keys', 'root', ...args, '--json'])).stdout)
+  JSON.parse((await runAskeeInReusedProcess(['keys', 'root', ...args, '--json'])).stdout)
 const given = (...files: string[]) => files.flatMap((file) => ['--share', file])
 
 describe('askee keys root', () => {

@@ -4,7 +4,7 @@ import { systemRandom } from '@askee/core'
 import { signParticipationLine } from '@askee/discovery'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, type FinishedCommand } from '../../fixtures/askee.ts'
+import { askee, type FinishedCommand, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import { findAccessibilityViolations, isChromiumInstalled } from '../../fixtures/browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from '../../fixtures/browser/window.ts'
 import { measureTaskRoundTrip, SimulatedInternetAgents } from '../../fixtures/internet/agents.ts'
@@ -30,7 +30,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
   let requester: RunningAgent
   let volunteer: RunningAgent
   const askeeOnHost = (host: string, ...args: string[]): Promise<FinishedCommand> =>
-    askee([...args, '--data', at.dataOf(host)])
+    runAskeeInReusedProcess([...args, '--data', at.dataOf(host)])
   const announce = async (domain: string) =>
     JSON.parse((await askeeOnHost('public1', 'announce', domain, '--json')).stdout) as {
       record: { value: string }
@@ -88,7 +88,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
       unconfirmed: [],
       problems: [],
     })
-    const { stdout } = await askeeOnHost('home1', 'discover', 'uni.example')
+    const { stdout } = await askee(['discover', 'uni.example', '--data', at.dataOf('home1')])
     expect(stdout).toContain('Confirmed: the website of uni.example names it.')
     expect(stdout).toContain(`It calls itself "Reef Atlas" and asks for help with: ${TEST_CONSENT_PURPOSE}`)
 

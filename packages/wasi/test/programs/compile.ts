@@ -8,7 +8,7 @@ import type { ProgramFile, ProgramOutput } from '../../src/index.ts'
 const FOLDER = fileURLToPath(new URL('.', import.meta.url))
 
 /** PATH without npm's binaries, so that clang does not run npm's very slow JavaScript build of wasm-opt. */
-const PATH = (process.env.PATH ?? '')
+export const COMPILER_PATH: string = (process.env.PATH ?? '')
   .split(delimiter)
   .filter((folder) => !folder.includes('node_modules'))
   .join(delimiter)
@@ -94,7 +94,7 @@ function compile(source: string, target: 'native' | 'wasi', output: string): boo
   const [command = '', ...args] = compiler[target].map(
     (word) => ({ OUT: output, SOURCE: join(FOLDER, source) })[word] ?? word,
   )
-  const env = { ...process.env, PATH, ...(target === 'wasi' && compiler.env) }
+  const env = { ...process.env, PATH: COMPILER_PATH, ...(target === 'wasi' && compiler.env) }
   try {
     execFileSync(command, args, { env, stdio: ['ignore', 'ignore', 'pipe'] })
     return true
