@@ -1,4 +1,4 @@
-"""Prints what Numba's decorators do. The real Numba and its stand-in must print the same lines."""
+"""Prints what Numba's decorators do. jitted.txt has what it prints with Numba 0.68.1, and the stand-in must print the same."""
 
 import random
 

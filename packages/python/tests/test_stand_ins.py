@@ -9,20 +9,27 @@ import test_pool
 
 import askee
 
-SCRIPT = str(pathlib.Path(__file__).with_name("pools.py"))
+HERE = pathlib.Path(__file__).parent
 LAUNCHER = f"""
 import os, sys
 sys.path.insert(0, {str(pathlib.Path(askee.__file__).parent)!r})
 __import__("_stand_ins").install()
-del sys.path[0], os.fork, os, sys
-exec(compile(open({SCRIPT!r}).read(), "pools.py", "exec"))
+sys.meta_path.insert(0, sys.modules["_stand_ins"]._MissingModules())
+del sys.path[0], os.fork, sys.argv[0]
+# As in a task, installed packages do not count as the researcher's code.
+sys.modules["_stand_ins"].own_scopes = lambda: [globals()]
+exec(compile(open(sys.argv[0]).read(), sys.argv[0], "exec"))
 """
+
+
+def imitate(script, *args, env=None):
+    return subprocess.check_output([sys.executable, "-c", LAUNCHER, HERE / script, *args], text=True, env=env).splitlines()
 
 
 class Pools(unittest.TestCase):
     def test_a_script_prints_what_it_prints_with_real_processes(self):
-        real, imitated = (subprocess.check_output([sys.executable, "-B", *args, "pools", "executors"], text=True) for args in ([SCRIPT], ["-c", LAUNCHER]))
-        self.assertEqual(imitated.splitlines(), real.splitlines())
+        real = subprocess.check_output([sys.executable, HERE / "pools.py", "pools", "executors"], text=True)
+        self.assertEqual(imitate("pools.py", "pools", "executors"), real.splitlines())
 
     def test_a_worker_of_a_function_has_its_own_globals(self):
         script = """

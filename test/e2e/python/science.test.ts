@@ -13,6 +13,7 @@ const SUMMARY =
 describe('askee.map', () => {
   it.each([
     ['decodes results as plain data, without running code', 'test_answers'],
+    ['WSM-11 imitates Numba and joblib', 'test_science_stand_ins'],
     ["compares results with the researcher's own Python", 'test_comparison'],
   ])('WSM-8 %s', async (_, file) => {
     const bin = installScientificPython()

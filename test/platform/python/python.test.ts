@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { overrideMethods } from '@askee/core/testing'
 import type { Executor } from '@askee/sandbox'
@@ -24,7 +24,7 @@ let liar: InProcessAgent
 
 describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
-    const packages = ['dask', 'nbclient', 'ipykernel', 'optuna', 'emcee', 'patsy']
+    const packages = ['dask', 'nbclient', 'ipykernel', 'optuna', 'emcee', 'patsy', 'matplotlib']
     python = new PythonEnvironment(mesh.directory, packages, 'science')
     requester = await mesh.host('requester')
     honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
@@ -111,25 +111,45 @@ print(askee.map(find, ["mpmath", "json", "absent"], batch_size=1, compare="off")
     expect(await python.run(`package/examples/${name}.py`)).toContain('best:')
   })
 
-  it('WSM-8 runs a script that imports a local module on each input file', async () => {
+  it('WSM-8 WSM-11 runs a script with local modules, pools and Matplotlib on each input file', async () => {
     mkdirSync(at('data'))
     writeFileSync(at('data/a.csv'), '1,2\n3,4\n')
+    cpSync(at('package/tests/pools.py'), at('pools.py'))
     writeFileSync(
       at('helper.py'),
       'import numpy\ndef total(path): return numpy.loadtxt(path, delimiter=",").sum()',
     )
-    writeFileSync(at('analysis.py'), 'import sys, helper\nprint(helper.total(sys.argv[1]))')
+    const script = `import multiprocessing, ssl, sys, helper, pools
+import matplotlib.pyplot as plt
+from http.client import HTTPSConnection
+if __name__ == "__main__":
+    multiprocessing.set_start_method("fork")
+    with multiprocessing.Pool(2) as pool:
+        totals = pool.map(helper.total, sys.argv[1:])
+    print(*totals)
+    for show in (pools.show_pools, pools.show_executors, pools.show_joblib):
+        show()
+    plt.style.use("ggplot")
+    plt.bar([0], totals)
+    plt.savefig("totals.png")
+    plt.show()`
+    writeFileSync(at('analysis.py'), script)
     const run = await askee([
-      'run',
-      at('analysis.py'),
-      '--data',
-      at('requester'),
-      '--each',
-      at('data/*.csv'),
-      '--',
-      '{}',
+      ...['run', at('analysis.py'), '--data', at('requester'), '--each', at('data/*.csv'), '--f', '1'],
+      ...['--output-dir', at('out'), '--compare-with', at('venv/bin/python'), '--compare-time', '10m'],
+      ...['--', '{}'],
     ])
-    expect(run, run.stderr).toMatchObject({ code: 0, stdout: '10.0\n' })
+    expect(run.code, run.stderr).toBe(0)
+    expect(run.stderr).toMatch(
+      /native run: (?:no difference|the figure in the file totals\.png has other bytes)/,
+    )
+    expect(readFileSync(at('out/a.csv.out'), 'utf8')).toMatch(/^10\.0\n/)
+    expect(readFileSync(at('out/a.csv.files/totals.png')).subarray(1, 4).toString()).toBe('PNG')
+  })
+
+  it('WSM-11 gives the results of Numba in the real sandbox', async () => {
+    const run = await askee(['run', at('package/tests/jitted.py'), '--local', '--no-compare'])
+    expect(run.stdout, run.stderr).toBe(readFileSync(at('package/tests/jitted.txt'), 'utf8'))
   })
 
   it("WSM-8 runs the installation guide's example on one volunteer", async () => {

@@ -13,6 +13,13 @@ const INTEGER = /^[-+]?\d+$/
 const MIN_ROUNDED_DIGITS = 4
 /** If more lines than this vary between native runs, the others may agree only by chance. */
 const MAX_VARYING_LINES = 3
+/** How Matplotlib names itself in PNG, PDF, SVG and PostScript files. */
+const FIGURE_MARKS = [
+  'Software\0Matplotlib',
+  '/Creator (Matplotlib',
+  '<dc:title>Matplotlib v',
+  '%%Creator: Matplotlib',
+]
 
 export interface Difference {
   /** Such as "standard output, line 3". */
@@ -36,13 +43,15 @@ export function compareOutputs(task: ProgramOutput, natives: readonly NativeOutp
   const [ours, theirs] = [partsOf(task), natives.map(partsOf)]
   const names = new Set(theirs.flatMap((parts) => [...parts.keys()]))
   const hasStableNames = theirs.every(({ size }) => size === names.size)
-  const verdicts = [...new Set([...names, ...(hasStableNames ? ours.keys() : [])])].map((name) =>
-    comparePart(
-      name,
-      ours.get(name),
-      theirs.map((parts) => parts.get(name)),
-    ),
-  )
+  const verdicts = [...new Set([...names, ...(hasStableNames ? ours.keys() : [])])].map((name): Verdict => {
+    const [content, others] = [ours.get(name), theirs.map((parts) => parts.get(name))]
+    const verdict = comparePart(name, content, others)
+    if (verdict.type === 'same' || ![content, ...others].every(isFigure)) return verdict
+    return {
+      type: 'unknown',
+      reason: `the figure in the ${name} has other bytes, which depend on the date and on the versions of libraries`,
+    }
+  })
   const first = (wanted: Verdict['type']): Verdict | undefined => verdicts.find(({ type }) => type === wanted)
   const ignored = verdicts.flatMap((verdict) => (verdict.type === 'same' ? verdict.ignored : []))
   return first('different') ?? first('unknown') ?? { type: 'same', ignored }
@@ -54,6 +63,11 @@ function partsOf({ exitCode, signal, stdout, files }: NativeOutput): Map<string,
     ['standard output', contentOf(stdout)],
     ...files.map(({ path, bytes }) => [`file ${path}`, contentOf(bytes)] as const),
   ])
+}
+
+function isFigure(content: Content | undefined): boolean {
+  const text = Array.isArray(content) ? content.slice(0, 30).join() : content
+  return FIGURE_MARKS.some((mark) => text?.includes(mark))
 }
 
 function contentOf(bytes: Uint8Array): Content {

@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
+import { decodeText, escapeTerminalText } from '@askee/core/text'
 import type { JobContext } from '../events.ts'
 import { readFileArgument } from '../inputs/files.ts'
 import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
@@ -6,7 +8,9 @@ import type { RunOptions } from '../options.ts'
 import { findScriptAndImports } from './python-imports.ts'
 import { withPackages } from './python-installed.ts'
 import { ADDED_MODULES, addStandIns, needsStandIns } from './python-launcher.ts'
+import { NO_ADVICE } from './python-limits.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python-runtime.ts'
+import { checkUnsupported } from './python-unsupported.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
 export interface ProgramToRun extends InterpreterRuntime {
@@ -24,7 +28,7 @@ export interface ProgramToRun extends InterpreterRuntime {
  */
 export async function findProgram(
   path: string,
-  options: Pick<RunOptions, 'runtime' | 'files' | 'compareWith'>,
+  options: Pick<RunOptions, 'runtime' | 'files' | 'compareWith' | 'okExit'>,
   context: JobContext,
   inputs: Iterable<string> = [],
 ): Promise<ProgramToRun> {
@@ -43,6 +47,14 @@ export async function findProgram(
   const { files, packages } = isPython
     ? await findScriptAndImports(path, available, { limits, inputs, python: options.compareWith }, context)
     : { files: [path], packages: [] }
+  if (hasStandIns) {
+    const sources = files.map((file) => decodeText(readFileSync(file)))
+    const wanted = {
+      mayFail: options.okExit?.includes(1) === true,
+      wantsAdvice: !sources[0]?.includes(NO_ADVICE),
+    }
+    checkUnsupported(escapeTerminalText(relative(context.root, path)), sources, wanted, context.emit)
+  }
   const code = files.flatMap((file) => [
     ...walkFiles(
       resolve(file),

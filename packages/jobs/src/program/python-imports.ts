@@ -13,9 +13,8 @@ import {
   NO_ADVICE,
   type PythonLimits,
 } from './python-limits.ts'
+import { NOT_CODE } from './python-unsupported.ts'
 
-/** Matches Python comments and strings, which are skipped when searching for imports. */
-const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
 const IMPORT =
   /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+)?import\b[ \t]*(\([^)]{0,10000}|[^;\n]+)/gmu
 const IMPORT_BY_NAME = /\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]/g

@@ -2,6 +2,7 @@
  * What works in the researcher's Python but not in a task, with advice. Scripts are checked here, and functions by the Python
  * package, which reads this table from `askee runtime --json`. So each pattern must be valid in both languages.
  */
+import { NUMBA_NOTICE, UNSUPPORTED, type Unsupported } from './python-unsupported.ts'
 
 const GUIDE = 'askee help researchers/machine-learning'
 const NETWORKS = `Compute the network with NumPy (${GUIDE})`
@@ -41,6 +42,8 @@ export interface PythonLimits {
   readonly alternatives: Readonly<Record<string, string>>
   /** The package that each of these methods of pandas imports. Other classes may use the same names, so they cause only a warning. */
   readonly methods: Readonly<Record<string, string>>
+  readonly unsupported: readonly Unsupported[]
+  readonly numbaNotice: string
   /** Formats that the module `reader` cannot read: patterns for their file names, and for the errors that they cause. */
   readonly formats: readonly {
     readonly reader: string
@@ -110,6 +113,8 @@ const LIMITS: PythonLimits = {
     deap: 'Version 1.4.3 needs no compiled code: pip install deap==1.4.3',
   },
   methods: forEach('read_parquet to_parquet read_feather to_feather read_orc to_orc', 'pyarrow'),
+  unsupported: UNSUPPORTED,
+  numbaNotice: NUMBA_NOTICE,
   formats: [
     {
       reader: 'PIL',

@@ -25,6 +25,7 @@ import {
 } from '../planning/tasks.ts'
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
 import { adviseOnFormats } from '../program/python-limits.ts'
+import { adviseOnUnsupported, hasTraceback } from '../program/python-unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
 import {
@@ -210,12 +211,14 @@ function report(
   for (const line of listTrapAdvice([ending.trap], { limits, cpuTimeMs, hasDeepStack: true }))
     emit(note('advice', line))
   const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
-  if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
+  if (!isSuccess && !hasTraceback(ending.output.stderr))
+    for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
   if (!isSuccess && isOutOfMemoryFailure(ending))
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory({ limits })}`))
   const paths = isSuccess ? undefined : adviseOnAbsolutePaths(ending.output, task.module, absoluteFiles)
   const formats = isSuccess ? undefined : adviseOnFormats(ending.output.stderr)
-  for (const line of [paths, formats]) if (line !== undefined) emit(note('advice', line))
+  const unsupported = isSuccess ? undefined : adviseOnUnsupported(ending.output.stderr)
+  for (const line of [paths, formats, unsupported]) if (line !== undefined) emit(note('advice', line))
   if (skipped > 0)
     emit(
       note(

@@ -8,6 +8,7 @@ import { type Emit, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import { phrase } from '../phrase.ts'
 import { adviseOnFormats } from '../program/python-limits.ts'
+import { adviseOnUnsupported, hasTraceback } from '../program/python-unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import type { ResultCollector } from '../results/collector.ts'
 import { suggestOkExitOption } from '../results/outputs.ts'
@@ -44,8 +45,11 @@ export function reportProblems(
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
   const paths = firstFailure && adviseOnAbsolutePaths(firstFailure, plan.task.module, options.absoluteFiles)
   const formats = firstFailure && adviseOnFormats(firstFailure.stderr)
-  for (const line of [paths, formats]) if (line !== undefined) emit(note('advice', line))
-  for (const line of suggestOkExitOption(failures, options.okExit)) emit(note('advice', line))
+  const unsupported = firstFailure && adviseOnUnsupported(firstFailure.stderr)
+  for (const line of [paths, formats, unsupported]) if (line !== undefined) emit(note('advice', line))
+  const hasRaised = firstFailure !== undefined && hasTraceback(firstFailure.stderr)
+  const answers = failures.filter((failure) => !hasRaised || failure !== 'exit code 1')
+  for (const line of suggestOkExitOption(answers, options.okExit)) emit(note('advice', line))
   const { outputDir } = options
   if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)
     emit(

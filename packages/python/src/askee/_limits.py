@@ -6,7 +6,7 @@ import functools
 import logging
 import re
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 _INTEGER_NOTICE = (
@@ -36,6 +36,8 @@ class Limits:
         self.compiled: Mapping[str, str] = self._table.get("compiled", {})
         #: The package that each of these methods of pandas imports.
         self.methods: Mapping[str, str] = self._table.get("methods", {})
+        #: The calls that fail in a task, with the patterns of their errors and advice.
+        self.unsupported: list[Mapping[str, Any]] = self._table.get("unsupported", [])
         #: A warning about the job that may explain any exception in a task.
         self.failure_advice: str | None = None
 
@@ -47,8 +49,10 @@ class Limits:
                 line = code[code.rfind("\n", 0, found.start()) + 1 :].partition("\n")[0]
                 yield line.strip()[:120], rule["advice"]
 
-    def check_integers(self, sources: Iterable[str], libraries: Iterable[str]) -> None:
+    def check_integers(self, sources: Iterable[str], libraries: Collection[str]) -> None:
         """Logs a notice unless the code, which imports these top-level modules, cannot truncate an integer."""
+        if "numba" in libraries and "numbaNotice" in self._table:
+            _log_once(self._table["numbaNotice"])
         exact = self._table.get("exactIntegers", {})
         # Pickles name the compiled parts of modules, such as `_operator`.
         is_known = exact and all(name in exact["modules"] or name.removeprefix("_") in exact["modules"] for name in libraries)
@@ -68,4 +72,5 @@ class Limits:
             return "A task has only the files that you send: askee.File(path) as its item, or files=[path] for all tasks"
         if error.startswith("ModuleNotFoundError") and "sklearn" not in error:
             return "Askee sends the installed packages that it finds in your imports, and modules=[name] sends others. Compiled code cannot be sent"
-        return next((one["advice"] for one in self._table.get("formats", ()) if re.search(one["error"], error[:1000])), self.failure_advice)
+        known = [*self._table.get("formats", ()), *self.unsupported]
+        return next((one["advice"] for one in known if re.search(one["error"], error[:1000])), self.failure_advice)

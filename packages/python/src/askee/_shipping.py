@@ -39,6 +39,7 @@ from ._numba import reduce_numba
 from ._session import Assignment, assignments, closure_of, formula_names
 from ._settings import Settings, TaskState
 from ._source import Source, class_source, codes_in, function_source, global_names
+from ._unsupported import refuse_unsupported
 
 #: A function with its positional and keyword arguments.
 Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
@@ -89,6 +90,9 @@ class Shipment:
     def pack(self, calls: Mapping[int, Call]) -> Parcel:
         """Pickles the calls of one task, by index. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
         body, pickler = self._pickle(list(calls.values()))
+        # An initializer may replace what the function calls.
+        if self._first_index is None and self.initializer is None:
+            refuse_unsupported(next(iter(calls.values()))[0], self.modules.limits.unsupported)
         if self._first_index is None:
             self._first_index = min(calls)
         pickled = pickle.dumps((self._now, self._first_index, self.seed, list(calls), body), 4)

@@ -75,9 +75,10 @@ class _MissingModules:
 
 def _script_scopes() -> list[dict[str, Any]]:
     """Returns the globals of the script, and of the modules that are not part of a library."""
-    libraries = ("/usr/", os.path.dirname(__file__), os.path.dirname(os.__file__))
+    libraries = ("/usr/", os.path.dirname(__file__), os.path.dirname(getattr(os, "__file__", "/usr/")))
     scopes = [getattr(module, "__dict__", {}) for module in list(sys.modules.values())]
-    return [scope for scope in scopes if scope.get("__name__") == "__main__" or not (scope.get("__file__") or "/usr/").startswith(libraries)]
+    sources = [scope for scope in scopes if type(scope.get("__loader__")).__name__ == "SourceFileLoader"]
+    return [vars(sys.modules["__main__"]), *(scope for scope in sources if not scope.get("__file__", "/usr/").startswith(libraries))]
 
 
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.

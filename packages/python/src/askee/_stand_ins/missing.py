@@ -73,9 +73,9 @@ class _Context:
         pass
 
     def __getattr__(self, name: str) -> Any:
-        if name.startswith(("load_", "set_")):
-            return lambda *args, **kwargs: None
-        raise AttributeError(name)
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return (lambda *args, **kwargs: None) if name.startswith(("load_", "set_")) else None
 
 
 class _Constants(type):

@@ -13,7 +13,7 @@ def refuse(*args: Any, **kwargs: Any) -> NoReturn:
 
 def patch_socket(module: Any) -> None:
     if hasattr(module, "getaddrinfo") and not hasattr(module._socket, "getaddrinfo"):
-        module.getaddrinfo = refuse
+        module.getaddrinfo = module.socket.__init__ = refuse
         for name in ("gethostbyname", "gethostbyname_ex", "gethostbyaddr", "getnameinfo", "getservbyname"):
             vars(module).setdefault(name, refuse)
 

@@ -8,7 +8,7 @@ from typing import Any
 
 
 def patch_joblib(module: Any) -> None:
-    if module.mp is not None:
+    if getattr(module, "mp", module) is not None:
         return
 
     class ProcessBackend(module.ThreadingBackend):  # type: ignore[misc]

@@ -26,7 +26,7 @@ def patch_matplotlib(module: Any) -> None:
     if original := getattr(module, "use", None):
 
         @functools.wraps(original)
-        def use(backend: str, **options: Any) -> None:
-            original("agg" if _NEEDS_SCREEN.match(backend) else backend, **options)
+        def use(backend: str, *args: Any, **options: Any) -> None:
+            original("agg" if _NEEDS_SCREEN.match(backend) else backend, *args, **options)
 
         module.use = use

@@ -83,4 +83,5 @@ def patch_context(module: Any) -> None:
         setattr(module.BaseContext, name, forward(name))
     module.BaseContext.RawArray, module.BaseContext.RawValue = forward("RawArray"), forward("Value")
     if sys.platform == "wasi":
+        module.ForkServerContext._check_available = module.BaseContext._check_available
         module.BaseContext.Pipe = module.process.BaseProcess.start = _refuse_process

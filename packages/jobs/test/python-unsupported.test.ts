@@ -1,0 +1,83 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { ADDED_MODULES } from '../src/program/python-launcher.ts'
+import {
+  adviseOnUnsupported,
+  checkUnsupported,
+  hasTraceback,
+  NUMBA_NOTICE,
+  UNSUPPORTED,
+} from '../src/program/python-unsupported.ts'
+
+const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
+const IMPORTS = 'import os, sys, contextlib, multiprocessing as mp\nfrom subprocess import run as start\n'
+/** The bodies of functions, and whether each always fails. */
+const BODIES: readonly (readonly [string, boolean])[] = [
+  ['os.system("ls")', true],
+  ['text = start(\n  ["ls"],\n).stdout', true],
+  ['import socket\nwith socket.socket() as one: pass', true],
+  ['with open("a"):\n  worker = mp.Process(target=print)\n  worker.start()', true],
+  ['worker = mp.Process(target=print)', false],
+  ['if sys.argv: os.system("ls")', false],
+  ['done = os.system("ls") if sys.argv else 0', false],
+  ['for name in sys.argv:\n  start(name)', false],
+  ['try:\n  start("ls")\nexcept OSError:\n  pass', false],
+  ['with contextlib.suppress(OSError):\n  start("ls")', false],
+  ['if sys.argv:\n  return\nstart("ls")', false],
+  ['if sys.argv: sys.exit()\nstart("ls")', false],
+  ['os.system = print\nos.system("ls")', false],
+  ['def unused():\n  start("ls")', false],
+]
+const define = (body: string): string => `${IMPORTS}def main():\n${body.replace(/^/gm, '  ')}\n`
+
+function check(script: string, mayFail = false): string {
+  const messages: unknown[] = []
+  try {
+    checkUnsupported('s.py', [script], { mayFail, wantsAdvice: true }, (event) =>
+      messages.push('message' in event && event.message),
+    )
+  } catch (error) {
+    return String(error)
+  }
+  return messages.join()
+}
+
+it.each(BODIES)('WSM-11 refuses a script only if it always fails, and otherwise warns: %s', (body, fails) => {
+  const script = `${define(body)}if __name__ == "__main__":\n  sys.exit(main())\n`
+  expect(check(script)).toMatch(fails ? /s\.py runs `.*A task .*Nothing was sent/ : /^s\.py has `/)
+  expect([check(define(body)), check(script, true)].join()).not.toContain('Nothing was sent')
+})
+
+it.runIf(hasPython)('WSM-11 refuses functions by the same rules, and knows the same stand-ins', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const code = `import askee, json, pathlib, runpy, sys
+table, folder, sources = json.load(sys.stdin)
+def fails(path, source):
+    path.write_text(source)
+    try: askee._unsupported.refuse_unsupported(runpy.run_path(str(path))["main"], table)
+    except askee.AskeeError: return True
+    return False
+print(json.dumps([askee._stand_ins.ADDED_MODULES, [fails(pathlib.Path(folder, f"{at}.py"), one) for at, one in enumerate(sources)]]))`
+  const input = JSON.stringify([UNSUPPORTED, folder, BODIES.map(([body]) => define(body))])
+  const cwd = new URL('../../python/src/', import.meta.url)
+  expect(JSON.parse(execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' }))).toEqual([
+    ADDED_MODULES,
+    BODIES.map(([, fails]) => fails),
+  ])
+})
+
+it('WSM-11 says nothing about mere imports, and says that Numba is slow unless the script has a fallback', () => {
+  expect(check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe('')
+  expect(check('from numba import njit')).toBe(NUMBA_NOTICE)
+  expect(check('try:\n  import numba\nexcept ImportError:\n  pass')).toBe('')
+})
+
+it('WSM-11 explains an exception of a task, and does not take it for an answer', () => {
+  const stderr = Buffer.from(`Traceback:\n  File "s.py", line 1\nRuntimeError: can't start new thread\n`)
+  expect(adviseOnUnsupported(stderr)).toContain('Use a Pool')
+  expect([stderr, Buffer.from('no match\n')].map(hasTraceback)).toEqual([true, false])
+})
