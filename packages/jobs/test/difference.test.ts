@@ -58,6 +58,8 @@ it.each([
   ['same', '\0a', ['\0a']],
   ['different', '\0a', ['\0b']],
   ['unknown', '\0a', ['\0b', '\0c']],
+  ['unknown', 'Software\0Matplotlib 3.11', ['Software\0Matplotlib 3.9']],
+  ['different', '\0', ['Software\0Matplotlib 3.9']],
   ['different', '\0', ['\0b', '\0c']],
 ])('WSM-9 judges as %s the output %j against the native outputs %j', (type, task, natives) => {
   expect(compareOutputs(output(task), natives.map(output)).type).toBe(type)

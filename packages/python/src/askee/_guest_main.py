@@ -85,7 +85,8 @@ class Batch:
         self._now, self._first_index, seed, self._indexes, body = pickle.loads(pickled)
         if sys.platform == "wasi":
             _advance_clock(self._now)
-        self._entropy = Entropy(seed + seed_offset)
+        self._seed: int = seed + seed_offset
+        self._entropy = Entropy(self._seed)
         self._modules: list[Any] = []
         self._own: list[str] = []
         self._index: int | None = None
@@ -197,7 +198,12 @@ class Batch:
             self._entropy.has_drawn |= sys._getframe(1).f_globals.get("__name__") in ("__main__", *(one.__name__ for one in self._modules))
             return _FIRST_PID + index
 
+        def new_seed() -> int:
+            self._entropy.has_drawn = True
+            return self._seed << 64 | index
+
         vars(os).update(getpid=getpid)
+        _stand_ins.new_seed = new_seed
 
     def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
         """

@@ -83,6 +83,8 @@ def _script_scopes() -> list[dict[str, Any]]:
 
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.
 own_scopes: Callable[[], list[dict[str, Any]]] = _script_scopes
+#: Returns the seed of Numba's generators. After it is replaced, as it is for each item of a batch, they are seeded again.
+new_seed: Callable[[], int] = lambda: int.from_bytes(os.urandom(16), "little")
 _is_installed = False
 
 

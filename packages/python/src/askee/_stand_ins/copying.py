@@ -9,7 +9,7 @@ import io
 import pickle
 import sys
 import types
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .shared import Shared
@@ -27,6 +27,13 @@ def copy(value: Any, replace: Callable[[Any], Any] | None = None) -> Any:
     pickler.dump(value)
     file.seek(0)
     return _Unpickler(file, pickler.references).load()
+
+
+def names_in(code: types.CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            yield from names_in(constant)
 
 
 def read_cells(function: Any) -> dict[int, Any]:

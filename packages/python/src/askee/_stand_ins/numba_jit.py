@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from .copying import names_in
 from .numba_types import Scalar, parse_signatures, select_signature
 from .shared import Shared
 
@@ -23,6 +24,31 @@ class _Random(random.Random):
         """Numba seeds both of its generators as NumPy does."""
         state: Any = np.random.RandomState(None if a is None else int(a)).get_state()
         self.setstate((3, (*map(int, state[1]), state[2]), None))
+
+
+class _Generators:
+    """Numba's generators, which are separate from those of `random` and `np.random`."""
+
+    def __init__(self) -> None:
+        self.python, self.numpy = _Random(0), np.random.RandomState(0)
+        self._source: Any = None
+
+    def prepare(self) -> None:
+        source = sys.modules[__package__ or ""].new_seed
+        if source is not self._source:
+            self._source, seeds = source, random.Random(source())
+            self.python.setstate(random.Random(seeds.getrandbits(128)).getstate())
+            self.numpy.seed([seeds.getrandbits(32) for _ in range(4)])
+
+    def replace_method(self, value: Any) -> Any:
+        """Returns the counterpart of a function such as `np.random.rand`, or None for any other value."""
+        owner = value.__self__ if isinstance(value, (types.MethodType, types.BuiltinMethodType)) else None
+        if owner is vars(random)["_inst"]:
+            return getattr(self.python, value.__name__, None)
+        return getattr(self.numpy, value.__name__, None) if owner is vars(np.random.mtrand)["_rand"] else None
+
+
+_GENERATORS = _Generators()
 
 
 class _Module:
@@ -49,7 +75,7 @@ def _with_wide_integers(create: Any, position: int) -> Any:
 @functools.cache
 def _replacements() -> dict[int, Any]:
     """Returns what compiled code sees in place of each of these objects, by `id`."""
-    python, legacy = _Random(), np.random.RandomState()
+    python, legacy = _GENERATORS.python, _GENERATORS.numpy
     drawing = {name: getattr(legacy, name) for name in dir(legacy) if name[0] != "_"}
     drawing.update(ranf=legacy.random_sample, sample=legacy.random_sample, randint=_with_wide_integers(legacy.randint, 3))
     positions = {"arange": 3, "array": 1, "full": 2, "zeros": 1, "ones": 1, "empty": 1}
@@ -106,9 +132,13 @@ def _type_of(value: Any) -> Any:
 def freeze(function: Any) -> Any:
     """Returns a copy of the function with the present values of its globals, as compiling it would."""
     replacements = _replacements()
-    scope = {name: replacements.get(id(value)) or _widen(value) for name, value in function.__globals__.items()}
+    scope = {name: replacements.get(id(one)) or _GENERATORS.replace_method(one) or _widen(one) for name, one in function.__globals__.items()}
     frozen = types.FunctionType(function.__code__, {**scope, _IS_FROZEN: True}, function.__name__, function.__defaults__, function.__closure__)
     frozen.__kwdefaults__ = function.__kwdefaults__
+    names = set(names_in(function.__code__))
+    used = [function.__globals__[name] for name in names & scope.keys()]
+    modules = (getattr(one, "__name__" if isinstance(one, types.ModuleType) else "__module__", "") for one in used)
+    vars(frozen)["may_draw"] = "random" in names or any("random" in str(name) for name in modules) or any(map(_GENERATORS.replace_method, used))
     return frozen
 
 
@@ -128,6 +158,8 @@ class Dispatcher(Shared):
             args = tuple(kind.cast(value) if isinstance(kind, Scalar) else value for kind, value in zip(signature.args, args))
         key = tuple(map(_type_of, args))
         function = self._frozen.get(key) or self._frozen.setdefault(key, freeze(self.py_func))
+        if function.may_draw:
+            _GENERATORS.prepare()
         result = function(*map(_widen, args), **{name: _widen(value) for name, value in kwargs.items()})
         if signature is not None and isinstance(signature.return_type, Scalar):
             result = signature.return_type.cast(result)

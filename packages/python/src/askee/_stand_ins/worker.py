@@ -12,7 +12,7 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
-from .copying import CACHED_FUNCTION, Clone, copy, read_cells, read_function, write_function
+from .copying import CACHED_FUNCTION, Clone, copy, names_in, read_cells, read_function, write_function
 
 #: Code with one of these names may read any variable.
 _REFLECTION = {"globals", "vars", "eval", "exec", "getattr"}
@@ -109,13 +109,6 @@ def _write(owner: Any, content: Any) -> None:
         write_function(owner, content)
 
 
-def _names_in(code: types.CodeType) -> Iterator[str]:
-    yield from code.co_names
-    for constant in code.co_consts:
-        if isinstance(constant, types.CodeType):
-            yield from _names_in(constant)
-
-
 def _definitions(scopes: list[dict[str, Any]]) -> list[Any]:
     """Returns the functions and classes that the code with these globals has defined."""
     own, modules = set(map(id, scopes)), {scope.get("__name__") for scope in scopes}
@@ -189,7 +182,7 @@ class Worker:
 
     def _copy_variables(self, functions: Iterable[Any], first_definition: int | None = None) -> None:
         """Copies the globals that these functions mention, and the variables of the definitions from the given position on."""
-        names = {name for function in functions for name in _names_in(function.__code__)}
+        names = {name for function in functions for name in names_in(function.__code__)}
         scopes = self._contents[: len(self._scopes)]
         if not names.isdisjoint(_REFLECTION):
             names.update(name for scope in scopes for name in scope)
@@ -223,6 +216,8 @@ class Worker:
         if kind is types.FunctionType and id(value.__globals__) in self._scopes and id(value) not in self._known:
             found.append(value)
             return Clone
+        if issubclass(kind, type) and "<locals>" in value.__qualname__:
+            found += [one for one in vars(value).values() if id(getattr(one, "__globals__", None)) in self._scopes]
         is_cached = kind is CACHED_FUNCTION and id(getattr(value.__wrapped__, "__globals__", None)) in self._scopes
         if is_cached or hasattr(kind, "for_worker"):
             if id(value) not in self._replaced:
