@@ -29,6 +29,7 @@ import { measureIdleTraffic } from './idle-traffic.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
 import { measureLargeInputs } from './large-inputs.ts'
+import { measureLinearAlgebra } from './linear-algebra.ts'
 import { measureLines } from './lines.ts'
 import {
   type BenchmarkReport,
@@ -73,7 +74,7 @@ const {
     nodes: { type: 'string', default: benchmarkSize('200', '20') },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: benchmarkSize('10000', '4') },
-    // M-19 and M-23: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
+    // M-19, M-23 and M-33: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: benchmarkSize('3', '1') },
     scale: { type: 'string', default: benchmarkSize('1', '0.01') },
     programs: { type: 'string' },
@@ -134,6 +135,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-30': [measureRealJobs, measureUnevenJob],
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
+  'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],

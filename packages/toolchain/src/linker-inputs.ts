@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { buildCblasKernels } from './blas.ts'
 import type { ToolchainOutput } from './output.ts'
 import { ensureLibrary, libraryPrefix } from './recipe.ts'
 import { RECIPES } from './recipes.ts'
@@ -41,8 +42,11 @@ export async function resolveLibraries(
     const recipe = RECIPES.find(({ libraries }) => Object.hasOwn(libraries, name))
     if (recipe !== undefined) {
       path ??= join(await ensureLibrary(recipe, zig, report), 'lib', `lib${name}.a`)
-      if (resolve(dirname(path), '..') === libraryPrefix(recipe))
+      if (resolve(dirname(path), '..') === libraryPrefix(recipe)) {
         pending.push(...(recipe.libraries[name] ?? []).filter((flag) => !pending.includes(flag)))
+        // The first archive that defines a symbol provides it.
+        if (name === 'gslcblas') resolved.push(await buildCblasKernels(zig))
+      }
     }
     resolved.push(path ?? input)
   }

@@ -17,6 +17,7 @@ export { extractCustomSectionRecords, withCustomSectionRecord } from './module/c
 export { withMergedDataSegments } from './module/join-data.ts'
 export { withLauncher, withoutLauncher } from './module/launcher.ts'
 export { withPauseAtFuel } from './module/pause.ts'
+export { withReplacedFunctions } from './module/replace-functions.ts'
 export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './module/rewrite.ts'
 export { withSnapshotEntry } from './module/snapshot-entry.ts'
 export { canStackOverwriteData, withRelocatedStack } from './module/stack.ts'

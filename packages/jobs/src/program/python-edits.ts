@@ -2,8 +2,9 @@
 import { createHash } from 'node:crypto'
 import { copyFile, link, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { assertDiskSpace } from '@askee/core'
+import { assertDiskSpace, digestOf } from '@askee/core'
 import { ensureCachedFolder } from '@askee/toolchain/cache'
+import { readPythonKernels } from '@askee/toolchain/python-kernels'
 import type { DownloadListener, PinnedWheel } from '@askee/toolchain/wheel'
 
 interface RuntimeEdit {
@@ -15,7 +16,12 @@ interface RuntimeEdit {
 
 /** Returns the edits, in the order in which they are applied. */
 async function listEdits(): Promise<RuntimeEdit[]> {
+  const kernels = await readPythonKernels()
   return [
+    {
+      identity: `kernels ${digestOf(kernels)}`,
+      apply: async (module) => (await import('@askee/wasm')).withReplacedFunctions(module, kernels),
+    },
     {
       identity: 'deep recursion 1',
       apply: async (module) => (await import('@askee/wasm')).withDeepRecursion(module),

@@ -1,4 +1,4 @@
-/** The reference BLAS and LAPACK, with their C interfaces. */
+/** The reference BLAS and LAPACK, with their C interfaces. `../blas.ts` replaces the products. */
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { filesIn } from '../libraries.ts'

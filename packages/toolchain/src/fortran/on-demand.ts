@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { renameWithRetry, syncFiles } from '@askee/core'
+import { buildFortranKernels, hasKernel } from '../blas.ts'
 import { filesIn, resolveCompilerFlags } from '../libraries.ts'
 import { reportProgress, type ToolchainOutput } from '../output.ts'
 import { libraryPrefix } from '../recipe.ts'
@@ -45,11 +46,13 @@ export async function addFortranLibraries(
 ): Promise<string[] | undefined> {
   const prefix = libraryPrefix(LAPACK)
   const wantsLapack = args.some((arg) => resolve(dirname(arg), '..') === prefix)
-  const names = new Set(missing.map(lapackFileOf))
+  const tuned = wantsLapack ? missing.filter(hasKernel) : []
+  const names = new Set(missing.filter((symbol) => !hasKernel(symbol)).map(lapackFileOf))
   const routines = wantsLapack
     ? filesIn(prefix, 'routines/*').filter((path) => names.has(parse(path).name))
     : []
-  if (routines.length === 0 && !missing.some((symbol) => RUNTIME_SYMBOL.test(symbol))) return undefined
+  if (routines.length + tuned.length === 0 && !missing.some((symbol) => RUNTIME_SYMBOL.test(symbol)))
+    return undefined
 
   const frontEnd = await setUpFrontEnd(zig, report)
   const [runtime, lapack] = [join(frontEnd.folder, 'objects'), join(frontEnd.folder, basename(prefix))]
@@ -65,6 +68,7 @@ export async function addFortranLibraries(
   const first = [
     ...parts.filter((path) => path.endsWith('.f90.o')),
     ...(await compileMissing(frontEnd, 'LAPACK', lapack, routines)),
+    ...(await buildFortranKernels(zig, tuned)),
   ].filter((path) => !present.has(path))
   const members = parts.filter((path) => !path.endsWith('.f90.o') && !present.has(path))
   if (first.length + members.length === 0) return undefined

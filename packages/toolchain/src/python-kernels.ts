@@ -1,0 +1,8 @@
+import { readFile } from 'node:fs/promises'
+
+/** The SIMD kernels as a module, checked in because Python's users have no compiler. Its exports have OpenBLAS's names. */
+export const PYTHON_KERNELS: URL = new URL('../compiled/kernels.wasm', import.meta.url)
+
+export function readPythonKernels(): Promise<Uint8Array> {
+  return readFile(PYTHON_KERNELS)
+}
