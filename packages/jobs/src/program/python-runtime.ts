@@ -79,7 +79,8 @@ export async function findRuntime(
   if (!/python/i.test(basename(module)))
     return { module, library: [], args: [basename(module, '.wasm')], env: {} }
   const home = basename(dirname(module)) === 'bin' ? dirname(dirname(module)) : dirname(module)
-  const archive = join(dirname(module), ARCHIVE)
+  // The wheel's own archive, because the licenses are beside it.
+  const archive = join(dirname(found), ARCHIVE)
   const folder = ['lib', 'usr/local/lib'].map((name) => join(home, name)).find((one) => existsSync(one))
   const library = existsSync(archive)
     ? [ARCHIVE, 'python315.zip'].flatMap((name) => [...walkFiles(archive, `${LIBRARY}/${name}`, emit)])
