@@ -44,6 +44,8 @@ export interface Worker extends Startable {
   admissionOf(requester: NodeId): AdmissionStatus | undefined
   /** This node's standing with a connected requester. Undefined until it answers. */
   standingWith(requester: NodeId): Standing | undefined
+  /** That standing, unless it is `admitted`. Cheap enough to poll. */
+  restrictionBy(requester: NodeId): Standing | undefined
   /** Presents this node's credentials to its requesters now, because they have changed. */
   presentCredentials(): void
   /** Registers a listener for each report of what a requester has credited to this personality's earlier nodes. */

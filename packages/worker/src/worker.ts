@@ -294,6 +294,10 @@ class VolunteerWorker implements Worker {
     return this.#finder.answerOf(requester)?.standing
   }
 
+  restrictionBy(requester: NodeId): Standing | undefined {
+    return this.#finder.wasAdmitted(requester) ? undefined : this.standingWith(requester)
+  }
+
   processorUse(): { used: number; allowed: number } {
     const { init, throttle } = this.#context
     const onePercent = init.processors / 100

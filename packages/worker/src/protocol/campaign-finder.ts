@@ -149,6 +149,11 @@ export class CampaignFinder {
     return listing === undefined || this.#isOutdated(requester, listing) ? undefined : listing
   }
 
+  /** Whether the requester's last answer admitted this node. Unlike `answerOf`, it does not read the credentials from disk. */
+  wasAdmitted(requester: NodeId): boolean {
+    return this.#listed.get(requester)?.standing.status === 'admitted'
+  }
+
   poll(): void {
     const { hasLiveConsent, clock } = this.#context
     const now = clock.monotonic()

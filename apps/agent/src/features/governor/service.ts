@@ -217,7 +217,7 @@ export function createGovernorService(
     governor.report('work', [isTransferring ? createIdleReason('work/transferring') : idleReason])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
-    const explained = addStandings(reasons, entries, (requester) => worker.standingWith(requester)).map(
+    const explained = addStandings(reasons, entries, (requester) => worker.restrictionBy(requester)).map(
       (reason) => addUncoveredCause(reason, entries, (requester) => worker.uncoveredWork(requester)),
     )
     return {
