@@ -45,13 +45,6 @@ def loop(seed):
     return max(counts.values())
 
 
-def product(seed):
-    import numpy as np
-
-    matrix = np.random.default_rng(seed).random((1000, 1000))
-    return float(sum((matrix @ matrix).trace() for _ in range(8)))
-
-
 def in_new_worker(function, seed):
     (value,) = joblib.Parallel(n_jobs=2)([joblib.delayed(function)(seed)])
     joblib.externals.loky.get_reusable_executor().shutdown()

@@ -9,7 +9,7 @@ import { median } from './statistics.ts'
 
 /** The backends and functions of python-calls.py. */
 type Backend = 'askee' | 'joblib' | 'executor' | 'pool'
-type Name = 'trivial' | 'start' | 'learn' | 'job' | 'loop' | 'product'
+type Name = 'trivial' | 'start' | 'learn' | 'job' | 'loop'
 /** Makes one call for each seed from `first` to `last`. */
 type Time = (backend: Backend, name: Name, first: number, last?: number) => Promise<Timing>
 
@@ -89,7 +89,6 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkReport
   const trivial = await compare('trivial', 'executor', 'pool', TRIVIAL_CALLS)
   const learn = await compare('learn', 'executor', 'pool', LEARNING_CALLS)
   const loop = await compare('loop', 'askee', 'pool', rounds)
-  const product = await compare('product', 'askee', 'pool', rounds)
   const row = (what: string, { warm, native }: typeof job): string[] => [
     what,
     `${formatFigure(native.cpu)} s`,
@@ -101,7 +100,6 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkReport
     row('a mix of NumPy and SciPy', job),
     row("that mix, as a new volunteer's first task", { ...job, warm: job.first }),
     row('a loop in pure Python', loop),
-    row('matrix products', product),
   ]
 
   const control = 'the first job, which also installs the runtime'
