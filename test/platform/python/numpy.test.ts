@@ -30,18 +30,7 @@ it("WSM-11 NumPy's own tests of products and linear algebra pass in a task", { t
   run('python3', '-c', 'import shutil; shutil.make_archive("suite", "zip", "suite")')
   cpSync(join(import.meta.dirname, 'numpy-suite.py'), join(cwd, 'run.py'))
 
-  const output = askee(
-    'run',
-    'run.py',
-    '--local',
-    '--no-compare',
-    '--ok-exit',
-    '1',
-    '--time',
-    '30m',
-    '--files',
-    'suite.zip',
-  )
+  const output = askee('run', 'run.py', '--local', '--no-compare', '--time', '30m', '--files', 'suite.zip')
   process.stderr.write(output)
-  expect(output).toMatch(/^\d{3,} passed, /m)
+  expect(output).toMatch(/^\d{3,} passed(?!.*error)/m)
 })
