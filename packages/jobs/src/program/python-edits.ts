@@ -4,7 +4,6 @@ import { copyFile, link, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assertDiskSpace, digestOf } from '@askee/core'
 import { ensureCachedFolder } from '@askee/toolchain/cache'
-import { readPythonKernels } from '@askee/toolchain/python-kernels'
 import type { DownloadListener, PinnedWheel } from '@askee/toolchain/wheel'
 
 interface RuntimeEdit {
@@ -16,6 +15,7 @@ interface RuntimeEdit {
 
 /** Returns the edits, in the order in which they are applied. */
 async function listEdits(): Promise<RuntimeEdit[]> {
+  const { readPythonKernels } = await import('@askee/toolchain/python-kernels')
   const kernels = await readPythonKernels()
   return [
     {
