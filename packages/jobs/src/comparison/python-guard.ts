@@ -22,10 +22,16 @@ def stop(reason):
     if os.getpid() != main:
         os.kill(main, getattr(_signal, "SIGUSR1", 1))
     os._exit(1)
+def is_from_pool(frame):
+    if ("%s." % frame.f_globals.get("__package__")).startswith(pools):
+        return True
+    while frame and frame.f_code.co_name != "load_temporary_memmap":
+        frame = frame.f_back
+    return frame is not None
 def check(event, args):
     if event == "import" and args[0].startswith(pools) and ".popen_" in args[0]:
         protect_workers(args[0].rpartition(".")[0])
-    if event == "pickle.find_class" and not sys._getframe(1).f_globals.get("__name__", "").startswith(pools):
+    if event == "pickle.find_class" and not is_from_pool(sys._getframe(1)):
         stop("loads a pickle, which is safe only in the sandbox")
     if event not in changes or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR)):
         return
