@@ -9,8 +9,9 @@ export default {
   tags: ['-deprecated'],
   ignoreIssues: {
     // An unused re-export is reported where it is defined.
-    '**/{index,browser,machines,all,deprecated,testing}.ts': ['exports'],
-    '**/{deprecated,testing}/**': ['exports'],
+    '**/{index,browser,machines,all,testing}.ts': ['exports'],
+    '**/testing/**': ['exports'],
+    '{apps,packages}/*/compat/**': ['exports'],
     // The bundler imports these in place of other modules.
     '{apps/tab/src/compat,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.

@@ -8,10 +8,10 @@ const DEPRECATED = /@deprecated(?:(?!\*\/)[\s\S])*\*\/\s*export (?:async )?(?:fu
 it('proves no requirement only in test files that use deprecated code', () => {
   const files = listProjectFiles()
   const names = files
-    .filter((file) => /\/src\/.*\.ts$/.test(file))
+    .filter((file) => /\/(src|compat)\/.*\.ts$/.test(file))
     .flatMap((file) => [...readFileSync(file, 'utf8').matchAll(DEPRECATED)].map(([, name]) => name))
-  expect(names).toContain('computeAnomalyScores')
-  const imported = new RegExp(`^import [^']*(\\b(${names.join('|')})\\b|'[^']*/deprecated)`, 'm')
+  expect(names).toEqual(expect.arrayContaining(['computeAnomalyScores', 'allowsZoneNotices']))
+  const imported = new RegExp(`^import [^']*(\\b(${names.join('|')})\\b|'[^']*\\.\\./compat/)`, 'm')
   const unproven = [...Map.groupBy(listRequirementTests(files), ({ requirement }) => requirement)]
     .filter(([, tests]) => tests.every(({ file }) => imported.test(readFileSync(file, 'utf8'))))
     .map(([requirement]) => requirement)

@@ -23,7 +23,7 @@ process.on('exit', () => rmSync(folder, { recursive: true }))
 // The rank ignores the line, so that the sample outlasts other edits.
 const rank = ({ file, condition }: Guard): string => hash('sha256', `${values.seed} ${file} ${condition}`)
 const all = globSync(SOURCES)
-  .filter((file) => !/deprecated|testing/.test(file))
+  .filter((file) => !file.includes('testing'))
   .flatMap((file) => findGuards(file, readFileSync(file, 'utf8')))
 const guards = all
   .sort((a, b) => rank(a).localeCompare(rank(b)))

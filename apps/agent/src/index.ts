@@ -27,8 +27,8 @@ export {
   runAsStandby,
   waitingForLeaseError,
 } from '@askee/recovery/node'
+export * from '../compat/index.ts'
 export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startAgent } from './agent.ts'
-export * from './deprecated.ts'
 export type { PracticeReport, PracticeSetup } from './features/practice/process.ts'
 export { isOpenedByAnotherUser } from './http/foreign-connection.ts'
 export { shrinkBallast } from './runtime/ballast.ts'

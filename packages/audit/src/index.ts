@@ -2,6 +2,8 @@
  * A node's tamper-evident log: a Merkle tree (RFC 6962) of entries, each with the hash of an event's content. Each content is
  * encrypted with its subject's key, so it can be erased without changing the tree.
  */
+
+export * from '../compat/index.ts'
 export {
   type Checkpoint,
   type Cosignature,
@@ -27,7 +29,6 @@ export {
 } from './compliance/profile.ts'
 export { COMPLIANCE_PROFILES } from './compliance/profiles.ts'
 export * from './compliance/retention.ts'
-export * from './deprecated.ts'
 export { type LogEntry, parseEntry } from './entry.ts'
 export * from './export/exporter.ts'
 export { type ExportEventContent, MAX_EXPORT_BYTES } from './export/format.ts'

@@ -1,5 +1,6 @@
 /** The exports that also load in a browser: routes, schemas, and the client over `fetch`. */
 
+export * from '../compat/index.ts'
 export * from './api/audit.ts'
 export * from './api/behavior.ts'
 export * from './api/campaigns.ts'
@@ -37,7 +38,6 @@ export type { JobWaitsView } from './api/waits.ts'
 export * from './api/work.ts'
 export type { ControlClient } from './client.ts'
 export { addConfidenceSummary, describeFaultyHosts, listHosts, mergeConfidenceReports } from './confidence.ts'
-export * from './deprecated.ts'
 export { omitDetails } from './details.ts'
 export { AGENT_FEATURES, type AgentFeature, hasAgentFeature } from './features.ts'
 export { createBrowserClient } from './fetch.ts'

@@ -3,7 +3,7 @@
  * life cycle and history, spreads revocations across the mesh, and provides the gate that all work must pass.
  */
 
-export * from './deprecated.ts'
+export * from '../compat/index.ts'
 export type { ConsentErrorCode } from './errors.ts'
 export * from './gate.ts'
 export { type ConsentChoices, diffTerms, intersectTerms, type TermDifference } from './intersect.ts'

@@ -2,7 +2,7 @@
 import { silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it, vi } from 'vitest'
-import { allowsReliabilityReports } from '../src/deprecated/machine.ts'
+import { allowsReliabilityReports } from '../compat/machine.ts'
 import { transitionConsent } from '../src/life/machine.ts'
 import { RevocationRebroadcaster } from '../src/revocation/rebroadcaster.ts'
 import { grantForTest, TEST_TERMS as terms, testRegistry } from '../src/testing/index.ts'

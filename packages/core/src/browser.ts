@@ -1,9 +1,9 @@
 /** The browser entry point: everything in this package except the Node adapters. */
 
+export * from '../compat/index.ts'
 export * from './bytes.ts'
 export * from './codec.ts'
 export * from './cooperative-yield.ts'
-export * from './deprecated.ts'
 export * from './duty-cycle.ts'
 export * from './errors.ts'
 export * from './features.ts'

@@ -1,7 +1,7 @@
+export * from '../compat/index.ts'
 export * from './cloned-data.ts'
 export * from './context.ts'
 export * from './damage-report.ts'
-export * from './deprecated.ts'
 export * from './device-key.ts'
 export * from './erase-data.ts'
 export { type FileClass, STATE_FILES, type StateFileName, type StoredFile } from './file-classes.ts'

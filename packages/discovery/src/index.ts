@@ -3,8 +3,9 @@
  * manifest and bootstrap peers. A domain lists its nodes in DNS and on its website. `@askee/discovery/pictures` draws and reads
  * QR codes.
  */
+
+export * from '../compat/index.ts'
 export { type AddressScope, listRelayHosts } from './addresses.ts'
-export * from './deprecated.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'
 export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'

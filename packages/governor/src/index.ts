@@ -2,6 +2,8 @@
  * Decides whether this machine works now. A state machine combines the user's override with reports about consents, safety and
  * rules. It returns which tasks may run, the machine's overall state, and the reasons for that state.
  */
+
+export * from '../compat/index.ts'
 export * from './back-off.ts'
 export {
   evaluateRules,
@@ -10,7 +12,6 @@ export {
   observeSignals,
   type RuleEvaluation,
 } from './conditions.ts'
-export * from './deprecated.ts'
 export { createGovernor, type Governor, type GovernorComponents } from './governor.ts'
 export * from './history.ts'
 export { initialGovernorState, stepGovernorState } from './machine.ts'

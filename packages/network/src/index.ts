@@ -4,11 +4,11 @@
  */
 
 export { httpGet } from '#platform'
+export * from '../compat/index.ts'
 export { BlockFetcher } from './blocks/fetching.ts'
 export { BlockServer, type BlockServerInit } from './blocks/serving.ts'
 export { subscriberOf } from './connections/inbound-gate.ts'
 export { type ConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
-export * from './deprecated.ts'
 export { explainDialFailure } from './dial-failures.ts'
 export type {
   Libp2pMesh,

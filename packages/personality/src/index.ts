@@ -1,7 +1,8 @@
 /** An agent's personality and relationships, and their recovery after a machine is lost. */
+
+export * from '../compat/index.ts'
 export * from './announcement.ts'
 export * from './announcer.ts'
-export * from './deprecated.ts'
 export {
   CONTINENTS,
   type Continent,

@@ -1,6 +1,6 @@
 /** This machine's hardware, and signals about the activity of its user and of other programs. */
 
-export * from './deprecated.ts'
+export * from '../compat/index.ts'
 export { type HardwareDescription, readHardware, readHardwareSummary } from './hardware.ts'
 export { readCpuTicks } from './linux/load.ts'
 export { readMemoryPressure } from './linux/pressure.ts'

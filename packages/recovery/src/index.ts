@@ -4,6 +4,7 @@
  * several targets. `acquireLease` makes one of several machines the primary.
  */
 
+export * from '../compat/index.ts'
 export {
   type BackupHost,
   type BackupHostErrorCode,
@@ -20,7 +21,6 @@ export {
   writeLeaseRecord,
   writeStandbyDismissal,
 } from './control-records.ts'
-export * from './deprecated.ts'
 export { acquireLease, awaitLeaseExpiry, findAppointment } from './election.ts'
 export { openFolderTarget } from './folder-target.ts'
 export type { BackupEntry, BackupGeneration, DataDirectoryIdentity } from './generation.ts'

@@ -4,9 +4,10 @@
  * (V8 in a plain Node process). `chooseExecutor` selects the strongest one available. FRAMES.md specifies the frames
  * and checkpoints that they share.
  */
+
+export * from '../compat/index.ts'
 export { encodeTaskCheckpoint, extractCheckpointOutput, extractCheckpointState } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
-export * from './deprecated.ts'
 export * from './executor.ts'
 export { enforcesCpuLimit, listIsolatingLayers } from './layers.ts'
 export { MAX_OUTPUT_BYTES } from './messages.ts'

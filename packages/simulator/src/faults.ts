@@ -1,2 +1,2 @@
-export * from './deprecated.ts'
+export * from '../compat/faults.ts'
 export * from './shared/fault-kinds.ts'

@@ -8,6 +8,7 @@
 
 export { commitInBackground, syncCommits, whenSynced } from '#background-commits'
 export { openDatabase, pinCommits } from '#database'
+export * from '../compat/index.ts'
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { BlockIndex } from './blocks/block-index.ts'
 export { type BlockStoreInit, createBlockStore, type ReservableBlockStore } from './blocks/block-store.ts'
@@ -21,7 +22,6 @@ export {
   type Migration,
 } from './database.ts'
 export { createDeferredSync, type DeferredSync } from './deferred-sync.ts'
-export * from './deprecated.ts'
 export { deriveKey, KEY_BYTES } from './derive-key.ts'
 export { fileDiskBytes, measureAllocationUnit } from './disk-usage.ts'
 export { loadSqliteDriver, locateSqliteDriver } from './driver.ts'

@@ -4,7 +4,7 @@
  */
 
 export { compareVersions } from '@askee/core'
-export * from './deprecated.ts'
+export * from '../compat/index.ts'
 export type { UpdateErrorCode } from './errors.ts'
 export {
   openReleaseClient,

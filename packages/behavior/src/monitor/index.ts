@@ -2,6 +2,8 @@
  * Learns a baseline from each source's events, and reports anomalies with their evidence. It also parses the event logs of
  * web sites into such events.
  */
+
+export * from '../../compat/monitor.ts'
 export { type TelemetryFileState, telemetryFileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
 export {
@@ -12,7 +14,6 @@ export {
 } from '../telemetry/sentinel.ts'
 export { createSourceReport, type TelemetrySourceReport } from '../telemetry/source-report.ts'
 export type { ScoreWeights } from './baseline.ts'
-export * from './deprecated.ts'
 export {
   type BehaviorMonitor,
   type BehaviorMonitorInit,

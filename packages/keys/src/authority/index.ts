@@ -3,6 +3,8 @@
  * certificate. The intermediate signs node certificates, which list a node's capabilities and last 24 to 72 hours. This is a
  * separate entry point because most nodes never load it.
  */
+
+export * from '../../compat/authority.ts'
 export * from './authority.ts'
 export {
   CERTIFICATE_CAPABILITIES,
@@ -13,7 +15,6 @@ export {
   NODE_REVOCATION_RETENTION,
   REVOCATION_LIST_LIFETIME,
 } from './constants.ts'
-export * from './deprecated.ts'
 export {
   type Certificate,
   type CertificateIssuerComponents,

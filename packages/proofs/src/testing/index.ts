@@ -1,2 +1,2 @@
-export * from './deprecated.ts'
+export * from '../../compat/testing.ts'
 export { createFakeProver } from './fake-prover.ts'

@@ -1,8 +1,8 @@
 /** The acceptance suite that every Executor must pass, and helpers that build small test tasks. */
 
+export * from '../../compat/testing.ts'
 export type { TestExecutorFactory } from './acceptance-control.ts'
 export { buildCountdownTask } from './acceptance-stepwise.ts'
-export * from './deprecated.ts'
 export { registerExecutorTests } from './executor-acceptance.ts'
 export * from './run.ts'
 export * from './trap-cases.ts'

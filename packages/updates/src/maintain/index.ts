@@ -1,5 +1,5 @@
 /** Maintainer tools that create and sign the release repository. */
 
-export * from './deprecated.ts'
+export * from '../../compat/maintain.ts'
 export { changeKeysPassphrase, generateReleaseKeyFiles, unlockReleaseKeys } from './key-files.ts'
 export { proposeRelease, proposeRoot, signAndPublish } from './publish.ts'

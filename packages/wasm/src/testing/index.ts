@@ -2,8 +2,9 @@
  * Test helpers for code that runs instrumented modules: a deterministic module generator, a module builder, a mutator,
  * and a reference run in this process's V8.
  */
+
+export * from '../../compat/testing.ts'
 export * from './builder.ts'
-export * from './deprecated.ts'
 export * from './engine.ts'
 export * from './generate.ts'
 export * from './mutate.ts'

@@ -1,2 +1,2 @@
 export * from '@askee/authority'
-export * from './deprecated.ts'
+export * from '../../../compat/authority.ts'

@@ -1,6 +1,0 @@
-export { /** @deprecated */ chooseCaseCount as cases } from './cases.ts'
-export { /** @deprecated */ overrideMethods as decorate } from './decorate.ts'
-export type { /** @deprecated */ MessageDropRule as MemoryDropRule } from './memory-mesh.ts'
-export type { /** @deprecated */ MeshMessageKind as MemoryMessageKind } from './memory-transport.ts'
-export { /** @deprecated */ defineMeshAcceptanceTests as meshAcceptance } from './mesh-acceptance.ts'
-export type { /** @deprecated */ VitestFunctions as TestFunctions } from './mesh-nodes.ts'

@@ -1,0 +1,1 @@
+export { /** @deprecated */ isXvfbInstalled as isXvfbThere } from '../src/testing/display.ts'

@@ -1,1 +1,0 @@
-export { /** @deprecated */ isXvfbInstalled as isXvfbThere } from './display.ts'

@@ -1,0 +1,4 @@
+export {
+  /** @deprecated */ type DeviceKeyTestFixture as DeviceKeyTestHome,
+  /** @deprecated */ defineDeviceKeyTests as deviceKeyAcceptance,
+} from '../src/testing/device-key-acceptance.ts'

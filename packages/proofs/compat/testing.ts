@@ -1,0 +1,1 @@
+export { /** @deprecated */ createFakeProver as createOpenProver } from '../src/testing/fake-prover.ts'

@@ -1,1 +1,0 @@
-export { /** @deprecated */ createFakeProver as createOpenProver } from './fake-prover.ts'
