@@ -137,6 +137,17 @@ class ScriptState(unittest.TestCase):
         """
         self.assertEqual(run(script, model=model, table="data"), ["[(b'data', 4)] Compared 1 of 1 items with your own Python: none differed. 0 0", "no child"])
 
+    def test_the_comparison_leaves_the_shared_memory_of_the_script_alone(self):
+        model = "import mmap\nshared = mmap.mmap(-1, 1)\ndef f(n): shared[0] = n; return n"
+        script = """
+            import model
+            runtime = askee._runtime._runtimes[None]
+            object.__setattr__(runtime, "modules", runtime.modules | {"mmap"})
+            results = askee.map(model.f, [4], local=True)
+            print(results.values(), results.comparison["compared"], model.shared[0])
+        """
+        self.assertEqual(run(script, model=model), ["[4] 1 0"])
+
 
 class NativeRun(unittest.TestCase):
     def test_a_difference_is_reported_with_the_item_both_values_and_the_cause(self):

@@ -106,6 +106,12 @@ class Selection(unittest.TestCase):
             for name in ("big", "Large"):
                 self.assertEqual(self.select("big", named=[name]), ["big.py"])
 
+    def test_metadata_with_a_credential_is_sent_only_if_the_package_is_named(self):
+        self.install("lab", {"lab.py": ""}, "part @ git+https://token@example.org/part")
+        self.install("public", {"public.py": ""}, "part @ git+ssh://git@example.org/part@v1", "other @ https://example.org/other@v1")
+        self.assertRaisesRegex(Unavailable, r"lab 1 has a URL with a password.*modules=\['lab'\]", self.select, "lab")
+        self.assertEqual(self.select("lab", "public", named=["lab"]), ["lab.py", "public.py"])
+
     def test_imports_are_sorted_by_when_they_run(self):
         source = '''"""
 import text

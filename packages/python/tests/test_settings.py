@@ -57,9 +57,23 @@ class Settings(unittest.TestCase):
             warned.clear()
             print(unchecked(abs, [0])._calls._shipment.settings[1], warned)
         """
-        values, warning, unused = run(script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY})
+        values, private, warning, unused = run(script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY})
         self.assertEqual([values, unused], ["[(2, {'a': 3, 'b': 1}, ['x'], None, 'km', 4, 9)]", "[] []"])
+        self.assertIn("library.API_KEY may be private", private)
         self.assertIn("changes library.HANDLE, which cannot be sent", warning)
+
+    def test_text_is_sent_only_if_the_code_states_it_and_it_looks_like_no_credential(self):
+        script = """
+            import library as lib
+            lib.SOURCE, lib.DATABASE, lib.accessToken = "terces"[::-1], "postgres://me:word@localhost", "word"
+            lib.CREDENTIALS["site"], lib.SITES, lib.LABEL = "word", [{"password": "word"}], f"Run {3 + 4}".upper()
+            lib.LOADED.update(size=1)
+            lib.DEFAULTS.update(size=1)
+            sent = unchecked(lib.f, [0], modules=["library"])._calls._shipment.settings[1]
+            print([path[0] for _, path, _, _ in sent], sum("may be private" in str(one) for one in warned))
+        """
+        library = "CREDENTIALS, DEFAULTS, LOADED = {}, {'method': 'exact'}, {'id': 'olleh'[::-1]}\ndef f(x): return x"
+        self.assertEqual(run(script, **{"site-packages/library": library}), ["['LABEL', 'DEFAULTS'] 6"])
 
     def test_a_seed_of_the_script_causes_a_warning_only_for_a_call_that_relies_on_it(self):
         script = """

@@ -76,8 +76,8 @@ def fork_process() -> Fork | None:
         return None
     with contextlib.suppress(OSError, RuntimeError):
         maps = Path("/proc/self/maps").read_text(errors="surrogateescape")
-        # The copy could write to a file that is mapped into memory, as by `np.memmap`.
-        if re.search(r"^\S+ rw.s .* /(?!.*\(deleted\)$)", maps, re.MULTILINE):
+        # The copy could write to shared memory, as that of `np.memmap` or `multiprocessing.Value`. tqdm and joblib map semaphores.
+        if re.search(r"^\S+ rw.s [^/\n]* /(?!dev/shm/sem\.)", maps, re.MULTILINE):
             return None
         # Python and some libraries warn about every fork of a process with threads.
         with warnings.catch_warnings():

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from ._guest_settings import follow
 from ._packages.installed import is_in_standard_library, is_installed
+from ._private_values import words_in
 from ._source import codes_in
 
 _MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "remove", "setdefault", "update"}
@@ -39,22 +40,26 @@ class Script(NamedTuple):
     sites: dict[str, list[Site]]
     #: Its keyword arguments and short strings, which may name parameters.
     words: frozenset[str]
+    #: All words of its text, in lower case.
+    written: frozenset[str]
 
 
 class _Scan(NamedTuple):
     aliases: dict[str, tuple[str, ...]]
     sites: list[Site]
     words: frozenset[str]
+    written: frozenset[str]
 
 
 def scan_script() -> Script:
-    sites, words = {}, set[str]()
+    sites, words, written = {}, set[str](), set[str]()
     for name, scans in _own_modules():
         aliases = {alias: path for scan in scans for alias, path in scan.aliases.items()}
         found = (one for scan in scans for one in scan.sites if one.path[0] in aliases)
         sites[name] = list(dict.fromkeys(one._replace(path=aliases[one.path[0]] + one.path[1:]) for one in found))
         words.update(*(scan.words for scan in scans))
-    return Script(sites, frozenset(words))
+        written.update(*(scan.written for scan in scans))
+    return Script(sites, frozenset(words), frozenset(written))
 
 
 def _own_modules() -> Iterator[tuple[str, list[_Scan]]]:
@@ -112,7 +117,7 @@ def _scan(source: str | bytes) -> _Scan:
             words.add(node.value.rpartition("__")[2])
         elif change := _change(node):
             sites.append(Site(*change, is_in_function))
-    return _Scan(aliases, sites, frozenset(words))
+    return _Scan(aliases, sites, frozenset(words), words_in(source))
 
 
 def _change(node: Any) -> tuple[str, tuple[Any, ...]] | None:

@@ -18,6 +18,7 @@ from ._guest_settings import GROUPS, Changes, Filter, Variable, category_name, f
 from ._library_variables import Script, is_standard, resolve, set_by_call
 from ._limits import warn_without_raising
 from ._modules import Modules
+from ._private_values import may_be_private
 from ._session import _is_portable
 
 #: The libraries whose settings a job gets only if it may use them, each with the packages and names that are signs of that.
@@ -33,8 +34,6 @@ _SIGNS = {
 }
 #: Variables that describe this process, or that belong to one of the `GROUPS`.
 _NOT_VARIABLES = re.compile(r"(askee|os|sys|logging|tempfile|warnings)\.|.*\.rcParams|pandas\.options|mpmath\.mp\.")
-#: Volunteers can read what is sent, and a task has no network to use a credential for.
-_PRIVATE = re.compile(r"api.?key|(?<![a-z])(key|auth|token|user)(?![a-z])|secret|passw|credential|email|prox(y|ies)|cookie|header", re.IGNORECASE)
 _SEEDERS = {("random", "seed"): "random", ("numpy", "random", "seed"): "numpy.random"}
 _LOCALE_USERS = {"locale", "strftime", "strptime", "month_name", "month_abbr", "day_name", "day_abbr"}
 
@@ -135,23 +134,18 @@ class TaskState:
             label = format_path(module, steps)
             is_in_place = action == "mutate"
             # `np.add(a, b)` changes no module, and `DataFrame.update(a, b)` no class.
-            if isinstance(value, types.ModuleType) or (is_in_place and callable(value)) or _NOT_VARIABLES.match(label) or _is_private(steps[-1], value):
+            if isinstance(value, types.ModuleType) or (is_in_place and callable(value)) or _NOT_VARIABLES.match(label):
                 continue
             is_data = _is_portable(value) and (not is_in_place or type(value) in (dict, list, set))
-            if is_data or (not is_in_place and _is_definition(value) and self._can_send(value)):
+            if is_data and may_be_private(path[0], steps, value, self._script.written):
+                self._warn(f"your value of {label} may be private, so volunteers do not get it. If the function needs it, set it in an initializer")
+            elif is_data or (not is_in_place and _is_definition(value) and self._can_send(value)):
                 variables.append((module, steps, value, is_in_place))
             elif is_certain and (file := vars(sys.modules[module]).get("__file__")) and not is_standard(file):
                 self._warn(f"your code changes {label}, which cannot be sent to volunteers. If the function needs that, do it in an initializer")
             elif not is_in_place:
                 return []
         return variables
-
-
-def _is_private(name: Any, value: Any) -> bool:
-    """Whether a value is text with the name of a credential, or a dict that has such an entry."""
-    if isinstance(value, dict) and any(_is_private(key, one) for key, one in value.items()):
-        return True
-    return isinstance(value, (str, bytes, dict, list, tuple)) and _PRIVATE.search(str(name)) is not None
 
 
 def _is_definition(value: Any) -> bool:

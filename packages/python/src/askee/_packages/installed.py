@@ -25,6 +25,8 @@ LIBRARY = re.compile(r"\.(?:so(?:\.\d+)*|pyd|dylib|dll)$")
 _EXECUTABLE = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 #: The metadata that is sent. Other files, such as `direct_url.json`, may have local paths and passwords.
 _METADATA = re.compile(r"METADATA|PKG-INFO|(?:entry_points|top_level|requires)\.txt|(?i:licen[sc]e|copying|notice).*")
+#: A requirement or a project's address with a password or token.
+_CREDENTIAL = re.compile(r"^(?:(?:Requires-Dist|Project-URL|Home-page|Download-URL):.*|\S+ ?@ ?\S+)://(?!git@)[^/\s@]+@", re.MULTILINE)
 _STANDARD_FOLDERS = Path(sysconfig.get_path("stdlib")), Path(sys.base_prefix, "DLLs")
 
 
@@ -68,6 +70,12 @@ class Distribution:
         """The projects that it needs without an extra."""
         lines = (self.info and importlib.metadata.PathDistribution(self.info).requires) or ()
         return [re.split(r"[^\w.-]", line)[0] for line in lines if "extra" not in line.partition(";")[2]]
+
+    @functools.cached_property
+    def has_credential(self) -> bool:
+        """Ignores the description, which may have such addresses as examples."""
+        headers = (self.read(name).partition("\n\n")[0] for name in ("METADATA", "PKG-INFO", ""))
+        return any(map(_CREDENTIAL.search, (*headers, self.read("requires.txt"))))
 
     @functools.cached_property
     def editable_folder(self) -> Path | None:

@@ -220,6 +220,12 @@ class Packages:
         files = {one: self._files_of(one) for one in distributions if one not in self._sizes}
         sizes = {one: sum(file.stat().st_size or 1 for file in part.values()) for one, part in files.items()}
         total = sum(sizes.values())
+        exposed = [one.label for one, part in files.items() if limit is not None and part and one.has_credential]
+        if exposed:
+            raise Unavailable(
+                f", but the metadata of {exposed[0]} has a URL with a password or token, which volunteers could read."
+                f" To send it anyway, {self._naming.format(name.partition('.')[0])}"
+            )
         if limit is not None and total > min(limit, MAX_BYTES - self._unnamed_bytes):
             largest = max(sizes, key=sizes.__getitem__)
             raise Unavailable(
