@@ -6,8 +6,10 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ensureCachedFolder } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
-import { LIBC_EDITS, writeEditedLibc } from './libc-edits.ts'
+import { MATH_WRAPPERS } from './libc-math.ts'
+import { writeLibcSources } from './libc-sources.ts'
 import { reportProgress, type ToolchainOutput } from './output.ts'
+import { readPatches } from './patches.ts'
 import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
@@ -68,12 +70,13 @@ export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promis
 
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
 export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
-  const hash = createHash('sha256').update(Object.entries(LIBC_EDITS).join())
+  const patches = readPatches('libc')
+  const hash = createHash('sha256').update(JSON.stringify([MATH_WRAPPERS, patches]))
   for (const path of filesIn(RUNTIME, '{*.{c,cpp,h},include/**/*.h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     const cFlags = [...c, '-O2', '-std=gnu23', '-D_GNU_SOURCE']
-    const edited = await writeEditedLibc(zig, folder)
+    const edited = await writeLibcSources(zig, patches, folder)
     await buildLibrary(zig, folder, 'askee', [...filesIn(RUNTIME, '*.c'), ...edited.keys()], (source) => {
       const flags = edited.get(source)
       return flags === undefined ? cFlags : [...TARGET_FLAGS, '-O2', ...flags]

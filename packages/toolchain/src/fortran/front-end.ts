@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { copyFile, cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, cp, mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { ensureCachedFolder } from '../cache.ts'
@@ -10,8 +10,8 @@ import { ToolFailure } from '../compilation.ts'
 import { type PinnedSource, unpackSource } from '../download.ts'
 import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from '../libraries.ts'
 import { reportProgress, type ToolchainOutput } from '../output.ts'
+import { applyPatches, readPatches } from '../patches.ts'
 import { runSetupCommand, type ZigInstallation } from '../zig.ts'
-import { FLANG_EDITS } from './edits.ts'
 import { assertRewritesMatch, retargetIr } from './ir.ts'
 import { FLANG_REMEDY, findFlang } from './tools.ts'
 
@@ -59,7 +59,7 @@ const MODULES = [
 export interface FrontEnd {
   readonly zig: ZigInstallation
   readonly report: ToolchainOutput
-  /** Holds flang, its intrinsic modules and the edited sources of its runtime library. */
+  /** Holds flang, its intrinsic modules and the patched sources of its runtime library. */
   readonly folder: string
 }
 
@@ -73,7 +73,8 @@ export async function setUpFrontEnd(zig: ZigInstallation, report: ToolchainOutpu
   if (flang === undefined)
     throw new AskeeError('cli/toolchain', `to compile Fortran, BLAS or LAPACK, ${FLANG_REMEDY}`)
   const additions = join(RUNTIME, 'fortran-flang')
-  const hash = createHash('sha256').update([flang, CODE_REVISION, FLANG_EDITS].join())
+  const patches = readPatches('flang')
+  const hash = createHash('sha256').update(JSON.stringify([flang, CODE_REVISION, patches]))
   for (const path of filesIn(additions, '**/*.*')) hash.update(readFileSync(path))
   const folder = await ensureCachedFolder(
     `flang-${REVISION}-${hash.digest('hex').slice(0, 12)}`,
@@ -87,14 +88,8 @@ export async function setUpFrontEnd(zig: ZigInstallation, report: ToolchainOutpu
       })
       await cp(source, join(folder, 'source'), { recursive: true })
       await cp(additions, join(folder, 'source'), { recursive: true })
-      for (const [file, from, to] of FLANG_EDITS) {
-        const path = join(folder, 'source', file)
-        const text = await readFile(path, 'utf8')
-        const edited = text.replaceAll(from, to)
-        if (edited === text)
-          throw new AskeeError('cli/toolchain', `expected flang's ${file} to contain ${from}`)
-        await writeFile(path, edited)
-      }
+      for (const [file, text] of await applyPatches(patches, source))
+        await writeFile(join(folder, 'source', file), text)
       for (const name of ['bin', 'include/flang']) await mkdir(join(folder, name), { recursive: true })
       await copyFile(flang, executableIn(folder))
       await symlink(join(flang, '../../lib'), join(folder, 'lib'), 'junction')
