@@ -71,7 +71,10 @@ export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   }
 }
 
-/** An agent that lacks a route or a field of this client is older than the client. */
+/**
+ * An agent that lacks a route or a field of this client is older than the client. Released agents have no error codes of their own
+ * for these cases, so only their messages identify them. The message about a field is Zod's.
+ */
 function explainVersionMismatch(detail: string): string {
   const remedy = 'Update Askee there, and restart the agent'
   if (/^(?:GET|POST) \/\S+ does not exist$/.test(detail))

@@ -219,7 +219,10 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     if (policy === null && alert === undefined && fleet.problems.join() === start.problems.join()) return
     // Report again, so that the operator sees the outcome at once.
     await sendReport(fleet).catch((error: unknown) => {
-      logger.info({ error: errorText(error) }, 'the fleet hears in a minute what came of its policy')
+      logger.info(
+        { error: errorText(error) },
+        'the outcome of the policy could not be reported to the fleet yet',
+      )
     })
   }
 
@@ -264,7 +267,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     await policyConsents.leave(fleet, await codeInFile().catch(() => null))
     save(null)
     await sendReport(fleet, { ...report(fleet), state: 'left' }).catch((error: unknown) => {
-      logger.info({ error: errorText(error) }, 'the fleet was not told that this machine has left')
+      logger.info({ error: errorText(error) }, 'the fleet was not notified that this machine has left')
     })
     await record('fleet.left', { fleet: fleet.service, name: fleet.name })
   }

@@ -36,9 +36,9 @@ export class RatingReporter {
     const last = this.#reported.get(volunteer)
     // The answer to its application discloses the start and the end of an exclusion anyway.
     if (verdicts !== null && !isExcluded(zone) && !isExcluded(last?.rating?.zone)) {
-      const held = { rating: last?.rating ?? null, verdicts: last?.verdicts ?? verdicts }
-      this.#reported.set(volunteer, held)
-      if (verdicts - held.verdicts < MIN_VERDICTS_PER_UPDATE) return held.rating
+      const previous = { rating: last?.rating ?? null, verdicts: last?.verdicts ?? verdicts }
+      this.#reported.set(volunteer, previous)
+      if (verdicts - previous.verdicts < MIN_VERDICTS_PER_UPDATE) return previous.rating
     }
     // The reputation of an excluded volunteer would show the outcome of its test tasks.
     const steps = isExcluded(zone) ? 0 : Math.max(1, Math.round(reputation * REPUTATION_STEPS))

@@ -114,7 +114,7 @@ export function createRevocationExchange(
 
   function receiveGossip(body: Uint8Array): void {
     try {
-      if (receive(decodeLatin1(body)) === 'new') logger.info({}, 'a revocation was heard')
+      if (receive(decodeLatin1(body)) === 'new') logger.info({}, 'a revocation was received')
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'a revocation was not understood')
     }

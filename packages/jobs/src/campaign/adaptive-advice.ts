@@ -8,8 +8,8 @@ import { DEFAULT_LIMIT_OPTIONS } from './limits.ts'
 
 /** A shorter job is not worth the advice. */
 const MIN_TASKS = 100
-/** From this many tasks a volunteer, the saving is about a third. A new one must first become trusted. */
-const TASKS_TO_PROFIT = { trusted: 25, new: 100 }
+/** The tasks per volunteer at which `adaptive` saves about a third. A new volunteer needs more, because it must first earn trust. */
+const MIN_TASKS_PER_VOLUNTEER = { trusted: 25, new: 100 }
 /** A project without trusted volunteers may gain more during the job. */
 const MIN_ASSUMED_VOLUNTEERS = 5
 
@@ -30,7 +30,8 @@ export async function adviseAdaptive(
   if (own > 0 && own >= others) return undefined
   const trusted = Math.min(others, Math.max(0, (trust?.zones.trusted ?? 0) - own))
   const untrusted = Math.max(others - trusted, trusted > options.f ? 0 : MIN_ASSUMED_VOLUNTEERS)
-  if (tasks < trusted * TASKS_TO_PROFIT.trusted + untrusted * TASKS_TO_PROFIT.new) return undefined
+  if (tasks < trusted * MIN_TASKS_PER_VOLUNTEER.trusted + untrusted * MIN_TASKS_PER_VOLUNTEER.new)
+    return undefined
   return note(
     'advice',
     phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. Its guarantee is weaker, because it may miss one that cheats rarely, and it limits each output to ${DEFAULT_LIMIT_OPTIONS.outputKb} KiB (askee help researchers/trust#avoid-computing-everything-twice).`,

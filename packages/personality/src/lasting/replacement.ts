@@ -99,7 +99,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   }
 
   /** The former announcement is a claim to the standing, so it is sent only under a consent. */
-  async function tell(project: NodeId, { seed, at }: Replaced): Promise<'voided' | 'shared' | undefined> {
+  async function notify(project: NodeId, { seed, at }: Replaced): Promise<'voided' | 'shared' | undefined> {
     if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`))
       return undefined
     const sign = (from: Uint8Array): Uint8Array =>
@@ -135,10 +135,10 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
 
   async function announce(isForUser: boolean): Promise<void> {
     for (const replaced of state.filter(isVoid)) {
-      const told = await Promise.all(replaced.projects.map((project) => tell(project, replaced)))
-      const projects = replaced.projects.filter((_, i) => !told[i])
+      const outcomes = await Promise.all(replaced.projects.map((project) => notify(project, replaced)))
+      const projects = replaced.projects.filter((_, i) => !outcomes[i])
       const holders = await withdraw(replaced, isForUser)
-      const validIn = [...replaced.validIn, ...replaced.projects.filter((_, i) => told[i] === 'shared')]
+      const validIn = [...replaced.validIn, ...replaced.projects.filter((_, i) => outcomes[i] === 'shared')]
       const next = { ...replaced, projects, holders, validIn }
       if (!isDeepStrictEqual(next, replaced)) save(state.map((one) => (one === replaced ? next : one)))
     }

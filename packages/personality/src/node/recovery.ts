@@ -66,7 +66,7 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
       file.write(state)
       if (birth !== null) await onBirth(birth)
     } catch (error) {
-      logger.debug({ partner, error: errorText(error) }, 'a peer was not asked who this agent was')
+      logger.debug({ partner, error: errorText(error) }, 'a peer could not be asked for this agent’s history')
     }
   }
   const askAll = (): void => {

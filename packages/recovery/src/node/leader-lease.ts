@@ -112,7 +112,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       hasEnded = true
       logger.error(
         { places: Object.fromEntries(problems) },
-        'this machine did not tell most of the places in time that it runs. Its standby may take over, so it does nothing more until it knows',
+        'the leader lease was not renewed in time at most backup targets. The standby may take over, so this machine stops working until that is settled',
       )
       end()
     }
@@ -177,7 +177,8 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
     )
     const failed = outcome.find((one) => one.status === 'rejected')
     const problem = failed === undefined ? '' : errorText(failed.reason)
-    if (problem !== '' && problem !== lastProblem) logger.warn({ error: problem }, 'a place was not told')
+    if (problem !== '' && problem !== lastProblem)
+      logger.warn({ error: problem }, 'a dismissal could not be written to a backup target')
     lastProblem = problem
     return outcome.filter(({ status }) => status === 'fulfilled').length
   }

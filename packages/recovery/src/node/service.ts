@@ -253,7 +253,8 @@ export function openBackupService(
   }
   const poll = (): void => {
     queue.run(runDueWork).catch((error: unknown) => {
-      if (!stopping.signal.aborted) logger.warn({ error: errorText(error) }, 'backups were not looked after')
+      if (!stopping.signal.aborted)
+        logger.warn({ error: errorText(error) }, 'the maintenance of backups failed')
     })
   }
 

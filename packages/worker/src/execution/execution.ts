@@ -128,13 +128,13 @@ async function storeResult(
 export async function prepareReplay(
   context: ExecutionContext,
   run: Run,
-  held: LeaseData,
+  stored: LeaseData,
   bytes: Uint8Array | null,
 ): Promise<ReplayableTask & LeaseInput> {
-  const data = { ...held, bytes }
-  const { manifest } = held.signed
+  const data = { ...stored, bytes }
+  const { manifest } = stored.signed
   const { signal } = run
-  const permit = permitOf(held)
+  const permit = permitOf(stored)
   const module = await context.modules.get(permit, signal, true)
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))

@@ -43,7 +43,8 @@ export class StorageQuota {
   readonly #files = new Map<string, StoredFile>()
   /** Total size of the consent's files, in bytes. */
   #used = 0
-  #held = 0
+  /** The part of `#used` that is in use, and so cannot be evicted. */
+  #pinned = 0
   /** Bytes reserved for pending results. */
   promised = 0
   /** Serializes operations, so that counting, evicting and reserving space is atomic. */
@@ -60,7 +61,7 @@ export class StorageQuota {
 
   /** Bytes that eviction cannot free. */
   get needed(): number {
-    return this.#held + this.promised
+    return this.#pinned + this.promised
   }
 
   /** Whether the file is known to be on disk. */
@@ -105,8 +106,8 @@ export class StorageQuota {
       const known = this.#files.get(key)
       // Blocks are written once, but processes that compile the same module concurrently each write a file.
       const more = kind === 'code' ? wanted.bytes : Math.max(0, wanted.bytes - (known?.bytes ?? 0))
-      const held = known === undefined || known.holders > 0 ? 0 : known.bytes
-      if (this.needed + held + more > limits.storageBytes) throw this.#limitError(limits, more)
+      const newlyPinned = known === undefined || known.holders > 0 ? 0 : known.bytes
+      if (this.needed + newlyPinned + more > limits.storageBytes) throw this.#limitError(limits, more)
       const file = this.#fileOf(kind, digest)
       this.#hold(file)
       try {
@@ -135,7 +136,7 @@ export class StorageQuota {
   }
 
   #hold(file: StoredFile): void {
-    if (file.holders++ === 0) this.#held += file.bytes
+    if (file.holders++ === 0) this.#pinned += file.bytes
     // Move it to the most recently used position.
     const key = keyOf(file.kind, file.digest)
     this.#files.delete(key)
@@ -148,7 +149,7 @@ export class StorageQuota {
       return
     }
     // Release first, so that the file is evictable even if measuring it fails.
-    this.#held -= file.bytes
+    this.#pinned -= file.bytes
     file.holders = 0
     this.#setMeasuredSize(file, await this.#measure(file.kind, file.digest))
     if (file.bytes === 0) this.#delete(limits, file)
@@ -211,7 +212,7 @@ export class StorageQuota {
 
   #setSize(file: StoredFile, bytes: number): void {
     this.#used += bytes - file.bytes
-    if (file.holders > 0) this.#held += bytes - file.bytes
+    if (file.holders > 0) this.#pinned += bytes - file.bytes
     file.bytes = bytes
   }
 

@@ -33,7 +33,7 @@ export function createActivityRecorder(components: ActivityRecorderComponents): 
     try {
       memory.write({ quarters })
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the activity could not be written down')
+      logger.warn({ error: errorText(error) }, 'the activity could not be saved')
     }
   }
 

@@ -127,7 +127,7 @@ export function createRulesService(
       history.add(next)
       evaluate(next)
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'what this machine does could not be seen')
+      logger.warn({ error: errorText(error) }, 'the activity signals could not be read')
     } finally {
       isPolling = false
     }

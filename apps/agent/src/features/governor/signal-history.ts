@@ -32,7 +32,7 @@ export function createSignalHistory(base: AgentContext): SignalHistory {
       file.write({ past })
       isSaved = true
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'what this machine did could not be written down')
+      logger.warn({ error: errorText(error) }, 'the history of activity signals could not be saved')
     }
   }
   let stopSaving = (): void => {}

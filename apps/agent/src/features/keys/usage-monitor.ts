@@ -9,7 +9,7 @@ import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { RulesService } from '../governor/rules-service.ts'
 
-const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
+const AWAY_AFTER: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
 const ALARM_RETENTION: Milliseconds = 7 * 24 * HOUR
 const MAX_ALARMS = 20
@@ -36,6 +36,7 @@ export const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
 }
 
 const stateSchema = z.strictObject({
+  /** The numbers of key uses while the user was present, and while the user was away. */
   there: z.number(),
   away: z.number(),
   /** The current hour, counted from 1970. `count` is its number of key uses, and `most` the highest earlier hourly count. */
@@ -55,7 +56,7 @@ export const EMPTY_KEY_USAGE: KeyUsageStatistics = {
 }
 
 function isUserAway(input: MachineActivitySignals['input'], at: Timestamp): boolean {
-  return typeof input === 'number' && at - input > AWAY
+  return typeof input === 'number' && at - input > AWAY_AFTER
 }
 
 /**
@@ -64,18 +65,18 @@ function isUserAway(input: MachineActivitySignals['input'], at: Timestamp): bool
  * @param input the time of the last user input
  */
 export function addKeyUse(
-  known: KeyUsageStatistics,
+  usage: KeyUsageStatistics,
   use: string,
   at: Timestamp,
   input: MachineActivitySignals['input'],
 ): KeyUsageStatistics {
   const hour = Math.floor(at / HOUR)
-  const isSame = hour === known.hour
-  const peak = isSame ? known.most : Math.max(known.most, known.count)
-  const count = isSame ? known.count + 1 : 1
+  const isSameHour = hour === usage.hour
+  const peak = isSameHour ? usage.most : Math.max(usage.most, usage.count)
+  const count = isSameHour ? usage.count + 1 : 1
   const isAway = isUserAway(input, at)
   const texts: string[] = []
-  if (isAway && (known.away + 1) / (known.there + known.away + PRIOR + 1) <= MAX_UNUSUAL_SHARE) {
+  if (isAway && (usage.away + 1) / (usage.there + usage.away + PRIOR + 1) <= MAX_UNUSUAL_SHARE) {
     const minutes = Math.floor((at - (input as Timestamp)) / 60_000)
     texts.push(`${use} while nobody had touched this computer for ${minutes} minutes`)
   }
@@ -83,12 +84,12 @@ export function addKeyUse(
     texts.push(`your keys were used ${count} times within an hour, and never more than ${peak} times before`)
   }
   return {
-    there: known.there + (isAway ? 0 : 1),
-    away: known.away + (isAway ? 1 : 0),
+    there: usage.there + (isAway ? 0 : 1),
+    away: usage.away + (isAway ? 1 : 0),
     hour,
     count,
     most: peak,
-    alarms: [...known.alarms, ...texts.map((text) => ({ at, text }))]
+    alarms: [...usage.alarms, ...texts.map((text) => ({ at, text }))]
       .filter((one) => one.at > at - ALARM_RETENTION && one.at <= at)
       .slice(-MAX_ALARMS),
   }
@@ -111,20 +112,22 @@ export function openKeyUsageMonitor(
 ): KeyUsageMonitor {
   const { clock, logger } = base
   const file = openDisposableStateFile(base, 'key-use', stateSchema)
-  let known = file.read() ?? EMPTY_KEY_USAGE
+  let usage = file.read() ?? EMPTY_KEY_USAGE
   const record = (use: string, input: MachineActivitySignals['input']): void => {
-    const before = known.alarms
-    known = addKeyUse(known, use, clock.now(), input)
+    const before = usage.alarms
+    usage = addKeyUse(usage, use, clock.now(), input)
     try {
-      file.write(known)
+      file.write(usage)
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'what is usual of keys could not be written down')
+      logger.warn({ error: errorText(error) }, 'the statistics of key use could not be saved')
     }
-    for (const { text } of known.alarms.filter((one) => !before.includes(one))) {
+    for (const { text } of usage.alarms.filter((one) => !before.includes(one))) {
       logger.warn({ text }, 'unusual use of keys')
       void audit
         .append({ action: 'key.unusual-use', subject: 'system', outcome: 'done', content: { text } })
-        .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'the log did not take it'))
+        .catch((error: unknown) =>
+          logger.warn({ error: errorText(error) }, 'an alarm could not be written to the audit log'),
+        )
     }
   }
   return {
@@ -135,15 +138,15 @@ export function openKeyUsageMonitor(
       void activity.readInput().then((latest) => record(use, latest))
     },
     async acknowledge() {
-      const { alarms } = known
+      const { alarms } = usage
       if (alarms.length === 0) return
       const content = { alarms: alarms.length }
       await audit.append({ action: 'key.use-acknowledged', subject: 'system', outcome: 'done', content })
-      known = { ...known, alarms: known.alarms.filter((one) => !alarms.includes(one)) }
-      file.write(known)
+      usage = { ...usage, alarms: usage.alarms.filter((one) => !alarms.includes(one)) }
+      file.write(usage)
     },
     alarms: () =>
-      known.alarms
+      usage.alarms
         .filter(({ at }) => at > clock.now() - ALARM_RETENTION)
         .map(({ at, text }) => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC: ${text}`),
   }

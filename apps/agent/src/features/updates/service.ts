@@ -68,7 +68,7 @@ export function openUpdateService(base: AgentContext): UpdateService {
       if (schedule === 'never') return
       const found = foundSchema.safeParse(answer).data
       // The user did not ask for this check, so an unreachable or invalid source is only logged.
-      if (found === undefined) logger.info({ answer }, 'new versions could not be looked for')
+      if (found === undefined) logger.info({ answer }, 'the check for updates failed')
       else if (found.isNewer) newest = { version: found.newest, notes: found.notes, installs: found.installs }
       else newest = null
     })
