@@ -10,6 +10,9 @@ const python = join(CACHE, 'venv', process.platform === 'win32' ? 'Scripts' : 'b
 run('.', 'python3', '-m', 'venv', join(CACHE, 'venv'))
 run('.', python, '-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...PYTHON_TOOLS)
 run('packages/python', python, '-m', 'ruff', 'check', '--no-cache', '.')
+// For Python 3.9, ruff accepts syntax that it rejects, such as `a[b := c]`. So the syntax is held to that of 3.8.
+const syntax = ['--select', 'E9', '--target-version', 'py38']
+run('packages/python', python, '-m', 'ruff', 'check', '--no-cache', ...syntax, 'src')
 run('packages/python', python, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
 // The release build has compiled the macros and build scripts. Tests unwind, so with `abort` each dependency would be checked twice.
 const profile = ['--release', '--config', 'profile.release.panic="unwind"']
