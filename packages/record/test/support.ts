@@ -38,6 +38,7 @@ export const LIMITS = {
   wallTime: 60_000,
 }
 
+type Labels = Parameters<typeof writeRecord>[1]['campaigns'][number]['job']
 export type Files = Map<string, Buffer>
 
 export interface Task {
@@ -168,8 +169,15 @@ export async function recordOf(
   {
     title = 'a job',
     thanked = null,
+    labels,
+    decidedBy = 'volunteers',
     ...options
-  }: RecordOptions & { title?: string; thanked?: string | null } = {},
+  }: RecordOptions & {
+    title?: string
+    thanked?: string | null
+    labels?: Labels
+    decidedBy?: TaskEvidence['decidedBy']
+  } = {},
 ): Promise<Files> {
   const blocks = new Map(
     tasks.flatMap(({ input, result }) => [input, result.output]).map((bytes) => [digestOf(bytes), bytes]),
@@ -184,7 +192,7 @@ export async function recordOf(
       const { result } = tasks[index] as Task
       return {
         result: { ...result, output: digestOf(result.output) },
-        decidedBy: 'volunteers',
+        decidedBy,
         cpuTimeMs: 5,
         failure: null,
       }
@@ -200,7 +208,11 @@ export async function recordOf(
   }
   const components = { ...PORTS, requester, identity: RESEARCHER, version: '1.0.0', home: '/home/ada' }
   return unpack(
-    await writeRecord(components, { id: signed.id, title, campaigns: [{ id: signed.id }] }, options),
+    await writeRecord(
+      components,
+      { id: signed.id, title, campaigns: [{ id: signed.id, job: labels }] },
+      options,
+    ),
   )
 }
 

@@ -176,6 +176,22 @@ async function readOutputFrame(data: StoredBytes): Promise<Uint8Array | undefine
   return frame.subarray(0, length)
 }
 
+/**
+ * Adds the exit code to the layout of an output without a frame, if its bytes are those of a WASI program that exited. The
+ * signer chooses whether there is a frame, so the outcome must not depend on that.
+ */
+export async function withExitCode(layout: Layout, data: StoredBytes): Promise<Layout> {
+  let exitCode: number | undefined
+  for (let at = 0; at < data.size; ) {
+    const head = asBuffer(await data.read(at, 9))
+    const record = orUndefined(() => measureRecord(head, data.size - at))
+    if (record === undefined) return layout
+    if (record.kind === EXIT) exitCode = head.readInt32LE(RECORD_HEAD_BYTES)
+    at += record.framed + record.content
+  }
+  return exitCode === undefined ? layout : { ...layout, exitCode }
+}
+
 function parseOutput(frame: Buffer, size: number): Layout {
   function* records() {
     let from = 0

@@ -36,7 +36,7 @@ export function renderMetadata(about: About, summary: Summary): string {
   const programs = [...summary.programs].map(([sha256, file]) => ({
     '@id': file?.path === undefined ? `#program-${sha256}` : toUrl(file.path),
     '@type': file?.path === undefined ? 'SoftwareApplication' : ['File', 'SoftwareApplication'],
-    name: about.program,
+    name: summary.python ? 'Python interpreter' : about.program,
     encodingFormat: 'application/wasm',
     sha256,
     ...(file && { contentSize: String(file.bytes) }),
@@ -51,7 +51,7 @@ export function renderMetadata(about: About, summary: Summary): string {
     '@id': `#job-${about.job}`,
     '@type': 'CreateAction',
     name: about.title,
-    description: summary.command || summary.purpose,
+    description: summary.python ? `${about.program}, in Python` : summary.command || summary.purpose,
     startTime: new Date(summary.started).toISOString(),
     instrument: programs.map(link),
     object: folders.filter((folder) => folder['@id'] === 'data/').map(link),

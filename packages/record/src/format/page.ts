@@ -1,7 +1,14 @@
 /** `ro-crate-preview.html`: a page without scripts, which loads nothing. */
 import { TABLE_PATH, visible } from './paths.ts'
 import type { About } from './schema.ts'
-import { type NamedFile, type Row, type Settings, type Summary, VERIFICATIONS } from './summary.ts'
+import {
+  type NamedFile,
+  type PythonProgram,
+  type Row,
+  type Settings,
+  type Summary,
+  VERIFICATIONS,
+} from './summary.ts'
 import { counted, dataSize, duration, number, toUrl } from './text.ts'
 
 const STYLE = `:root{color-scheme:light dark;--soft:#59636e;--line:#d1d9e0;--shade:#f4f6f8;--link:#0b57b8;--bad:#b3261e}
@@ -10,7 +17,7 @@ body{font:16px/1.55 system-ui,sans-serif;max-width:62rem;margin:0 auto;padding:2
 h1{font-size:2rem;line-height:1.2;margin:.2rem 0 .5rem}h2{font-size:1.25rem;margin:2.4rem 0 .6rem}
 p{max-width:46rem}a{color:var(--link)}.soft,dt,th{color:var(--soft)}.bad{color:var(--bad)}header p{margin:.2rem 0}
 code,pre{font:.875rem/1.5 ui-monospace,monospace}pre,blockquote{background:var(--shade);border-radius:6px;margin:.6rem 0;padding:.8rem 1rem;white-space:pre-wrap}
-dl{display:grid;grid-template-columns:8rem 1fr;gap:.4rem 1rem}dd{margin:0}
+dl{display:grid;grid-template-columns:8rem 1fr;gap:.4rem 1rem}dd{margin:0;min-width:0}dd p{margin:0}
 table{border-collapse:collapse;width:100%;font-size:.925rem}th{font-weight:500;text-align:left}
 td,th{border-bottom:1px solid var(--line);padding:.45rem 1rem .45rem 0;vertical-align:top;min-width:4.5rem}`
 
@@ -37,12 +44,17 @@ function lines(items: readonly Insert[]): Insert {
 }
 
 /** A paragraph for the methods of a paper. */
-export function describeMethod(about: About, { counts, verifications, hasLeftOutFiles }: Summary): string {
+export function describeMethod(
+  about: About,
+  { counts, verifications, hasLeftOutFiles, python }: Summary,
+): string {
   const ways = [...verifications].map(([kind, count]) => `${VERIFICATIONS[kind]} (${counted(count, 'task')})`)
   const unfinished = counts.tasks - counts.results + about.unsent
   return [
-    `We ran ${about.program} as ${counted(counts.tasks, 'task')} on ${counted(about.volunteers.count, 'volunteer computer')} with Askee, which executes WebAssembly deterministically.`,
+    `We ran ${python?.isFunction ? 'the Python function ' : ''}${about.program} as ${counted(counts.tasks, 'task')} on ${counted(about.volunteers.count, 'volunteer computer')} with Askee, which executes WebAssembly deterministically.`,
     counts.failed > 0 && `The program failed in ${counted(counts.failed, 'task')}.`,
+    counts.tolerated > 0 &&
+      `In ${counted(counts.tolerated, 'task')}, the program ended with a nonzero exit code that we accept.`,
     unfinished > 0 && `${counted(unfinished, 'task')} gave no result.`,
     ways.length > 0 && `Results were accepted on these grounds: ${ways.join('; ')}.`,
     !hasLeftOutFiles && counts.lost === 0
@@ -68,10 +80,46 @@ function describeLimits({ wallTime, memoryBytes, outputBytes, fuel }: Settings):
   return `${duration(wallTime)} of CPU time, ${dataSize(memoryBytes)} of memory, ${dataSize(outputBytes)} of output, ${number(fuel)} units of fuel`
 }
 
+/** Keeps the line breaks and the indentation, which {@link html} would escape. */
+function renderCode(text: string): Markup {
+  const rows = text.replaceAll('\t', '    ').split(/\r?\n/)
+  return html`<pre>${lines(rows)}</pre>`
+}
+
+function renderPython({ program }: About, { isFunction, file, sources }: PythonProgram): Markup {
+  if (!isFunction) return html`<dt>Python script</dt><dd>${file ? sizedLink(file) : program}</dd>`
+  const input = file ? fileLink({ ...file, name: "first task's input" }) : "first task's input"
+  const place =
+    sources.length > 0
+      ? html`These definitions are quoted from the ${input}, a pickle that also has the arguments and the variables.`
+      : html`No source text was found in the ${input}, a pickle with the function or its name, and the arguments.`
+  return html`<dt>Python function</dt><dd><code>${program}</code>${sources.map(renderCode)}
+<p class="soft">${place} Imported modules are among the shared files. Do not unpickle an input that you do not trust.</p></dd>`
+}
+
+function renderCommand({ command, python }: Summary): Insert {
+  if (python === undefined)
+    return command !== '' && html`<dt>First command</dt><dd><code>${command}</code></dd>`
+  return html`<dt>First command</dt><dd>${!python.isFunction && html`<code>${python.command}</code>`}<details><summary class="soft">With the code that starts the ${python.isFunction ? 'function' : 'script'}</summary>${renderCode(command)}</details></dd>`
+}
+
+function renderShared({ shared, hasMoreShared, hasSupportFiles }: Summary): Insert {
+  const items = [
+    ...[...shared.values()].map(sizedLink),
+    ...(hasMoreShared ? [html`<span class="soft">Further files are in data/.</span>`] : []),
+    ...(hasSupportFiles
+      ? [html`<span class="soft">Python's library and Askee's own code are in data/.</span>`]
+      : []),
+  ]
+  return items.length > 0 && html`<dt>Shared files</dt><dd>${lines(items)}</dd>`
+}
+
 function renderRun(about: About, summary: Summary): Markup {
+  const { python } = summary
+  const name = python ? 'Python, as WebAssembly' : about.program
   const programs = [...summary.programs].map(
     ([sha256, file]) =>
-      html`${file ? sizedLink({ ...file, name: about.program }) : `${about.program} (lost)`}<br><code class="soft">SHA-256 ${sha256}</code>`,
+      html`${file ? sizedLink({ ...file, name }) : `${name} (lost)`}<br><code class="soft">SHA-256 ${sha256}</code>`,
   )
   const settings = [...summary.settings.values()]
   const distinct = (describe: (one: Settings) => string): Insert =>
@@ -79,9 +127,10 @@ function renderRun(about: About, summary: Summary): Markup {
   return html`<h2>What was run</h2>
 <dl>
 <dt>Purpose</dt><dd>${summary.purpose}</dd>
-<dt>Program</dt><dd>${lines(programs)}</dd>
-${summary.command !== '' && html`<dt>First command</dt><dd><code>${summary.command}</code></dd>`}
-${summary.shared.size > 0 && html`<dt>Shared files</dt><dd>${lines([...summary.shared.values()].map(sizedLink))}</dd>`}
+${python !== undefined && renderPython(about, python)}
+<dt>${python ? 'Interpreter' : 'Program'}</dt><dd>${lines(programs)}</dd>
+${renderCommand(summary)}
+${renderShared(summary)}
 <dt>Limits of a task</dt><dd>${distinct(describeLimits)}</dd>
 <dt>Verification</dt><dd>${distinct(({ assurance, f }) => `${assurance}, with f = ${f} dishonest volunteers tolerated for each task`)}</dd>
 </dl>`
@@ -89,15 +138,17 @@ ${summary.shared.size > 0 && html`<dt>Shared files</dt><dd>${lines([...summary.s
 
 function renderRow({ name, status, preview, verification, inputs, outputs }: Row): Markup {
   const output = [
-    ...(preview === '' ? [] : [html`<code>${preview}</code>`]),
+    ...preview.map((text) => html`<code>${text}</code>`),
     outputs.map((file) => html`${fileLink(file)} `),
   ]
   return html`<tr><td>${name}</td><td>${lines(inputs.map(fileLink))}</td><td${status !== 'ok' && html` class="bad"`}>${status}</td><td>${lines(output)}</td><td>${verification}</td></tr>
 `
 }
 
-function renderResults({ unsent }: About, { counts, rows }: Summary): Markup {
+function renderResults({ unsent }: About, { counts, rows, python }: Summary): Markup {
   const notes = [
+    python?.isFunction === true &&
+      "A task runs a batch of calls, and each line of its output is the start of one call's answer. All answers are in its file .askee-answer, in Askee's binary encoding. ",
     rows.length < counts.tasks && `These are the first ${rows.length} tasks. `,
     counts.replaced > 0 &&
       `The job sent ${counted(counts.replaced, 'further task')} that it later replaced. `,
@@ -156,7 +207,7 @@ export function renderPage(about: About, summary: Summary): string {
 <p class="soft">Record of an Askee job</p>
 <h1>${about.title}</h1>
 <p>${byline.filter(Boolean).join(' · ')}</p>
-<p>${number(counts.succeeded)} of ${counted(counts.tasks, 'task')} succeeded, on ${counted(about.volunteers.count, 'volunteer computer')}.</p>
+<p>${number(counts.succeeded)} of ${counted(counts.tasks, 'task')} succeeded, on ${counted(about.volunteers.count, 'volunteer computer')}.${counts.tolerated > 0 && ` Another ${number(counts.tolerated)} ended with a nonzero exit code that the authors accept.`}</p>
 </header>
 <main>
 ${renderRun(about, summary)}

@@ -4,6 +4,7 @@ import { concat, utf8 } from '@askee/core'
 import { GIB, MIB } from '@askee/core/units'
 import { z } from 'zod'
 
+/** Also covers every byte of the generated files: see this package's README before you change one. */
 export const FORMAT_VERSION = 1
 /** The size limit of `record.json`, and of each file of the index. */
 export const MAX_JSON_BYTES = 64 * MIB

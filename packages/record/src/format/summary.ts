@@ -1,13 +1,24 @@
 /** Reduces the index to what the page, the table and the metadata show. The writer and the verifier both feed it. */
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
+import { asBuffer } from '../bytes.ts'
 import type { Layout } from './layout.ts'
 import { visible } from './paths.ts'
+import {
+  ANSWER_FILE,
+  FUNCTION_SCRIPT,
+  findScriptArgs,
+  findSources,
+  formatAnswers,
+  PYTHON_READ_BYTES,
+  SUPPORT_FILE,
+} from './python.ts'
 import type { Content, FileRef, PartLine, RecordedResult, TaskLine } from './schema.ts'
+import { counted } from './text.ts'
 
 /** How many tasks, files and settings the page lists. */
 export const MAX_ROWS = 200
 const MAX_LISTED = 30
-export const PREVIEW_BYTES = 240
+const PREVIEW_BYTES = 240
 const MAX_COMMAND_LENGTH = 2000
 
 export const TABLE_HEADER =
@@ -15,7 +26,8 @@ export const TABLE_HEADER =
 
 export const VERIFICATIONS = {
   agreed: 'equal results from several volunteers',
-  referee: "computed on the researcher's computer",
+  confirmed: "equal results from the researcher's computer and at least one volunteer",
+  referee: "computed on the researcher's computer alone",
   checker: "accepted by the researcher's checker",
   majority: 'a majority of differing results',
   own: "one of the researcher's own machines alone",
@@ -27,6 +39,8 @@ type VerificationKind = keyof typeof VERIFICATIONS
 export interface Described {
   readonly content: Content
   readonly layout: Layout | undefined
+  /** Reads at most `length` bytes of a file. */
+  readStart?(file: number, length: number): Promise<Uint8Array>
 }
 
 export interface NamedFile extends FileRef {
@@ -37,11 +51,23 @@ export interface Row {
   readonly name: string
   /** `ok`, or why the task failed or has no result. */
   readonly status: string
-  readonly preview: string
+  /** The start of its standard output, or the first answers of a Python function. */
+  readonly preview: readonly string[]
   readonly verification: string
   /** The first of its files. */
   readonly inputs: readonly NamedFile[]
   readonly outputs: readonly NamedFile[]
+}
+
+/** What a job runs if its module is the Python interpreter. */
+export interface PythonProgram {
+  readonly isFunction: boolean
+  /** The first command, without the launcher. */
+  readonly command: string
+  /** The script, or the input with a function's calls. */
+  readonly file: NamedFile | undefined
+  /** The definitions in that input. */
+  readonly sources: readonly string[]
 }
 
 export interface Settings {
@@ -59,14 +85,28 @@ export function isSuccess(trap: unknown, layout: Layout | undefined, okExit: rea
 }
 
 export class Summary {
-  readonly counts = { tasks: 0, succeeded: 0, failed: 0, results: 0, replaced: 0, resumed: 0, lost: 0 }
+  /** `tolerated`: the tasks with a nonzero exit code that the signer accepts. */
+  readonly counts = {
+    tasks: 0,
+    succeeded: 0,
+    tolerated: 0,
+    failed: 0,
+    results: 0,
+    replaced: 0,
+    resumed: 0,
+    lost: 0,
+  }
   /** `returned`: the results that volunteers returned. `signed`: those whose receipts the record has. */
   readonly receipts = { returned: 0, signed: 0 }
   hasLeftOutFiles = false
+  hasSupportFiles = false
   readonly verifications = new Map<VerificationKind, number>()
   readonly settings = new Map<string, Settings>()
   readonly programs = new Map<string, NamedFile | undefined>()
   readonly shared = new Map<string, NamedFile>()
+  /** Whether `shared` omits files because there are too many. */
+  hasMoreShared = false
+  python: PythonProgram | undefined
   readonly rows: Row[] = []
   readonly folders = new Set<string>()
   purpose = ''
@@ -75,6 +115,7 @@ export class Summary {
   command = ''
   #okExit: readonly number[] = []
   #isPartStored = true
+  #partShared: readonly NamedFile[] = []
 
   addPart(line: PartLine, { manifest }: SignedManifest, module: Described, shared?: Described): void {
     this.#okExit = line.okExit
@@ -84,27 +125,32 @@ export class Summary {
     const settings = { ...manifest.resources, f: line.loweredF ?? manifest.f, assurance: line.assurance }
     setIfFew(this.settings, Object.values(settings).join(), settings)
     setIfFew(this.programs, manifest.module, this.#filesOf(module)[0])
-    for (const file of shared ? this.#filesOf(shared) : []) setIfFew(this.shared, file.sha256, file)
+    this.#partShared = shared ? this.#filesOf(shared) : []
+    for (const file of this.#partShared.filter(({ name }) => !SUPPORT_FILE.test(name))) {
+      setIfFew(this.shared, file.sha256, file)
+      this.hasMoreShared ||= !this.shared.has(file.sha256)
+    }
+    this.hasSupportFiles ||= this.#partShared.some(({ name }) => SUPPORT_FILE.test(name))
   }
 
-  /**
-   * @param start the first {@link PREVIEW_BYTES} of the standard output
-   * @returns the task's line in the table
-   */
-  addTask(line: TaskLine, input: Described, output: Described | undefined, start: Uint8Array): string {
+  /** @returns the task's line in the table */
+  async addTask(line: TaskLine, input: Described, output: Described | undefined): Promise<string> {
     const { name, result } = line
     const { env = [], args = [] } = input.layout?.command ?? {}
-    const command = [...env, ...args].map(quoted).join(' ').slice(0, MAX_COMMAND_LENGTH)
+    const command = formatCommand([...env, ...args])
     const [inputs, outputs] = [this.#filesOf(input), output ? this.#filesOf(output) : []]
     const status = this.#count(line, output?.layout)
     const verification = result ? this.#verificationOf(result) : ''
-    const preview = previewOf(start)
+    const preview = previewOf(await readStart(output, 'stdout', PREVIEW_BYTES))
+    if (this.command === '') this.python = await describePython(input, inputs, this.#partShared)
     this.command ||= command
     if (this.rows.length < MAX_ROWS)
       this.rows.push({
         name,
         status,
-        preview,
+        preview: this.python?.isFunction
+          ? formatAnswers(await readStart(output, ANSWER_FILE, PYTHON_READ_BYTES))
+          : [preview].filter(Boolean),
         verification,
         inputs: inputs.slice(0, 4),
         outputs: outputs.slice(0, 4),
@@ -133,15 +179,26 @@ export class Summary {
     receipts.returned += result.volunteers
     receipts.signed += result.receipts
     if (layout === undefined) return 'output lost'
-    const isOk = isSuccess(result.trap, layout, this.#okExit)
-    counts[isOk ? 'succeeded' : 'failed']++
-    return isOk ? 'ok' : `failed: ${result.trap ?? `exit code ${layout.exitCode}`}`
+    const ending = result.trap ?? `exit code ${layout.exitCode}`
+    // No volunteer signs `okExit`, so it cannot make a task "ok".
+    const [count, status] = isSuccess(result.trap, layout, [])
+      ? (['succeeded', 'ok'] as const)
+      : isSuccess(result.trap, layout, this.#okExit)
+        ? (['tolerated', `${ending} (accepted by the authors)`] as const)
+        : (['failed', `failed: ${ending}`] as const)
+    counts[count]++
+    return status
   }
 
-  #verificationOf({ decidedBy, volunteers, isResumed }: RecordedResult): string {
-    const kind = decidedBy !== 'volunteers' ? decidedBy : volunteers > 1 ? 'agreed' : 'single'
+  #verificationOf(result: RecordedResult): string {
+    const { volunteers, isResumed } = result
+    const kind = classifyVerification(result)
     this.verifications.set(kind, (this.verifications.get(kind) ?? 0) + 1)
-    const text = kind === 'agreed' ? `${volunteers} equal results` : VERIFICATIONS[kind]
+    const text = {
+      ...VERIFICATIONS,
+      agreed: `${volunteers} equal results`,
+      confirmed: `equal results from ${counted(volunteers, 'volunteer')} and the researcher's computer`,
+    }[kind]
     return isResumed ? `${text}, partly from a shared checkpoint` : text
   }
 
@@ -163,6 +220,40 @@ const FAILURES = {
   module: 'the program was refused',
   engine: 'the engine failed',
 } as const
+
+function classifyVerification({ decidedBy, volunteers }: RecordedResult): VerificationKind {
+  if (decidedBy === 'referee') return volunteers > 0 ? 'confirmed' : 'referee'
+  if (decidedBy === 'checker' || decidedBy === 'majority') return decidedBy
+  return volunteers > 1 ? 'agreed' : decidedBy === 'own' ? 'own' : 'single'
+}
+
+/** Reads nothing of content with a left-out file, because the result must not depend on what a reader supplies. */
+async function readStart(data: Described | undefined, name: string, length: number): Promise<Buffer> {
+  const file = data?.layout?.files.findIndex((one) => one.name === name) ?? -1
+  const isComplete = data?.content.stored?.files.every(({ path, bytes }) => path !== undefined || bytes === 0)
+  return asBuffer((file >= 0 && isComplete && (await data?.readStart?.(file, length))) || new Uint8Array())
+}
+
+async function describePython(
+  input: Described,
+  inputs: readonly NamedFile[],
+  shared: readonly NamedFile[],
+): Promise<PythonProgram | undefined> {
+  const args = findScriptArgs(input.layout?.command?.args ?? [])
+  if (args === undefined) return undefined
+  const isFunction = args[0] === FUNCTION_SCRIPT
+  const wanted = isFunction ? 'stdin' : args[0]?.replace(/^\.?\//, '')
+  return {
+    isFunction,
+    command: formatCommand(['python', ...args]),
+    file: [...inputs, ...shared].find(({ name }) => name === wanted),
+    sources: isFunction ? findSources(await readStart(input, 'stdin', PYTHON_READ_BYTES)) : [],
+  }
+}
+
+function formatCommand(words: readonly string[]): string {
+  return words.map(quoted).join(' ').slice(0, MAX_COMMAND_LENGTH)
+}
 
 function setIfFew<Value>(map: Map<string, Value>, key: string, value: Value): void {
   if (map.size < MAX_LISTED && !map.has(key)) map.set(key, value)

@@ -6,7 +6,7 @@ import { IMAGE_CHUNK_BYTES } from '@askee/compute-protocol/shared-image'
 import { type Digest, digestOf, getOrInsert, sha256, toFileError } from '@askee/core'
 import { MAX_OUTPUT_BYTES, MAX_SHARED_BYTES } from '@askee/sandbox'
 import { buffered, concatenated, digestOfChunks, inMemory, readChunks, type StoredBytes } from '../bytes.ts'
-import { type ContentKind, FRAME, type Layout, layoutOf, ZEROS } from '../format/layout.ts'
+import { type ContentKind, FRAME, type Layout, layoutOf, withExitCode, ZEROS } from '../format/layout.ts'
 import { dataFolder } from '../format/paths.ts'
 import { type Content, type FileRef, MAX_FRAME_BYTES } from '../format/schema.ts'
 import type { Described } from '../format/summary.ts'
@@ -76,7 +76,13 @@ export class ContentReader {
       if (source !== undefined) files.push(source)
     }
     if (files.length < stored.files.length) return { content, layout }
-    return { content, layout, sources: { frame: frame ? inMemory(frame) : EMPTY, files } }
+    const isWholeOutput = kind === 'output' && frame === undefined
+    return {
+      content,
+      layout: isWholeOutput ? await withExitCode(layout, buffered(files[0] as StoredBytes)) : layout,
+      sources: { frame: frame ? inMemory(frame) : EMPTY, files },
+      readStart: (file, length) => (files[file] as StoredBytes).read(0, length),
+    }
   }
 
   /**

@@ -10,7 +10,7 @@ import { renderPage } from '../format/page.ts'
 import { HEADER_PATH, METADATA_PATH, PAGE_PATH, resultPath, TABLE_PATH } from '../format/paths.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import type { Content, Header, Line, PartLine, TaskLine } from '../format/schema.ts'
-import { type Described, isSuccess, PREVIEW_BYTES, Summary, TABLE_HEADER } from '../format/summary.ts'
+import { type Described, isSuccess, Summary, TABLE_HEADER } from '../format/summary.ts'
 import { HashTable } from '../hash-table.ts'
 import { type ContentReader, Difference, type OpenContent } from './content.ts'
 import type { RecordFiles } from './files.ts'
@@ -164,7 +164,6 @@ export class IntegrityCheck {
     const input = await this.#contents.open('input', line.input)
     await this.#contents.verify('input', input)
     let output: Described | undefined
-    let start: Uint8Array = new Uint8Array()
     if (result !== undefined) {
       const opened = await this.#contents.open('output', result.output)
       const isOk = isSuccess(result.trap, opened.layout, okExit)
@@ -178,8 +177,7 @@ export class IntegrityCheck {
         )
       if (!(this.#isPartComplete && input.sources && opened.sources)) this.incomplete++
       output = opened
-      start = (await opened.sources?.files[0]?.read(0, PREVIEW_BYTES)) ?? start
     }
-    this.#table.update(this.summary.addTask(line, input, output, start))
+    this.#table.update(await this.summary.addTask(line, input, output))
   }
 }

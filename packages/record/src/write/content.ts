@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import type { Digest } from '@askee/core'
 import { asBuffer, buffered, type Chunks, readChunks, type StoredBytes } from '../bytes.ts'
-import { type ContentKind, type Layout, layoutOf, readFrame } from '../format/layout.ts'
+import { type ContentKind, type Layout, layoutOf, readFrame, withExitCode } from '../format/layout.ts'
 import { dataPath, PathTable } from '../format/paths.ts'
 import type { FileRef } from '../format/schema.ts'
 import type { Described } from '../format/summary.ts'
@@ -30,7 +30,8 @@ export async function split(kind: ContentKind, stored: StoredBytes, mayHaveFrame
   const data = buffered(stored)
   const frame = mayHaveFrame ? await readFrame(kind, data) : undefined
   const framed = frame && layoutOf(kind, size, frame)
-  const layout = framed ?? (layoutOf(kind, size, undefined) as Layout)
+  const whole = layoutOf(kind, size, undefined) as Layout
+  const layout = framed ?? (kind === 'output' ? await withExitCode(whole, data) : whole)
   async function* read(file: number): AsyncGenerator<Uint8Array> {
     const { at, size: length = 0 } = layout.files[file] ?? {}
     if (at !== undefined || length === 0) return yield* readChunks(data, at, length)
@@ -84,7 +85,11 @@ export class ContentWriter {
     const stored = isInline
       ? frame && asBuffer(frame).toString('base64')
       : yield* this.#store(() => [frame], 'frame')
-    return { content: { sha256, stored: { bytes: data.size, frame: stored, files } }, layout }
+    return {
+      content: { sha256, stored: { bytes: data.size, frame: stored, files } },
+      layout,
+      readStart: (file, length) => readStart(data.read(file), length),
+    }
   }
 
   async *#store(read: () => Chunks, name: string, wanted?: string): Writing<FileRef & { path: string }> {
@@ -95,6 +100,17 @@ export class ContentWriter {
     if (isWanted || this.#paths.add(path)) yield* this.zip.entry(path, bytes, crc, read())
     return { bytes, sha256, path }
   }
+}
+
+async function readStart(chunks: Chunks, length: number): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of chunks) {
+    pieces.push(chunk)
+    size += chunk.byteLength
+    if (size >= length) break
+  }
+  return Buffer.concat(pieces, Math.min(size, length))
 }
 
 async function measure(chunks: Chunks): Promise<{ bytes: number; sha256: Digest; crc: number }> {

@@ -29,7 +29,7 @@ import {
   signedBytesOf,
   type TaskLine,
 } from '../format/schema.ts'
-import { type Described, isSuccess, PREVIEW_BYTES, Summary, TABLE_HEADER } from '../format/summary.ts'
+import { type Described, isSuccess, Summary, TABLE_HEADER } from '../format/summary.ts'
 import { INDEX_PROGRESS } from '../progress.ts'
 import { ContentWriter, type Split, split, type Writing } from './content.ts'
 
@@ -267,14 +267,12 @@ class RecordWriter {
     const input = yield* this.#files.content('input', digest, await open('input', digest))
     const line: TaskLine = { type: 'task', name, input: input.content, failure: failure ?? undefined }
     let output: Described | undefined
-    let start: Uint8Array = new Uint8Array()
     if (result !== null) {
       const data = await open('output', result.output)
       const isOk = isSuccess(result.trap, data?.layout, labels.okExit ?? [])
       output = yield* this.#files.content('output', result.output, data, (...file) =>
         paths.resultPath(name, isOk, ...file),
       )
-      if (data !== undefined) start = await readStart(data.read(0))
       line.result = {
         output: output.content,
         trap: result.trap,
@@ -286,7 +284,7 @@ class RecordWriter {
         isResumed: tallies.resumed.of(index) > 0 || undefined,
       }
     }
-    this.#table.append(this.#summary.addTask(line, input, output, start))
+    this.#table.append(await this.#summary.addTask(line, input, output))
     return line
   }
 
@@ -309,15 +307,6 @@ function toPublicName(name: string | null, home: string): string | null {
   const prefix = `${home.replaceAll('\\', '/').replace(/^[^/]*\//, '')}/`
   // A home such as /root cannot be told from a folder of the job.
   return /.\/./.test(prefix) && path.startsWith(prefix) ? `~/${path.slice(prefix.length)}` : path
-}
-
-async function readStart(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  let start = Buffer.alloc(0)
-  for await (const chunk of chunks) {
-    start = Buffer.concat([start, chunk.subarray(0, PREVIEW_BYTES - start.byteLength)])
-    if (start.byteLength === PREVIEW_BYTES) break
-  }
-  return start
 }
 
 async function* joinSmallChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
