@@ -132,7 +132,7 @@ it("CMP-24 says when the researcher's computer or one volunteer alone decided", 
   }
   expect(await tableOf(0)).toContain('one volunteer alone')
   await cluster.volunteer(createCheatingTask(1))
-  expect(await tableOf(1)).toContain("from 1 volunteer and the researcher's computer")
+  expect(await tableOf(1)).toContain("the researcher's computer")
 })
 
 it('CMP-24 names by digest the inputs that a released version deleted, and does not call such a job verified', async () => {
