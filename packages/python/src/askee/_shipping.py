@@ -116,7 +116,8 @@ class Shipment:
             self.settings = self._state.select(pickler.mentioned)
             pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.settings, self._state.seeded])
         except _PICKLING_ERRORS as error:
-            used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))})" if pickler.names else ""
+            advice = "Create it inside the function, or in an initializer"
+            used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))}). {advice}" if pickler.names else ""
             raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
         return file.getvalue(), pickler
 
