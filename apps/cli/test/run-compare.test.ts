@@ -64,6 +64,11 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect((await compare(['b'])).notes).toMatch(expected)
   })
 
+  it('WSM-9 quotes the error if only the native run fails', async () => {
+    const { compare } = await withNative('echo Traceback >&2; echo RecursionError >&2; exit 1')
+    expect((await compare(['b'])).notes).toContain('Likely cause: only the native run failed: RecursionError')
+  })
+
   it('WSM-9 counts a crash of the native program as a difference', async () => {
     const { compare } = await withNative('cat; ulimit -c 0; kill -SEGV $$')
     expect(await compare(['b'], '--compare', 'error')).toEqual({

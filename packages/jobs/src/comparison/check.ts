@@ -87,8 +87,11 @@ export class NativeCheck implements AsyncDisposable {
       try {
         const output = await read()
         sample.verdict = await this.#judge(task, sample, output, signal)
-        if (sample.verdict.type === 'different')
-          this.#warn(name, sample.verdict, await this.#findCause(task, output, sample.verdict, signal))
+        if (sample.verdict.type !== 'different') return
+        const cause =
+          explainNativeFailure(sample, output) ??
+          (await this.#findCause(task, output, sample.verdict, signal))
+        this.#warn(name, sample.verdict, cause)
       } catch (error) {
         sample.verdict = { type: 'unknown', reason: reasonOf(error) }
       }
@@ -300,4 +303,12 @@ function formatIgnored(verdicts: readonly Verdict[]): string {
 
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
+}
+
+/** Quotes the error of a native run that failed although its task succeeded. */
+function explainNativeFailure({ native }: Sample, { exitCode }: ProgramOutput): string | undefined {
+  if (typeof native === 'string' || native.output.exitCode === 0 || exitCode !== 0) return undefined
+  const error = Buffer.from(native.output.stderr).toString().trim().split('\n').at(-1)
+  if (!error) return undefined
+  return `only the native run failed: ${escapeTerminalText(error.slice(0, 2 * EXCERPT_LENGTH))}`
 }
