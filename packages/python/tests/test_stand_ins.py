@@ -3,11 +3,15 @@
 import pathlib
 import subprocess
 import sys
+import types
 import unittest
+import zipimport
+from unittest import mock
 
 import test_pool
 
 import askee
+from askee._stand_ins.plotting import unpack_data
 
 HERE = pathlib.Path(__file__).parent
 LAUNCHER = f"""
@@ -24,6 +28,14 @@ exec(compile(open(sys.argv[0]).read(), sys.argv[0], "exec"))
 
 def imitate(script, *args, env=None):
     return subprocess.check_output([sys.executable, "-c", LAUNCHER, HERE / script, *args], text=True, env=env).splitlines()
+
+
+class Plotting(unittest.TestCase):
+    def test_the_stub_of_an_omitted_matplotlib_gets_to_run(self):
+        loader = mock.Mock(**{"get_data.side_effect": zipimport.ZipImportError("bad local file header")})
+        module = types.SimpleNamespace(__loader__=loader, __path__=["matplotlib"], __file__="stub")
+        unpack_data(module)
+        self.assertEqual(module.__file__, "stub")
 
 
 class Pools(unittest.TestCase):

@@ -15,7 +15,8 @@ def unpack_data(module: Any) -> None:
     """Matplotlib looks for its fonts and settings beside its `__file__`, but the default runtime has them in a nested archive."""
     try:
         archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")
-    except (OSError, AttributeError):
+    except (OSError, AttributeError, ImportError):
+        # An omitted Matplotlib has no data. Its stub must run, and end the task, before the caller can catch an error.
         return
     zipfile.ZipFile(io.BytesIO(archive)).extractall("/tmp/.matplotlib/mpl-data")
     module.__file__ = "/tmp/.matplotlib/__init__.py"
