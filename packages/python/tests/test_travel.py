@@ -72,6 +72,14 @@ class Travel(unittest.TestCase):
         """
         self.assertEqual(run(script), ["searched", "1"])
 
+    def test_an_import_whose_failure_is_suppressed_is_optional(self):
+        script = """
+            import helper
+            print(askee.map(helper.double, [2], local=True, compare="off").values())
+        """
+        helper = "with __import__('contextlib').suppress(ImportError):\n    import absent\ndef double(x): return 2 * x"
+        self.assertEqual(run(script, helper=helper), ["[4]"])
+
     def test_a_package_is_refused_only_if_it_needs_compiled_code(self):
         script = """
             import pathlib, outer

@@ -241,8 +241,13 @@ def _imports(tree: Any, is_optional: bool) -> Iterator[tuple[str, bool]]:
             yield from ((alias.name, may_be_missing) for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.level == 0:
             yield from ((f"{node.module}.{alias.name}", may_be_missing) for alias in node.names)
-        may_be_missing |= node is not tree and type(node).__name__ in _CONDITIONAL
+        may_be_missing |= node is not tree and (type(node).__name__ in _CONDITIONAL or _suppresses_errors(node))
         pending += reversed([(child, may_be_missing) for child in ast.iter_child_nodes(node)])
+
+
+def _suppresses_errors(node: ast.AST) -> bool:
+    managers = [item.context_expr for item in node.items] if isinstance(node, ast.With) else []
+    return any(isinstance(one, ast.Call) and _called(one) == "suppress" for one in managers)
 
 
 def _imported_by_name(tree: ast.AST) -> list[str]:
