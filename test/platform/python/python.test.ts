@@ -165,6 +165,17 @@ if __name__ == "__main__":
     expect(await python.run('readme.py')).toBe(await python.run('-c', here))
   })
 
+  /** Waits until the newest job's task starts again with checkpoints, which resets its CPU time. */
+  async function waitForRestart(): Promise<void> {
+    let longest = 0
+    const hasRestarted = async (): Promise<boolean> => {
+      const now = (await requester.client.campaigns())[0]?.progress?.cpuTimeMs ?? longest
+      longest = Math.max(longest, now)
+      return now < longest
+    }
+    await waitForCondition('the task has restarted', hasRestarted, 1800)
+  }
+
   it('CMP-21 restarts a long task once, with checkpoints', async () => {
     const code = `import askee
 def spin(_):
@@ -173,19 +184,13 @@ askee.map(spin, [0], f=0, compare="off")`
     writeFileSync(at('endless.py'), code)
     await python.run('endless.py')
     const [{ id = '' } = {}] = await requester.client.campaigns()
-    let longest = 0
-    const hasRestarted = async (): Promise<boolean> => {
-      const now = (await requester.client.campaigns())[0]?.progress?.cpuTimeMs ?? longest
-      longest = Math.max(longest, now)
-      return now < longest
-    }
-    await waitForCondition('the task has restarted', hasRestarted, 1800)
+    await waitForRestart()
     await requester.client.cancelled(id, 'enough')
   })
 
   it('WSM-8 WSM-5 resumes a task after its volunteer has restarted', async () => {
-    // The task must last for several progress reports, even on a fast machine.
-    const rounds = 150_000_000
+    // The task must last until it gets checkpoints, even on a fast machine.
+    const rounds = 300_000_000
     const code = `import askee
 def count(rounds):
     total = 0
@@ -195,6 +200,7 @@ def count(rounds):
 print(askee.map(count, [${rounds}], f=0).values())`
     writeFileSync(at('long.py'), code)
     const printed = python.run('long.py')
+    await waitForRestart()
     await waitForCondition('some seconds of work', async () =>
       (await requester.client.campaigns()).some(({ progress }) => (progress?.cpuTimeMs ?? 0) > 3000),
     )
