@@ -44,7 +44,7 @@ class File(os.PathLike[str]):
 def item_path(file: Path) -> str:
     """Returns the path of a `File` in a task. A digest stands for everything above its folder."""
     folder = file.parent.resolve() if ".." in file.parts else file.parent
-    # A digest confirms a guess, so it covers no more than is needed to tell folders apart. A moved project also keeps its paths.
+    # Hash only what distinguishes the folders: a volunteer could test guessed paths against it, and a moved project keeps its paths.
     bases = {".": Path.cwd(), "~": Path(os.path.expanduser("~"))}
     place = next((f"{mark}/{folder.relative_to(base).as_posix()}" for mark, base in bases.items() if folder.is_relative_to(base)), folder)
     # The command skips the folders of version control, and a task's paths are in UTF-8 and have no backslash.

@@ -124,7 +124,7 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     # Notebooks set it, and Node then warns about NO_COLOR.
     env.pop("FORCE_COLOR", None)
-    # Its value also tells this package from those of 0.5.0 and earlier, which keep their runtime.
+    # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
     env["ASKEE_PHRASES"] = "2"
     command = [*_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
