@@ -31,6 +31,10 @@ const BODIES: readonly (readonly [string, boolean])[] = [
   ['os.system = print\nos.system("ls")', false],
   ['def unused():\n  start("ls")', false],
 ]
+/** The end of the traceback of `asyncio.run` in the default runtime. */
+const ASYNCIO_FAILURE = `  File "asyncio/selector_events.py", line 121, in _make_self_pipe
+  File "socket.py", line 628, in _fallback_socketpair
+OSError: [Errno 40] a task has no network`
 const define = (body: string): string => `${IMPORTS}def main():\n${body.replace(/^/gm, '  ')}\n`
 
 function check(script: string, mayFail = false): string {
@@ -70,6 +74,17 @@ print(json.dumps([askee._stand_ins.ADDED_MODULES, [fails(pathlib.Path(folder, f"
   ])
 })
 
+it.runIf(hasPython)('WSM-11 explains that a function cannot use asyncio', () => {
+  const code = `import askee, json, sys
+table, traceback = json.load(sys.stdin)
+print(askee._limits.Limits(table).advise(traceback.splitlines()[-1], traceback))`
+  const input = JSON.stringify([{ unsupported: UNSUPPORTED }, ASYNCIO_FAILURE])
+  const cwd = new URL('../../python/src/', import.meta.url)
+  expect(execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' })).toContain(
+    'cannot run asyncio',
+  )
+})
+
 it('WSM-11 says nothing about mere imports, and says that Numba is slow unless the script has a fallback', () => {
   expect(check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe('')
   expect(check('from numba import njit')).toBe(NUMBA_NOTICE)
@@ -79,5 +94,6 @@ it('WSM-11 says nothing about mere imports, and says that Numba is slow unless t
 it('WSM-11 explains an exception of a task, and does not take it for an answer', () => {
   const stderr = Buffer.from(`Traceback:\n  File "s.py", line 1\nRuntimeError: can't start new thread\n`)
   expect(adviseOnUnsupported(stderr)).toContain('Use a Pool')
+  expect(adviseOnUnsupported(Buffer.from(ASYNCIO_FAILURE))).toContain('cannot run asyncio')
   expect([stderr, Buffer.from('no match\n')].map(hasTraceback)).toEqual([true, false])
 })

@@ -35,6 +35,13 @@ export const UNSUPPORTED: readonly Unsupported[] = [
     advice: `A task cannot run processes or threads side by side. Use a Pool or an executor (${GUIDE})`,
   },
   {
+    // No call is certain to fail, because code can supply an event loop of its own. The error is that of the next entry.
+    calls: [],
+    starts: [],
+    error: 'in _make_self_pipe',
+    advice: 'A task cannot run asyncio, whose event loop needs sockets. Use ordinary functions',
+  },
+  {
     calls: [...within('socket', 'socket create_connection create_server'), ...within('requests', 'get post')],
     starts: [],
     error: 'a task has no network',

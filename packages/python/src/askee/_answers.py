@@ -27,8 +27,8 @@ _EXCEPTIONS = {
 }
 #: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
 _LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
-#: Returns advice for the summary of an exception.
-_Adviser = Callable[[str], "str | None"]
+#: Returns advice for an exception, given its summary and its traceback.
+_Adviser = Callable[[str, str], "str | None"]
 
 
 class MissingClass(ImportError):
@@ -48,7 +48,7 @@ def count_answers(made: Mapping[str, bytes]) -> int:
 
 
 def read_answers(
-    made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type], advise: _Adviser = lambda _: None
+    made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type], advise: _Adviser = lambda *_: None
 ) -> list[Result]:
     """
     Returns one result for each item of a batch. A malformed answer fails only its own items.
@@ -89,7 +89,7 @@ def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], clas
     drawn = frozenset(_codec.expect(streams, list))
     result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn, _draws=draws)
     if type(outcome) is dict:
-        if advice := advise(_codec.expect(outcome["summary"], str)):
+        if advice := advise(_codec.expect(outcome["summary"], str), _codec.expect(outcome["traceback"], str)):
             outcome = {**outcome, "summary": f"{outcome['summary']}\n{advice}"}
         return result(printable(outcome["summary"]), _exception=_exception(index, outcome, classes))
     try:

@@ -66,11 +66,12 @@ class Limits:
         found = ((path, one) for path in paths for one in formats if re.search(one["name"], path.lower()))
         return next((f"a task fails if {one['reader']} decodes {path!r}. {one['advice']}" for path, one in found), None)
 
-    def advise(self, error: str) -> str | None:
-        """Returns advice for the summary of an exception in a task."""
+    def advise(self, error: str, traceback: str) -> str | None:
+        """Returns advice for an exception in a task, given its summary and its traceback."""
         if error.startswith("FileNotFoundError"):
             return "A task has only the files that you send: askee.File(path) as its item, or files=[path] for all tasks"
         if error.startswith("ModuleNotFoundError") and "sklearn" not in error:
             return "Askee sends the installed packages that it finds in your imports, and modules=[name] sends others. Compiled code cannot be sent"
         known = [*self._table.get("formats", ()), *self.unsupported]
-        return next((one["advice"] for one in known if re.search(one["error"], error[:1000])), self.failure_advice)
+        text = f"{error[:1000]}\n{traceback[-1000:]}"
+        return next((one["advice"] for one in known if re.search(one["error"], text)), self.failure_advice)
