@@ -77,6 +77,8 @@ export class MockAgent {
   reopened: number[] = []
   /** How the results were verified. */
   verification: { tolerates: number; own?: true } = { tolerates: 0 }
+  /** Without it, a job gets no estimate of its transfer time. */
+  uploadBytesPerSecond: number | undefined
   #socket = ''
   readonly #blocks = new Map<string, Buffer>()
   readonly #stalled = new Set<number>()
@@ -177,6 +179,7 @@ export class MockAgent {
       ...(emptyValue(statusSchema) as object),
       node: this.node,
       features,
+      uploadBytesPerSecond: this.uploadBytesPerSecond,
       storage: { bytes: 0, maxBytes: 2 ** 30 },
     }
   }

@@ -1,5 +1,5 @@
 import { userInfo } from 'node:os'
-import { basename, resolve } from 'node:path'
+import { basename, extname, resolve } from 'node:path'
 import {
   type CampaignSubmission,
   type ControlClient,
@@ -12,8 +12,9 @@ import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
 import { usageError } from '../errors.ts'
-import { type AwaitedCampaigns, type Emit, withProgress } from '../events.ts'
+import { type AwaitedCampaigns, type Emit, note, withProgress } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
+import { option, phrase } from '../phrase.ts'
 import { digestOfModule } from '../program/converted.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
 import { listAudienceNotes } from './audience.ts'
@@ -32,6 +33,7 @@ const STALL_MS = 7 * 24 * HOUR
 const MAX_SUBMIT_ATTEMPTS = 5
 /** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
 const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR }
+const PYTHON_NEEDS_V8 = phrase`With the default Python runtime, this job can never finish: ${option('engines', 'diverse')} needs answers from wasmtime, which cannot compile that runtime. Use ${option('engines', 'any')}.`
 
 /** A campaign without its inputs. */
 export interface CampaignPlan {
@@ -43,6 +45,8 @@ export interface CampaignPlan {
   readonly shared?: SharedImageReader | undefined
   /** Returns an image to send in place of `shared`. It gives the same results, so tasks are still identified by `shared`. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** The part of `shared` that is an interpreter's library, in bytes. */
+  readonly libraryBytes?: number | undefined
   readonly work: CampaignTerms
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
@@ -133,8 +137,10 @@ export async function submitCampaign(
   const { task, options } = plan
   assertAgentHasOptions(status, options)
   const tasks = inputs.length + (part?.job?.unsent ?? 0)
-  if (part?.job?.id === undefined)
+  if (part?.job?.id === undefined) {
     for (const notice of await listAudienceNotes(client, status, options, tasks)) emit(notice)
+    if (options.engines === 'diverse' && isPython(plan)) emit(note('advice', PYTHON_NEEDS_V8))
+  }
   const slow =
     estimated.length > 0 &&
     (await noteTransferTime(client, status, await measureJob(client, status, plan, estimated)))
@@ -161,16 +167,24 @@ export async function submitCampaign(
   return id
 }
 
+/** Whether the job runs a script, or a function, whose runtime the Python package has stored. */
+function isPython({ task, program = '' }: CampaignDraft): boolean {
+  return 'stored' in task || extname(program).toLowerCase() === '.py'
+}
+
 async function measureJob(
   client: ControlClient,
   status: NodeStatusView,
-  { task, shared, work, limits, options }: CampaignDraft,
+  { task, shared, libraryBytes, work, limits, options }: CampaignDraft,
   inputs: NonNullable<SendOptions['estimated']>,
 ): Promise<JobData> {
   let commonBytes = shared?.size ?? 0
-  if ('module' in task) commonBytes += task.module.byteLength
-  // A stored program, such as Python, serves many campaigns, and volunteers download it for the first.
-  else if (status.campaigns.over + status.campaigns.running.length === 0)
+  // An interpreter serves many campaigns, and volunteers download it for the first.
+  if ('module' in task) {
+    const wasSent =
+      libraryBytes !== undefined && (await client.blockSize(digestOfModule(task.module))) !== null
+    commonBytes = wasSent ? Math.max(0, commonBytes - libraryBytes) : commonBytes + task.module.byteLength
+  } else if (status.campaigns.over + status.campaigns.running.length === 0)
     commonBytes += ((await client.blockSize(task.stored.module)) ?? 0) + (task.stored.shared?.bytes ?? 0)
   const { f } = options
   return {

@@ -59,6 +59,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     program,
     shared,
     trimShared: job.trimShared,
+    libraryBytes: job.runtimeBytes && job.runtimeBytes - job.source.module.byteLength,
     runtime: context.usesEarlierRuntime ? undefined : RUNTIME_GENERATION,
     work,
     checker,

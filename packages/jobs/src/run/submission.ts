@@ -91,6 +91,8 @@ export function submitRun(
       status,
       idempotencyKey,
       part,
+      // A job gets one estimate, however many rounds or retries it has.
+      estimated: job?.id === undefined ? inputs : [],
     })
     const advice = listAdvice({ limits, invited: work.invited })
     return {

@@ -51,7 +51,7 @@ def with_keywords(phrase: Iterable[Any]) -> str:
     """Words a message that the agent or the command gives as text and options: `{"option": "memory-mb", "value": "512"}` is `memory_mb=512`."""
 
     def keyword(option: str, value: str = "") -> str:
-        return f"{option.replace('-', '_')}={repr(value) if option in ('time', 'assurance') and value else value}"
+        return f"{option.replace('-', '_')}={repr(value) if option in ('time', 'assurance', 'engines') and value else value}"
 
     return "".join(part if isinstance(part, str) else keyword(part["option"], part.get("value", "")) for part in phrase)
 
