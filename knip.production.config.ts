@@ -13,7 +13,7 @@ export default {
     '**/testing/**': ['exports'],
     '{apps,packages}/*/compat/**': ['exports'],
     // The bundler imports these in place of other modules.
-    '{apps/tab/src/compat,packages/*/src/browser}/**': ['exports'],
+    '{apps/tab/src/polyfills,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.
     '{scripts,packages/build-tools,packages/updates/src/maintain}/**': ['exports'],
   },

@@ -11,11 +11,11 @@ const inTab = (path: string): string => join(ROOT, 'apps/tab/src', path)
 
 /** The browser versions of Node's modules. Single functions of all other modules are in `RUNTIME`. */
 const NODE_MODULES: Readonly<Record<string, string>> = {
-  'node:crypto': inTab('compat/crypto.ts'),
-  'node:net': inTab('compat/net.ts'),
-  'node:zlib': inTab('compat/zlib.ts'),
+  'node:crypto': inTab('polyfills/crypto.ts'),
+  'node:net': inTab('polyfills/net.ts'),
+  'node:zlib': inTab('polyfills/zlib.ts'),
 }
-const RUNTIME = inTab('compat/runtime.ts')
+const RUNTIME = inTab('polyfills/runtime.ts')
 /** Libraries of features that a tab turns off, and what libraries load only in Node. */
 const OMITTED =
   /^(@libp2p\/(autonat|upnp-nat)|@multiformats\/dns|@napi-rs\/keyring|better-sqlite3-multiple-ciphers|o1js|fs)$/
@@ -158,7 +158,7 @@ export async function bundleForWorker(
     treeshake: { moduleSideEffects: (id) => id.startsWith(inTab('')) },
     transform: {
       inject: {
-        Buffer: [inTab('compat/buffer.ts'), 'Buffer'],
+        Buffer: [inTab('polyfills/buffer.ts'), 'Buffer'],
         process: [RUNTIME, 'process'],
         setImmediate: [RUNTIME, 'setImmediate'],
         'performance.eventLoopUtilization': [RUNTIME, 'eventLoopUtilization'],

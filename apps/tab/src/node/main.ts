@@ -2,7 +2,7 @@
 import { errorCode, errorText } from '@askee/core'
 import type { TabCommand, TabEvent } from '@askee/dashboard/tab-protocol'
 import { downloadAssets } from '../assets.ts'
-import { availableParallelism, totalmem } from '../compat/runtime.ts'
+import { availableParallelism, totalmem } from '../polyfills/runtime.ts'
 import { type Device, maxProcessors, taskMemoryBytes } from './limits.ts'
 import { PORTS } from './ports.ts'
 import { describeTerms, TabVolunteer } from './volunteer.ts'

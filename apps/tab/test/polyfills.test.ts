@@ -4,8 +4,8 @@ import * as nodeZlib from 'node:zlib'
 import { expect, it } from 'vitest'
 import * as nodeAead from '../../../packages/keys/src/aead.ts'
 import * as aead from '../../../packages/keys/src/browser/aead.ts'
-import * as crypto from '../src/compat/crypto.ts'
-import * as zlib from '../src/compat/zlib.ts'
+import * as crypto from '../src/polyfills/crypto.ts'
+import * as zlib from '../src/polyfills/zlib.ts'
 
 const MESSAGE = Buffer.from('message')
 
