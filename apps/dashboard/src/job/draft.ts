@@ -7,13 +7,14 @@ export type FileSelectionsByRole = Readonly<Record<JobFileRole, FileSelection>>
 
 const ROLES = ['program', 'shared', 'inputs'] as const
 const PARALLEL_UPLOADS = 4
+const { compare } = new Intl.Collator('en', { numeric: true })
 
 /** Adds files to a selection. Hidden files and folders are left out, as `askee run --input-dir` does. */
 export function addFilesToSelection(selection: FileSelection, files: readonly File[]): FileSelection {
   const added = files
     .map((file) => [file.webkitRelativePath || file.name, file] as const)
     .filter(([path]) => !/(?:^|\/)\./.test(path))
-  return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => (a < b ? -1 : 1)))
+  return new Map([...new Map([...selection, ...added])].sort(([a], [b]) => compare(a, b)))
 }
 
 /** A job that the user is still setting up. Its files are uploaded, because a browser cannot give the agent their paths. */

@@ -22,6 +22,8 @@ const MAX_SQUARES = 400
 const MAX_FRESH_TASKS = 10_000
 const MAX_FAILURE_GROUPS = 20
 const MAX_TASKS_PER_GROUP = 8
+/** The order of a file manager, in which 2 precedes 10. */
+const { compare: compareNames } = new Intl.Collator('en', { numeric: true })
 
 interface Part extends TaskTable {
   readonly id: CampaignId
@@ -35,7 +37,7 @@ type NameOf = (...position: Position) => string | undefined
 /**
  * Describes the tasks of a job.
  * @param campaigns oldest first
- * @param names by campaign, if they are to replace the names that the requester has
+ * @param names by campaign, if they are to replace the names that the requester has. They then order the list
  */
 type JobTaskReader = (
   campaigns: readonly CampaignSummary[],
@@ -77,7 +79,7 @@ export function createJobTaskReader(
     const transfers = requester.transfers()
     const runs = listRuns(parts)
     const picture = divideIntoSquares(runs, MAX_SQUARES)
-    const { matches, positions } = selectTasks(parts, query, picture.size)
+    const { matches, positions } = selectTasks(parts, query, picture.size, names && nameOf)
     const hasEnded = parts.every(({ view }) => view.state !== 'running')
     const describe = async ([part, index]: Position): Promise<JobTaskView> => {
       const state = part.states[index] as JobTaskState
@@ -141,10 +143,12 @@ function countTasks(parts: readonly Part[], runs: readonly [JobTaskState, number
   return counts
 }
 
+/** Failed tasks come first. @param nameOf sorts the tasks by name, unless there are too many to sort for each request */
 function selectTasks(
   parts: readonly Part[],
   { filter, square, limit }: JobTasksQuery,
   squareSize: number,
+  nameOf: NameOf | undefined,
 ): { matches: number; positions: Position[] } {
   const [failed, others]: [Position[], Position[]] = [[], []]
   let [position, matches] = [0, 0]
@@ -157,9 +161,12 @@ function selectTasks(
       if (filter !== undefined && filter !== state && !details?.corrected && !details?.withdrawn) return
       matches++
       const list = state === 'failed' ? failed : others
-      if (list.length < limit) list.push([part, index])
+      if (list.length < limit || (nameOf && matches <= MAX_FRESH_TASKS)) list.push([part, index])
     })
   }
+  if (nameOf && matches <= MAX_FRESH_TASKS)
+    for (const list of [failed, others])
+      list.sort((a, b) => compareNames(nameOf(...a) ?? '', nameOf(...b) ?? ''))
   return { matches, positions: [...failed, ...others].slice(0, limit) }
 }
 

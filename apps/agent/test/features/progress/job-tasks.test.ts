@@ -33,8 +33,8 @@ function jobOf(campaigns: object[][], about: { state?: string; names?: (string |
   const throughput = { of: () => ({ bucketMs: 1000, buckets: [] }) }
   const reader = createJobTaskReader(requester, throughput, createProgramErrorFinder(requester))
   const summaries = campaigns.map(({ length }, id) => ({ id: `${id}`, tasks: length, accepted: 0 }))
-  const read = (query: Partial<JobTasksQuery> = {}) =>
-    reader(summaries as unknown as CampaignSummary[], { limit: 10, ...query })
+  const read = (query: Partial<JobTasksQuery> = {}, ownNames?: Parameters<typeof reader>[2]) =>
+    reader(summaries as unknown as CampaignSummary[], { limit: 10, ...query }, ownNames)
   return { read, summaries, overview }
 }
 
@@ -74,6 +74,12 @@ it('DSH-1 counts a task that was sent again only in its last campaign', async ()
     failures: [],
     tasks: [{ campaign: '1', index: 0, name: 'a', answer: '1' }],
   })
+})
+
+it('DSH-1 lists the files of a job from the window by the numbers in their names', async () => {
+  const { read } = jobOf([[PENDING, PENDING, PENDING]])
+  const { tasks } = await read({ limit: 2 }, { 0: ['1.txt', '10.txt', '2.txt'] })
+  expect(tasks.map(({ name }) => name)).toEqual(['1.txt', '2.txt'])
 })
 
 it('DSK-8 gives the beginning of each small text result on one line', async () => {
