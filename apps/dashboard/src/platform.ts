@@ -4,7 +4,3 @@ import { config } from 'zod'
 
 // zod would probe for `eval`, which the content security policy forbids.
 config({ jitless: true })
-
-// @noble/curves needs Object.hasOwn, which Chromium 83 lacks.
-// biome-ignore lint/suspicious/noPrototypeBuiltins: this is the polyfill
-Object.hasOwn ??= (object, key) => Object.prototype.hasOwnProperty.call(object, key)

@@ -53,7 +53,7 @@ it.skipIf(!isChromiumInstalled || 'missing' in locateNativeBinaries())(
     await waitForFact(page, 'vote', 'None yet')
     await waitForFact(page, 'presence', 'You count as here')
     await waitForFact(page, 'sandbox', 'Tasks get no files and no network')
-    await waitForFact(page, 'backup', /Held by “Reef Atlas”$/)
+    await waitForFact(page, 'backup', 'Held by “Reef Atlas”. It is incomplete without a recovery code.')
 
     const { id: job } = await project.client.submit({
       purpose: PURPOSE,

@@ -71,11 +71,29 @@ export function ListSection(props: SectionProps & { class?: string }): JSX.Eleme
   )
 }
 
-/** A section that is closed until the user opens it. With `isLazy`, its content loads nothing while it is closed. */
-export function Fold(props: SectionProps & { isOpen?: boolean; isLazy?: boolean }): JSX.Element {
-  const [isShown, setShown] = useState(false)
+interface FoldProps extends SectionProps {
+  isOpen?: boolean
+  /** Opens it and scrolls to it, because the address names it. */
+  isTarget?: boolean
+  /** Its content exists only while it is open, so a closed one fetches nothing. */
+  isLazy?: boolean
+}
+
+/** A section that is closed until the user opens it. */
+export function Fold(props: FoldProps): JSX.Element {
+  const { isTarget = false, isOpen = isTarget } = props
+  const [isShown, setShown] = useState(isOpen)
+  const details = useRef<HTMLDetailsElement>(null)
+  useEffect(() => {
+    if (isTarget) details.current?.scrollIntoView({ block: 'center' })
+  }, [])
   return (
-    <details class="fold" open={props.isOpen} onToggle={({ currentTarget }) => setShown(currentTarget.open)}>
+    <details
+      class="fold"
+      ref={details}
+      open={isOpen}
+      onToggle={({ currentTarget }) => setShown(currentTarget.open)}
+    >
       <summary>
         <span>{props.title}</span> <span class="quiet small">{props.note}</span>
       </summary>

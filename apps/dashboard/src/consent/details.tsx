@@ -30,7 +30,7 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
       <Headline say={say} because={because} />
       {isGiven && (
         <div class="acts">
-          <ActionButton text={text.end} class="button" actions={act} act={end} />
+          <ActionButton text={text.end} actions={act} act={end} />
           {consent.live && consent.renewalsLeft > 0 && (
             <ActionButton
               text={text.renew}

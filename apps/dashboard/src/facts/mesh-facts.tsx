@@ -51,7 +51,7 @@ function Reputation({ projects }: Projects): JSX.Element {
   const lines = projects.map(({ name, rating }) => {
     const project = requesterName(name)
     if (typeof rating !== 'object') return (rating ? text.unsupported : text.unrated)(project)
-    const zone = meshMessages.zone(rating.zone)
+    const zone = rating.zone === 'monitored' ? text.monitored : meshMessages.zone(rating.zone)
     return rating.reputation === 0
       ? text.excluded({ project, zone })
       : text.rated({ project, zone, reputation: formatReputation(rating.reputation) })
@@ -95,11 +95,12 @@ function Holders({ projects, peers }: Projects & { peers: number | undefined }):
       .map((holder) => computerName(holder)),
   ]
   const [first] = names
-  const why = describeHolders({ holders: [], shortage }, String)
+  const held = first && text.held({ first, others: names.length - 1 })
+  const notHeld = `${text.notHeld} ${describeHolders({ holders: [], shortage }, String)}`
   return (
     <Fact
       name="backup"
-      line={first === undefined ? `${text.notHeld} ${why}` : text.held({ first, others: names.length - 1 })}
+      line={held === undefined ? notHeld : hasCode ? held : text.needsCode(held)}
       note={text.backupNote}
       onOpen={(open) => {
         isOpen.current = open

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { RecordButton } from '../campaign/record-button.tsx'
+import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
 import { FIRST_TASKS, isRunning } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
@@ -65,6 +65,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
           <ActionButton text={messages.jobs.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
+      <RecordNote work={work} />
       <ErrorAlert error={act.error} />
       <ProgressDetails work={work} query={query} onQuery={setQuery} />
     </>

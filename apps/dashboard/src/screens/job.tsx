@@ -13,7 +13,7 @@ import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { RecordButton } from '../campaign/record-button.tsx'
+import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
 import { FIRST_TASKS, isRunning as hasRunningCampaign } from '../campaign/work.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
@@ -93,6 +93,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
           <ActionButton text={text.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
+      <RecordNote work={work} />
       <ErrorAlert error={act.error} />
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">

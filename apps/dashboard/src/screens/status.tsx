@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { usePolledStatus } from '../agent/polling.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading } from '../components/basics.tsx'
+import { ErrorAlert, Fold, Headline, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
 import { MeshFacts } from '../facts/mesh-facts.tsx'
@@ -19,7 +19,6 @@ import { ConsentControls, EndedConsents, SuspendedConsents, WaitingInvitations }
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
 import { DamageAlert } from '../status/damage.tsx'
 import { ExpiryNotices } from '../status/expiry.tsx'
-import { Fold } from '../status/fold.tsx'
 import { IdleReasons } from '../status/idle-reasons.tsx'
 import {
   describeOwnProject,
@@ -112,18 +111,18 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
       <div class="folds">
         {isVolunteer && <RecoveryCodeSection isReminder />}
         {isVolunteer && (
-          <Fold title={messages.now.folds.why} isTarget={id === 'why'}>
+          <Fold title={messages.now.folds.why} isLazy isTarget={id === 'why'}>
             <IdleReasons {...controls} />
             <RuleSwitches actions={actions} />
           </Fold>
         )}
         {!isNew && (
-          <Fold title={messages.now.folds.usage} isTarget={id === 'impact'}>
+          <Fold title={messages.now.folds.usage} isLazy isTarget={id === 'impact'}>
             <Usage traffic={status.value?.traffic} />
           </Fold>
         )}
         {ended.length > 0 && (
-          <Fold title={messages.consents.over} isTarget={id === 'consents' && helped.size === 0}>
+          <Fold title={messages.consents.over} isLazy isTarget={id === 'consents' && helped.size === 0}>
             <EndedConsents consents={ended} />
             <FormerProjects actions={actions} />
           </Fold>

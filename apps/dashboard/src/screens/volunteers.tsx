@@ -45,6 +45,8 @@ export function VolunteersScreen(): JSX.Element {
     setOffset(0)
   }
   const isCrowd = totals.volunteers >= CROWD_SIZE || filter.search !== '' || filter.state !== null
+  // The computers that wait have a list of their own, which is complete unless there is a crowd.
+  const listed = isCrowd ? volunteers : volunteers.filter(({ state }) => state !== 'waiting')
   if (totals.volunteers === 0) {
     return (
       <>
@@ -67,7 +69,8 @@ export function VolunteersScreen(): JSX.Element {
       <div class="part">
         {isCrowd && <Totals totals={totals} />}
         {isCrowd && <Filters filter={filter} onChange={change} />}
-        {volunteers.length === 0 ? <p class="quiet">{text.noMatch}</p> : <Table volunteers={volunteers} />}
+        {volunteers.length === 0 && <p class="quiet">{text.noMatch}</p>}
+        {listed.length > 0 && <Table volunteers={listed} />}
         {(offset > 0 || matches > PAGE_SIZE) && (
           <Pager offset={offset} total={matches} onChange={setOffset} />
         )}

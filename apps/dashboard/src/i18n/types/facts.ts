@@ -12,6 +12,7 @@ export type FactsMessages = MessagesOf<typeof english, {
     unrated: (project: string | number) => string
     unsupported: (project: string | number) => string
     held: (values: { first: string | number; others: number }) => string
+    needsCode: (held: string | number) => string
     presenceNote: (minutes: number) => string
     lastInput: (time: string | number) => string
     awayFrom: (time: string | number) => string
