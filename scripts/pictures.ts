@@ -54,7 +54,7 @@ const SOURCES: readonly Source[] = [
   },
 ]
 
-const all = [...SOURCES.flatMap(({ pictures }) => Object.keys(pictures)), 'simulation', 'job']
+const all = [...SOURCES.flatMap(({ pictures }) => Object.keys(pictures)), 'simulation', 'job', 'timeline']
 const wanted = process.argv.length > 2 ? process.argv.slice(2) : all
 if (wanted.some((name) => !all.includes(name))) throw new Error(`expected some of: ${all.join(' ')}`)
 
@@ -72,7 +72,8 @@ try {
     }
   }
   if (wanted.includes('simulation')) run(process.execPath, 'scripts/record-simulation.ts')
-  if (wanted.includes('job')) run(process.execPath, 'scripts/record-job.ts')
+  // One run of a job gives both.
+  if (wanted.includes('job') || wanted.includes('timeline')) run(process.execPath, 'scripts/record-job.ts')
 } finally {
   rmSync(folder, { recursive: true })
 }

@@ -1,6 +1,6 @@
 /**
- * Records the README's animation of a real job, as one of its three volunteers sees it. The agents have default options, and
- * their users choose to work at once. Needs Chromium, ImageMagick and a build.
+ * Records the README's animation of a real job, as one of its three volunteers sees it, and the manual's picture of its timeline.
+ * The agents have default options, and their users choose to work at once. Needs Chromium, ImageMagick and a build.
  * Usage: npx node scripts/record-job.ts
  */
 import { type ChildProcess, execFileSync } from 'node:child_process'
@@ -17,6 +17,7 @@ import { openDashboardPage } from '../test/fixtures/browser/window.ts'
 import { waitForCondition } from '../test/fixtures/mesh.ts'
 
 const TARGET = 'docs/pictures/job.gif'
+const TIMELINE = 'docs/pictures/timeline.png'
 const TASKS = 48
 const NUMBERS_PER_TASK = 50_000_000n
 const WORK = { purpose: 'Counting the primes below 2.4 billion', kind: 'scientific-compute' } as const
@@ -43,7 +44,7 @@ async function startVolunteer(name: string, link: string): Promise<ControlClient
   return client
 }
 
-async function startJob(project: ControlClient): Promise<void> {
+async function startJob(project: ControlClient): Promise<string> {
   const { id } = await project.createJob()
   await project.addJobFile(id, 'program', 'primes.wasm', new Blob([Buffer.from(await loadModule('primes'))]))
   for (let task = 0n; task < TASKS; task++) {
@@ -51,6 +52,17 @@ async function startJob(project: ControlClient): Promise<void> {
     await project.addJobFile(id, 'inputs', `range-${task}`, new Blob([range]))
   }
   await project.startJob(id, { ...WORK, args: [], f: 1 })
+  return id
+}
+
+async function captureTimeline(project: ControlClient, job: string): Promise<void> {
+  const page = await openDashboardPage({ client: project }, browser, `job/${job}`)
+  await page.waitForSelector('button:text-is("Delete the job")')
+  await page.click('summary:has-text("Timeline")')
+  await page.waitForSelector('.job-timeline .lane svg')
+  const path = join(folder, 'timeline.png')
+  await page.locator('details:has(.job-timeline)').screenshot({ path })
+  execFileSync('convert', [path, '-bordercolor', 'white', '-border', '16', '-strip', TIMELINE])
 }
 
 const browser = await openChromium()
@@ -70,7 +82,9 @@ try {
     viewport: { width: 1080, height: 760 },
     reducedMotion: 'reduce',
   })
-  await startJob(project)
+  const job = await startJob(project)
+  // The first image is the one that a still preview shows.
+  await page.waitForSelector('h1:has-text("is helping")')
   const images: string[] = []
   let last: string | null = null
   await waitForCondition('the job', async () => {
@@ -87,6 +101,7 @@ try {
   // Few colors and no dithering, so that only what moves differs between two images.
   const options = ['+dither', '-depth', '4', '-layers', 'optimize']
   execFileSync('convert', ['-limit', 'thread', '1', ...images, ...options, TARGET])
+  await captureTimeline(project, job)
 } finally {
   await browser.close()
   await Promise.all(agents.map((agent) => agent.kill() && once(agent, 'exit')))
