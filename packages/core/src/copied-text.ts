@@ -8,6 +8,8 @@ import { orUndefined } from './errors.ts'
 const MAX_SEARCHED_LENGTH = 4_194_304
 /** How many occurrences of a prefix are examined. */
 const MAX_CANDIDATES = 16
+/** How many gaps in a reading are tried as the end of a code, because each costs a parse. The candidates share them equally. */
+const MAX_GAPS = 512
 /** Cyrillic, Greek and other characters that a keyboard layout or text recognition substitutes, and their ASCII twins. */
 const LOOKALIKES = 'АВЕКМНОРСТХУавекмнорстхуΑΒΕΖΗΙΚΜΝΟΡΤΥΧοØø×ıİ−»│'
 const TWINS = 'ABEKMHOPCTXYabekmhopctxyABEZHIKMNOPTYXo00xiI->|'
@@ -81,7 +83,8 @@ export function foldBase32(text: string): string {
 /**
  * Finds the occurrences of a prefix in a reading, in any case and across gaps.
  * @param prefix in lower case, without characters that are special in a regular expression
- * @returns each prefix as written but without gaps, and the runs of URL characters between the gaps that follow it
+ * @returns each prefix as written but without gaps, and the runs of URL characters between the gaps that follow it. The runs beyond
+ *   its share of `MAX_GAPS` are joined
  */
 export function findPrefixed(
   reading: string,
@@ -92,10 +95,13 @@ export function findPrefixed(
   const starts: RegExpExecArray[] = []
   for (const start of reading.matchAll(new RegExp(letters.join('\\s?'), 'gi')))
     if (starts.push(start) > MAX_CANDIDATES) break
+  const maxGaps = Math.floor(MAX_GAPS / Math.min(starts.length, MAX_CANDIDATES))
   return starts.slice(0, MAX_CANDIDATES).map(({ 0: written, index }, i) => {
     const end = Math.min(starts[i + 1]?.index ?? reading.length, index + 2 * maxLength)
     const rest = /^[\w.~%/?=&+:\s-]*/.exec(reading.slice(index + written.length, end))?.[0] ?? ''
-    return { prefix: written.replace(/\s/g, ''), pieces: rest.trim().split(/\s/) }
+    const pieces = rest.trim().split(/\s/)
+    if (pieces.length > maxGaps) pieces.push(pieces.splice(maxGaps).join(''))
+    return { prefix: written.replace(/\s/g, ''), pieces }
   })
 }
 

@@ -1,3 +1,4 @@
+import type { NodeId } from '@askee/core'
 import { isPublicWssAddress, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
@@ -23,6 +24,11 @@ export function sortByAddressScope(addresses: readonly string[]): string[] {
   const place = (address: string): number =>
     getAddressScope(address) === 'network' ? hosts.indexOf(getHost(address)) : 0
   return addresses.toSorted((a, b) => rank(a) - rank(b) || place(a) - place(b) || a.length - b.length)
+}
+
+/** Returns the ID with which an address ends. It is not validated. */
+export function getPeerId(address: string): NodeId | undefined {
+  return /\/p2p\/([^/]+)$/.exec(address)?.[1] as NodeId | undefined
 }
 
 /** Returns the ID of the relay that an address leads through, or undefined for a direct address. */

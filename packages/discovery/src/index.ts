@@ -5,7 +5,7 @@
  */
 
 export * from '../compat/index.ts'
-export { type AddressScope, listRelayHosts } from './addresses.ts'
+export { type AddressScope, getPeerId, listRelayHosts } from './addresses.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'
 export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'

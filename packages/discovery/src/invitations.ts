@@ -17,6 +17,7 @@ import { z } from 'zod'
 import {
   type AddressScope,
   getAddressScope,
+  getPeerId,
   getRelayId,
   listRelayHosts,
   sortForCode,
@@ -49,7 +50,6 @@ export const WITHDRAWN_PROTOCOL_LIMITS: ProtocolLimits = { ...INVITATION_PROTOCO
 const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
 const MAX_SECRETS = 256
-const PEER_SUFFIX = /\/p2p\/([^/]+)$/
 const REDIAL_PERIOD_MS = 60_000
 /** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
 const WITHDRAWN_TIMEOUT_MS = 5000
@@ -290,10 +290,11 @@ export function createInvitationService(components: InvitationServiceComponents)
     }
     if (settled.size === 0 || signal.aborted) return
     const awaited = state.awaited.filter((one) => !settled.has(one))
-    const peerOf = ({ address }: { address: string }): string | undefined => PEER_SUFFIX.exec(address)?.[1]
-    const needed = new Set(awaited.map(peerOf))
-    for (const peer of settled.values().map(peerOf))
-      if (peer !== undefined && !needed.has(peer)) mesh.forget?.(peer as NodeId)
+    const needed = new Set(awaited.map(({ address }) => getPeerId(address)))
+    for (const { address } of settled) {
+      const peer = getPeerId(address)
+      if (peer !== undefined && !needed.has(peer)) mesh.forget?.(peer)
+    }
     try {
       persist({ awaited })
     } catch (error) {

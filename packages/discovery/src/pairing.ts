@@ -19,7 +19,7 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import { listPairingCodes, replaceInvisible } from '@askee/core/text'
+import { formatPairingCode, listPairingCodes, replaceInvisible } from '@askee/core/text'
 import { SECOND } from '@askee/core/units'
 import { toBase32 } from '@askee/keys'
 import { z } from 'zod'
@@ -73,7 +73,7 @@ export interface PairingOffer {
 /** Creates a code, and serves it until it expires or is closed. A node can have only one open offer. */
 export function offerPairing({ mesh, clock, random }: PairingComponents, terms: PairingTerms): PairingOffer {
   const characters = locatorOf(mesh.self) + toCharacters(random.bytes(SECRET_LENGTH), SECRET_LENGTH)
-  const code = characters.replace(/.{4}(?=.)/g, '$&-')
+  const code = formatPairingCode({ characters, address: undefined })
   let derived: Promise<Uint8Array> | undefined
   let guest: NodeId | undefined
   const close = mesh.handle(PAIRING_PROTOCOL, PAIRING_LIMITS, async ({ from, body }) => {

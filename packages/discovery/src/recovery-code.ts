@@ -1,9 +1,16 @@
 /** A recovery code: a personality's seed, and addresses at which a new computer enters the mesh, which has no central server. */
 import { AskeeError, bytesEqual, concat, orUndefined, sha256 } from '@askee/core'
 import { type CopyWarning, distinctBy, foldBase32, searchCopiedText } from '@askee/core/copied-text'
-import { type Base32Word, extractShares, readBase32Run, splitBase32Words, toBase32 } from '@askee/keys'
+import {
+  type Base32Word,
+  extractShares,
+  listBase32Runs,
+  readBase32Run,
+  splitBase32Words,
+  toBase32,
+} from '@askee/keys'
 import { multiaddr } from '@multiformats/multiaddr'
-import { getHost, getRelayId, sortByAddressScope, sortForCode } from './addresses.ts'
+import { getHost, getPeerId, getRelayId, sortByAddressScope, sortForCode } from './addresses.ts'
 import { findInvitationLink, listLinkWarnings } from './find-link.ts'
 import { isPeerAddress, parseInvitationLink } from './link.ts'
 
@@ -53,12 +60,9 @@ export function buildRecoveryCode(seed: Uint8Array, peers: readonly (readonly st
 export function parseRecoveryCode(text: string): RecoveryCode {
   const found = searchCopiedText(text, (reading) => {
     const words = splitBase32Words(reading)
-    const size = SEED_BYTES + CHECK_BYTES
-    return words.flatMap((word, start) => {
-      if (words.length > MAX_WORDS_WITHOUT_PREFIX && !beginsPart(word)) return []
-      const run = readBase32Run(words, start, [size, size], isIntact)
-      return run === undefined ? [] : { ...run, words, hasPrefix: followsPrefix(words, start) }
-    })
+    const mayBegin = words.length > MAX_WORDS_WITHOUT_PREFIX ? beginsPart : () => true
+    const runs = listBase32Runs(words, mayBegin, SEED_BYTES + CHECK_BYTES, isIntact)
+    return runs.map((run) => ({ ...run, words, hasPrefix: followsPrefix(words, run.start) }))
   })
   // The names of projects on a recovery sheet must not count as a second code.
   const copies = found.some(({ hasPrefix }) => hasPrefix) ? found.filter(({ hasPrefix }) => hasPrefix) : found
@@ -85,7 +89,7 @@ export function parseRecoveryCode(text: string): RecoveryCode {
 
 /** The one machine to or through which all these addresses lead, or null if there are several or none. */
 export function findSoleEntry(addresses: readonly string[]): { node: string; host: string } | null {
-  const nodes = new Set(addresses.map((address) => getRelayId(address) ?? address.split('/').at(-1)))
+  const nodes = new Set(addresses.map((address) => getRelayId(address) ?? getPeerId(address)))
   const [node] = nodes
   if (node === undefined || nodes.size > 1) return null
   return { node, host: getHost(sortByAddressScope(addresses)[0] ?? '') }

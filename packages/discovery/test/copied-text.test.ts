@@ -1,3 +1,4 @@
+import { findPrefixed, parseLongestRun } from '@askee/core/copied-text'
 import { seededRandom } from '@askee/core/testing'
 import { formatPairingCode, listPairingCodes, parsePairingCode } from '@askee/core/text'
 import {
@@ -6,11 +7,13 @@ import {
   decodePaperKey,
   encodePaperKey,
   extractShares,
+  listBase32Runs,
   recoverKeyFromShares,
+  splitBase32Words,
   toBase32,
 } from '@askee/keys'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { findInvitationLink, listLinkWarnings } from '../src/find-link.ts'
 import { buildFullLink, buildShortLink, parseInvitationLink } from '../src/link.ts'
 import { readCopiedFile } from '../src/pictures/index.ts'
@@ -175,6 +178,23 @@ it('DIS-4 drops a damaged address of a pairing code or link, with a warning', ()
 it('DIS-4 restores two hyphens that became a dash', () => {
   const link = buildFullLink(manifestOf('a--b'), addresses)
   expect(findInvitationLink(link.replace('--', '\u2014'))).toBe(link)
+})
+
+it('DIS-4 parses no more often for a longer crafted text', () => {
+  const countParses = (words: number): number[] => {
+    const [parse, isValid] = [vi.fn(() => undefined), vi.fn(() => false)]
+    const text = `askee:${'0 '.repeat(words)}`.repeat(16)
+    for (const { pieces } of findPrefixed(text, 'askee:', 4096)) parseLongestRun(pieces, 4096, parse)
+    listBase32Runs(splitBase32Words(text.replaceAll('askee:', '')), () => true, 5, isValid)
+    return [parse.mock.calls.length, isValid.mock.calls.length]
+  }
+  expect(countParses(600)).toEqual(countParses(300))
+})
+
+it('DIS-4 reads a code with a gap after each character, also beside other candidates', () => {
+  const link = buildShortLink(random.bytes(32), addresses[0] as string) as string
+  const text = `${'askee://join/, '.repeat(15)}${[...link].join(' ')}`
+  expect(findInvitationLink(text)).toBe(link)
 })
 
 it('PER-8 never chooses silently between two codes', () => {

@@ -2,8 +2,10 @@
 import { distinctBy, foldBase32, searchCopiedText } from '@askee/core/copied-text'
 import { fromBase32 } from './base32.ts'
 
-/** Characters beyond this position are not searched, because each word may cost a hash. */
+/** Characters beyond this position are not searched. */
 const MAX_SEARCHED_LENGTH = 262_144
+/** How many words of a reading are tried as the start of a value, because each may cost a hash. */
+const MAX_STARTS = 4096
 
 /** A run of letters and digits. */
 export interface Base32Word {
@@ -43,15 +45,34 @@ export function readBase32Run(
   return undefined
 }
 
-/** Returns the different valid values of a fixed size in a copied text. Nothing is corrected. */
+/** Returns the valid runs of `size` bytes, each with the index of its first word. */
+export function listBase32Runs(
+  words: readonly Base32Word[],
+  mayBegin: (word: Base32Word) => boolean,
+  size: number,
+  isValid: (bytes: Uint8Array) => boolean,
+): (Base32Run & { readonly start: number })[] {
+  const starts = words.flatMap((word, start) => (mayBegin(word) ? start : []))
+  return starts.slice(0, MAX_STARTS).flatMap((start) => {
+    const run = readBase32Run(words, start, [size, size], isValid)
+    return run === undefined ? [] : { ...run, start }
+  })
+}
+
+/**
+ * Returns the different valid values of a fixed size in a copied text. Nothing is corrected. A value must begin with a version
+ * byte below 8, so that its first digit is 0.
+ */
 export function findBase32(
   text: string,
   size: number,
   isValid: (bytes: Uint8Array) => boolean,
 ): Uint8Array[] {
-  const values = searchCopiedText(text, (reading) => {
-    const words = splitBase32Words(reading)
-    return words.flatMap((_, start) => readBase32Run(words, start, [size, size], isValid)?.bytes ?? [])
-  })
-  return distinctBy(values, String)
+  const runs = searchCopiedText(text, (reading) =>
+    listBase32Runs(splitBase32Words(reading), (word) => word.text.startsWith('0'), size, isValid),
+  )
+  return distinctBy(
+    runs.map(({ bytes }) => bytes),
+    String,
+  )
 }

@@ -11,7 +11,7 @@ export {
   verifyIdentityRevocation,
   verifyNodeOwnership,
 } from './documents.ts'
-export { type Base32Word, readBase32Run, splitBase32Words } from './find-base32.ts'
+export { type Base32Word, listBase32Runs, readBase32Run, splitBase32Words } from './find-base32.ts'
 export { decodePaperKey, encodePaperKey } from './paper-key.ts'
 export * from './revocation-publisher.ts'
 export type { RevokedIdentities, RevokedIdentityCategory } from './revoked-identity-set.ts'

@@ -1,7 +1,7 @@
 import type { RecoverableView } from '@askee/client'
 import { type Mesh, type Milliseconds, type NodeId, orUndefined, type Timestamp } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
-import type { RecoveryCode } from '@askee/discovery'
+import { getPeerId, type RecoveryCode } from '@askee/discovery'
 import { isCurrentFragment, LastingFragmentClient } from '@askee/fragments'
 import { deriveLastingKeys, type LastingContent } from './content.ts'
 
@@ -15,8 +15,6 @@ interface FoundFragment {
   readonly content: LastingContent
 }
 
-const peerOf = (address: string) => /\/p2p\/([^/]+)$/.exec(address)?.[1] as NodeId | undefined
-
 /**
  * Enters the mesh at a code's addresses, and returns the newest lasting fragment, or why there is none if that is known.
  * @param ownProjects the nodes to which this computer stays connected afterwards
@@ -29,13 +27,13 @@ export async function findLastingFragment(
 ): Promise<FoundFragment | RecoverableView['missing']> {
   const { owner, open } = deriveLastingKeys(seed, random)
   const kept = new Set([...mesh.peers(), ...ownProjects])
-  const others = addresses.filter((address) => peerOf(address) !== mesh.self)
+  const others = addresses.filter((address) => getPeerId(address) !== mesh.self)
   const dialed = (
     await Promise.all(others.map((address) => mesh.dial(address, signal).catch(() => [])))
   ).flat()
   // Otherwise this computer would stay connected to the old one's holders for ever, and report those that are off.
   // An address that failed may contain an invalid id.
-  for (const peer of new Set([...dialed, ...others.flatMap((address) => peerOf(address) ?? [])]))
+  for (const peer of new Set([...dialed, ...others.flatMap((address) => getPeerId(address) ?? [])]))
     if (!kept.has(peer)) orUndefined(() => mesh.forget?.(peer))
   const deadline = clock.monotonic() + (dialed.length > 0 ? ROUTING_TABLE_WAIT : 0)
   while (mesh.closestKnown(owner.publicKey, 1).length === 0 && clock.monotonic() < deadline)
