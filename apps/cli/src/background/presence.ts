@@ -14,6 +14,7 @@ import { findOtherLockHost, orUndefined, systemTimers } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import { EXIT_CODES } from '../exit.ts'
 import { printNote } from '../terminal/output.ts'
+import { trackDrive } from './data-drive.ts'
 
 const CHECK_PERIOD = 5 * SECOND
 const { O_CREAT, O_NOFOLLOW, O_TRUNC, O_WRONLY } = constants
@@ -70,8 +71,16 @@ export function announcePresence(
     // A failed start reports itself. After any other failure, the record remains as evidence.
     if ((code === EXIT_CODES.ok || current === 'starting') && isOwn()) orUndefined(() => rmSync(path))
   })
+  let hasDriveChanged = (): boolean => false
   const exitIfMoved = (): void => {
     if (current !== 'running') return
+    if (hasDriveChanged()) {
+      printNote(
+        `The drive of ${data} was unmounted or replaced, so the agent ends. Mount it, and start the agent again.`,
+      )
+      // A service manager restarts the agent only after a failure.
+      process.exit(EXIT_CODES.failure)
+    }
     const isGone = ['lock', 'generations'].every((name) => isMissing(join(data, name)))
     const found = findAgentProcess(data)
     const isReplaced = !isTrial && found?.isVerified && found.state === 'running' && found.pid !== process.pid
@@ -89,7 +98,10 @@ export function announcePresence(
   return (phase) => {
     exitIfMoved()
     current = phase
-    if (phase === 'running') systemTimers.every(CHECK_PERIOD, check)
+    if (phase === 'running') {
+      hasDriveChanged = trackDrive(data)
+      systemTimers.every(CHECK_PERIOD, check)
+    }
     if (!isTrial) write()
   }
 }
