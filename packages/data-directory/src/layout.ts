@@ -2,7 +2,7 @@
  * The table of everything in a data directory. Paths, repairs, backups, updates and erasure all follow it, so a new file needs a
  * row here, or in `STATE_FILES` if it is a state file. Afterwards run: npx node scripts/data-directory-reference.ts
  */
-import { REPAIR_NEEDED_FILE, REPAIR_REQUESTED_FILE } from '@askee/client'
+import { AGENT_LOG_FILE, AGENT_PROCESS_FILE, REPAIR_NEEDED_FILE, REPAIR_REQUESTED_FILE } from '@askee/client'
 import { LOCK_HOST_FILE } from '@askee/core'
 import {
   irreplaceable,
@@ -96,10 +96,10 @@ export const DATA_ENTRIES = {
   cloned: row('cloned', MACHINE, replaceable('the data of a node that was cloned')),
   updates: row('updates', MACHINE, replaceable('downloaded updates and their metadata')),
   server: row('server', MACHINE, replaceable('the settings and certificates of askee serve')),
-  log: row('agent.log', MACHINE, replaceable('warnings and errors')),
+  log: row(AGENT_LOG_FILE, MACHINE, replaceable('warnings and errors')),
   olderLog: row('agent.log.1', MACHINE, replaceable('older warnings and errors')),
   options: row('agent-options.json', MACHINE, irreplaceable('the options that askee start has saved')),
-  process: row('agent-process.json', MACHINE, replaceable('the id and state of the agent’s process')),
+  process: row(AGENT_PROCESS_FILE, MACHINE, replaceable('the id and state of the agent’s process')),
   runtime: row(
     'runtime.json',
     { ...MACHINE, update: 'trial' },

@@ -42,13 +42,12 @@ const count = z.number().int().min(0)
 export const announcementField = z
   .instanceof(Uint8Array)
   .refine((bytes) => bytes.byteLength <= MAX_ANNOUNCEMENT_BYTES)
-const announcement = announcementField
-export const requestSchema = z.strictObject({ v: z.literal(1), announcement })
+export const requestSchema = z.strictObject({ v: z.literal(1), announcement: announcementField })
 export const responseSchema = z.strictObject({
   v: z.literal(1),
-  announcement,
+  announcement: announcementField,
   /** The responder's record of the greeting node, with an announcement that the latter signed earlier as proof that they met. */
-  known: z.strictObject({ since: count, interactions: count, announcement }).nullable(),
+  known: z.strictObject({ since: count, interactions: count, announcement: announcementField }).nullable(),
   /** The responder's behavior summary. It is sent only to requesters that the responder works for. */
   behavior: z.strictObject({ interactions: count, patience: z.number().min(0).max(1) }).nullable(),
 })

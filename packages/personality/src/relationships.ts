@@ -64,7 +64,9 @@ export interface RelationshipStore extends Startable {
   /** Cache statistics: how many lookups were answered from the hot entries, from the warm entries, and from disk (`cold`). */
   use(): CacheStats
   /** Registers a listener for interactions with partners whose personality is unknown. */
-  onStranger(listener: (partner: NodeId) => void): () => void
+  onUnknownPersonality(listener: (partner: NodeId) => void): () => void
+  /** @deprecated Use `onUnknownPersonality`. */
+  readonly onStranger: RelationshipStore['onUnknownPersonality']
   /** Registers a listener that is called before a relationship moves to another node. If it throws, the move is not made. */
   onMove(listener: MoveListener): () => void
 }
@@ -72,7 +74,7 @@ export interface RelationshipStore extends Startable {
 /** Interactions are written to disk in batches at this interval. A crash loses at most one batch. */
 const WRITE_PERIOD: Milliseconds = 5000
 /** Partners not seen for this long are deleted. */
-const RETENTION: Milliseconds = 90 * DAY
+export const PARTNER_RETENTION: Milliseconds = 90 * DAY
 
 export function createRelationshipStore(components: RelationshipStoreComponents): RelationshipStore {
   const { database, temper: traits, clock, timers, logger } = components
@@ -163,6 +165,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       const partners = `${first.partner}, ${second.partner}${third === undefined ? '' : ' …'}`
       throw new AskeeError('personality/ambiguous-partner', `${id} matches several partners: ${partners}`)
     },
+    onUnknownPersonality: listeners.add,
     onStranger: listeners.add,
     onMove(listener) {
       moveListeners.add(listener)
@@ -170,7 +173,9 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
     },
     async start() {
       const prune = (): void =>
-        tryWrite(() => table.prune(confirmedTime(clock) - RETENTION, clock.now(), components.retained?.()))
+        tryWrite(() =>
+          table.prune(confirmedTime(clock) - PARTNER_RETENTION, clock.now(), components.retained?.()),
+        )
       prune()
       cancelPruning = timers.every(DAY, prune)
     },

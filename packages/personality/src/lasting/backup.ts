@@ -1,6 +1,5 @@
 /** Merges the versions of a lasting fragment with each other and with this computer's state. Only a removal drops a project. */
 import { type Digest, digestOf, encode, orUndefined, type Timestamp } from '@askee/core'
-import { DAY } from '@askee/core/units'
 import { isPostdated } from '@askee/fragments'
 import { DEFAULT_RULES, type Rules } from '@askee/governor/rules'
 import {
@@ -8,12 +7,11 @@ import {
   encodeRelationshipFragment,
   MAX_FRAGMENT_RELATIONSHIPS,
 } from '../relationship-fragment.ts'
+import { PARTNER_RETENTION } from '../relationships.ts'
 import type { Backup, LastingContent } from './content.ts'
 import { type LocalProjects, readSavedProject } from './projects.ts'
 
 const MAX_REMOVALS = 200
-/** The relationship store forgets a partner after the same time. */
-const PARTNER_RETENTION = 90 * DAY
 
 export const EMPTY_BACKUP: Backup = {
   projects: [],

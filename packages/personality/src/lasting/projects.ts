@@ -51,6 +51,11 @@ export function readSavedProject(project: SavedProject): {
   return { id: idOf(manifest), requester, name, purpose: terms.purposes.join('; ') }
 }
 
+/** The projects that hold a live consent. */
+export function listLiveProjects(consents: ConsentRegistry): NodeId[] {
+  return [...new Set(consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : [])))]
+}
+
 /** The current consent or restored invitation of each project that the user has not left, most recently changed first. */
 export function listProjects(consents: ConsentRegistry): ConsentEntry[] {
   const entries = consents

@@ -1,4 +1,4 @@
-/** Voids a replaced recovery code: withdraws its fragment, and tells each project which personality has taken its place. */
+/** Revokes a replaced recovery code: withdraws its fragment, and notifies each project which personality has taken its place. */
 import { isDeepStrictEqual } from 'node:util'
 import {
   AskeeError,
@@ -20,7 +20,7 @@ import { LASTING_FRAGMENT_LIFETIME, LastingFragmentClient } from '@askee/fragmen
 import { z } from 'zod'
 import { type PersonalityAnnouncement, signAnnouncement } from '../announcement.ts'
 import { announcementField, GREETING_LIMITS } from '../greeting.ts'
-import type { PersonalityService } from '../node/service.ts'
+import type { PersonalityService } from '../node/api.ts'
 import { deriveInterimSeed, deriveLastingKeys } from './content.ts'
 import { readSlot } from './slot.ts'
 
@@ -64,7 +64,7 @@ export interface CodeReplacementComponents extends NodeContext {
 }
 
 export interface CodeReplacement extends Startable {
-  /** Records the present seed, which is voided as soon as the personality has another. */
+  /** Records the present seed, which is revoked as soon as the personality has another. */
   begin(projects: readonly NodeId[], holders: readonly NodeId[]): void
   /** Contacts all that have not confirmed. This is also repeated in the background. */
   announce(): Promise<void>
@@ -82,7 +82,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   const { signal } = stopping
   let subscriptions: (() => void)[] = []
 
-  const isVoid = ({ seed }: Replaced): boolean => !bytesEqual(seed, personality.genesis().seed)
+  const isReplaced = ({ seed }: Replaced): boolean => !bytesEqual(seed, personality.genesis().seed)
 
   function mayTry(what: string): boolean {
     const { at = 0, delay = MIN_RETRY_DELAY } = retries.get(what) ?? {}
@@ -134,7 +134,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
   }
 
   async function announce(isForUser: boolean): Promise<void> {
-    for (const replaced of state.filter(isVoid)) {
+    for (const replaced of state.filter(isReplaced)) {
       const outcomes = await Promise.all(replaced.projects.map((project) => notify(project, replaced)))
       const projects = replaced.projects.filter((_, i) => !outcomes[i])
       const holders = await withdraw(replaced, isForUser)
@@ -148,7 +148,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
     begin(projects, holders) {
       const { seed } = personality.genesis()
       save([
-        ...state.filter(isVoid),
+        ...state.filter(isReplaced),
         { seed, at: clock.now(), projects: [...projects], holders: [...holders], validIn: [] },
       ])
     },
@@ -158,7 +158,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
     },
     unconfirmed() {
       const list = (kind: 'projects' | 'holders' | 'validIn') => [
-        ...new Set(state.filter(isVoid).flatMap((one) => one[kind])),
+        ...new Set(state.filter(isReplaced).flatMap((one) => one[kind])),
       ]
       return { projects: list('projects'), holders: list('holders'), validIn: list('validIn') }
     },
@@ -183,7 +183,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
           queue
             .run(() => announce(false))
             .catch((error: unknown) =>
-              logger.warn({ error: errorText(error) }, 'a replaced recovery code was not voided'),
+              logger.warn({ error: errorText(error) }, 'a replaced recovery code was not revoked'),
             )
         }),
       ]

@@ -22,13 +22,14 @@ import {
 import { formatRulesFile, listWiderRules, type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
 import { recoverKeyFromShares } from '@askee/keys'
 import { deriveSigningIdentity } from '../genesis.ts'
-import type { PersonalityService } from '../node/service.ts'
+import type { PersonalityService } from '../node/api.ts'
 import { decodeRelationshipFragment, encodeRelationshipFragment } from '../relationship-fragment.ts'
 import { explainShortage } from '../shortage.ts'
 import { areUntouched, EMPTY_BACKUP, type LocalRules, mergeVersions } from './backup.ts'
 import { deriveInterimSeed } from './content.ts'
 import {
   isOpen,
+  listLiveProjects,
   listProjects,
   offerProjects,
   type ProjectStores,
@@ -104,9 +105,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     isDefault: (rules.origin?.() ?? 'person') !== 'person',
   })
   // In a home, a project may be the only node that a volunteer can reach.
-  const preferredHolders = (): NodeId[] => [
-    ...new Set(consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))),
-  ]
+  const preferredHolders = (): NodeId[] => listLiveProjects(consents)
 
   function permission(): HoldingPermission {
     if (isOff()) return 'none'

@@ -30,16 +30,16 @@ const stateSchema = z.record(
   }),
 )
 
+export function deriveHabits(seed: Uint8Array): Habits {
+  return { traits: deriveTraits(seed), quirks: deriveQuirks(seed) }
+}
+
 export function openHabits(context: NodeContext): HabitStore {
   const file = openStateFile(context, 'habits', stateSchema)
   const stored = file.read()
   const byPersonality = typeof stored === 'object' ? stored : {}
   return {
-    of: (seed) =>
-      byPersonality[deriveSigningIdentity(seed).id] ?? {
-        traits: deriveTraits(seed),
-        quirks: deriveQuirks(seed),
-      },
+    of: (seed) => byPersonality[deriveSigningIdentity(seed).id] ?? deriveHabits(seed),
     keep(seed, habits) {
       byPersonality[deriveSigningIdentity(seed).id] = habits
       file.write(byPersonality)

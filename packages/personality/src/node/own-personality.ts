@@ -9,14 +9,10 @@ import {
   createGenesis,
   decodeGenesis,
   deriveKey,
-  deriveQuirks,
   deriveSigningIdentity,
-  deriveTraits,
   encodeGenesis,
   genesisHash,
   type PersonalityGenesis,
-  type PersonalityQuirks,
-  type PersonalityTraits,
 } from '../genesis.ts'
 import type { BehaviorSummary } from '../greeting.ts'
 import {
@@ -33,6 +29,7 @@ import {
   relationshipFragmentSchema,
 } from '../relationship-fragment.ts'
 import type { RelationshipStore } from '../relationships.ts'
+import { deriveHabits, type Habits } from './habits.ts'
 
 export interface PersonalityMesh extends Mesh {
   /** Whether the node has just joined a large network, so that the announcement and the lookups of holders should wait. */
@@ -53,8 +50,6 @@ export interface OwnPersonalityComponents
 /** This node's own personality, with the fragments of it that peers store. */
 export interface OwnPersonality {
   readonly genesis: PersonalityGenesis
-  readonly traits: PersonalityTraits
-  readonly quirks: PersonalityQuirks
   view(): Omit<PersonalityView, 'fragments' | 'recovery'>
   placements(): readonly FragmentPlacement[]
   /** Announces the personality and distributes any fragments that are missing or outdated. */
@@ -105,12 +100,11 @@ export async function storeGenesis({ secrets }: NodeContext, genesis: Personalit
 export function createOwnPersonality(
   components: OwnPersonalityComponents,
   genesis: PersonalityGenesis,
+  { traits, quirks }: Habits = deriveHabits(genesis.seed),
 ): OwnPersonality {
   const { mesh, relationships, isActive, clock, logger } = components
   const { seed, birth, place } = genesis
   const identity = deriveSigningIdentity(seed)
-  const traits = deriveTraits(seed)
-  const quirks = deriveQuirks(seed)
   const announcer = createPersonalityAnnouncer({ mesh, clock, logger })
   let recent: { readonly since: number; readonly counts: InteractionCounts } | null = null
   const currentActivity = (): typeof recent =>
@@ -138,8 +132,6 @@ export function createOwnPersonality(
   })
   return {
     genesis,
-    traits,
-    quirks,
     view: () => ({ id: identity.id, hash: genesisHash(seed), birth, place, traits, quirks }),
     placements: () => fragments.placements(),
     refresh() {

@@ -1,63 +1,22 @@
 import type { AuditLog } from '@askee/audit'
-import {
-  type AnnouncedPersonalityView,
-  type FragmentExchangeSettingRequest,
-  fragmentExchangeSchema,
-  type PartnerHistoryView,
-  type PartnerView,
-  type PersonalityView,
-} from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import {
-  AskeeError,
-  bytesEqual,
-  errorText,
-  type Milliseconds,
-  type NodeId,
-  type Startable,
-  toHex,
-} from '@askee/core'
-import { type NodeContext, openStateFile } from '@askee/data-directory'
-import {
-  createFragmentHolder,
-  FRAGMENT_KINDS,
-  type FragmentPlacement,
-  type FragmentProject,
-  fragmentDhtKey,
-  LastingFragmentClient,
-  type LastingFragmentTable,
-  MAX_PROJECT_FRAGMENT_BYTES,
-  MAX_STORED_FRAGMENT_BYTES,
-} from '@askee/fragments'
-import {
-  identityFromSeed,
-  recoverKeyFromShares,
-  type SecretSharingOptions,
-  splitSeedIntoShares,
-} from '@askee/keys'
+import { AskeeError, bytesEqual, type Milliseconds, type NodeId } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import { createFragmentHolder, type FragmentProject, LastingFragmentClient } from '@askee/fragments'
+import { identityFromSeed, recoverKeyFromShares, splitSeedIntoShares } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import { z } from 'zod'
-import { type PersonalityAnnouncement, signAnnouncement, verifyAnnouncement } from '../announcement.ts'
-import type { CacheStats } from '../cache.ts'
-import {
-  type Continent,
-  type PersonalityGenesis,
-  type PersonalityQuirks,
-  type PersonalityTraits,
-  SEED_BYTES,
-} from '../genesis.ts'
+import { signAnnouncement, verifyAnnouncement } from '../announcement.ts'
+import { type PersonalityGenesis, SEED_BYTES } from '../genesis.ts'
 import { createPartnerGreeter } from '../greeting.ts'
+import { listLiveProjects } from '../lasting/projects.ts'
 import { openLastingFragmentTable } from '../lasting/table.ts'
-import {
-  computePartnerFamiliarity,
-  computePartnerTrust,
-  type InteractionKind,
-  type PartnerRelationship,
-} from '../relationship.ts'
+import type { InteractionKind, PartnerRelationship } from '../relationship.ts'
 import { MAX_FRAGMENT_RELATIONSHIPS } from '../relationship-fragment.ts'
-import { createRelationshipStore, type RelationshipStore } from '../relationships.ts'
+import { createRelationshipStore } from '../relationships.ts'
 import { PERSONALITY_MIGRATIONS } from '../schema.ts'
-import { explainShortage } from '../shortage.ts'
+import type { PersonalityService } from './api.ts'
+import { openExchangeSetting } from './exchange-setting.ts'
+import { createGreetingSchedule } from './greeting-schedule.ts'
 import { openHabits } from './habits.ts'
 import {
   createOwnPersonality,
@@ -66,97 +25,13 @@ import {
   storeGenesis,
 } from './own-personality.ts'
 import { createPersonalityRecovery } from './recovery.ts'
+import { createSettlementDetector } from './settlements.ts'
+import { toFragmentsView, toPartnerView } from './views.ts'
 
-/** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
-export interface PersonalityService extends Startable {
-  view(): PersonalityView
-  counts(): PersonalityMetrics
-  traits(): PersonalityTraits
-  quirks(): PersonalityQuirks
-  /**
-   * Looks up the personality that another node announced.
-   * @throws AskeeError `personality/unknown`, `mesh/*`
-   */
-  of(node: NodeId): Promise<AnnouncedPersonalityView>
-  /** Sets whether fragments are exchanged with other nodes, and records the change in the audit log. */
-  exchange(setting: FragmentExchangeSettingRequest['setting']): Promise<void>
-  /** Sets the personality's continent. Null removes it. */
-  settle(place: Continent | null): Promise<void>
-  /** Records an interaction with another node. */
-  observe(partner: NodeId, interaction: InteractionKind): void
-  /** Sets the function that reports the credit earned from each requester. Each increase counts as a `settled` interaction. */
-  observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
-  /** This personality's announcement for a project, or null if the user has turned the exchange off. */
-  announcementFor(project: NodeId): Uint8Array | null
-  /**
-   * Verifies an announcement for this node, and returns it with the last one that its personality made as a partner.
-   * @throws AskeeError `codec/*`, `signature/*`, `personality/foreign`
-   */
-  verify(bytes: Uint8Array): [PersonalityAnnouncement, PersonalityAnnouncement | undefined]
-  /** Applies a partner's verified announcement. */
-  recognize(announced: PersonalityAnnouncement): void
-  /** The last announcement that a partner has made to this node. */
-  greetingOf(partner: NodeId): PersonalityAnnouncement | undefined
-  readonly onPartnerMove: RelationshipStore['onMove']
-  /** Lists partners, most recently seen first. */
-  partners(): PartnerView[]
-  /**
-   * Returns the history of the relationship with one partner.
-   * @param id a node ID, or a part of one
-   * @throws AskeeError `personality/unknown-partner`, `personality/ambiguous-partner`
-   */
-  partner(id: string): PartnerHistoryView
-  /**
-   * Splits the personality's seed into secret shares, and records the split in the audit log.
-   * @throws AskeeError `keys/share-count`
-   */
-  split(count: SecretSharingOptions): Promise<readonly string[]>
-  /**
-   * Replaces this node's personality with the one that the shares restore. Then asks the restored personality's former partners
-   * what they remember of it.
-   * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
-   */
-  restore(shares: readonly string[]): Promise<void>
-  /**
-   * Like `restore`. This node's own seed restores only the rest, and is never refused.
-   * @param restoreRest runs after the checks and before the personality is replaced, so that an interrupted restore can be repeated
-   */
-  restoreFromSeed(seed: Uint8Array, restoreRest?: () => SavedHistory | undefined): Promise<void>
-  /** Gives this node a new secret, and so a new personality. Its history, traits and quirks stay. */
-  replaceSeed(): Promise<void>
-  /** The permanent record, including the secret seed. */
-  genesis(): PersonalityGenesis
-  /** As many of the most recent relationships as fit in a fragment. */
-  recentRelationships(): readonly PartnerRelationship[]
-  /** The setting for fragments on disk. An `on` that was chosen in 0.4.0 or earlier covers only memory. */
-  diskSetting(): FragmentExchangeSettingRequest['setting']
-  /** Stores the core fragments of a project's volunteers from now on. Returns what is needed to store their lasting ones. */
-  holdFor(project: FragmentProject): FragmentProject & { readonly table: LastingFragmentTable }
-}
-
-interface SavedHistory {
-  readonly life?: Pick<PersonalityGenesis, 'birth' | 'place'> | undefined
-  readonly relationships: readonly PartnerRelationship[]
-}
-
-/** Metrics since the agent started. */
-export interface PersonalityMetrics {
-  /** How many relationship lookups were answered from the hot cache, from the warm cache, and from disk. */
-  readonly found: CacheStats
-  /** The number of updates to relationships. */
-  readonly changes: number
-  /** How long loading the personality took, in seconds. */
-  readonly loading: number
-}
+export type { PersonalityMetrics, PersonalityService } from './api.ts'
 
 /** The interval for checking for new consents and settled work. */
 const POLL_INTERVAL: Milliseconds = 10_000
-/** How long this node keeps checking whether the requester has credited a task, counted from the task's start. */
-const SETTLEMENT_TIMEOUT: Milliseconds = 3_600_000
-/** The initial delay before retrying a failed greeting. It doubles on each retry. */
-const GREETING_RETRY_DELAY: Milliseconds = 60_000
-/** Once the retry delay exceeds this, a failed greeting is retried only at the next interaction with the partner. */
-const MAX_GREETING_DELAY: Milliseconds = 12 * 3_600_000
 /** The maximum number of partners that `partners` returns. */
 const MAX_LISTED = 1000
 
@@ -173,11 +48,6 @@ export async function openPersonalityService(
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
-  const file = openStateFile(
-    base,
-    'fragments',
-    fragmentExchangeSchema.extend({ coversDisk: z.literal(true).optional() }),
-  )
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const first = await loadOrCreateGenesis(base)
@@ -193,23 +63,21 @@ export async function openPersonalityService(
     logger,
   })
 
-  // If the settings file is damaged, store no fragments until the user allows it again.
-  const stored = file.read()
-  let setting = stored === 'damaged' ? 'off' : (stored?.setting ?? 'with-consent')
-  let coversDisk = stored !== 'damaged' && stored?.coversDisk === true
-  const isActive = (): boolean =>
-    setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
-
+  const setting = openExchangeSetting(base, consents)
+  const { isActive } = setting
   let ownProject: FragmentProject | undefined
   const project: FragmentProject = {
-    admits: (node) => setting !== 'off' && ownProject?.admits(node) === true,
+    admits: (node) => setting.get() !== 'off' && ownProject?.admits(node) === true,
     knows: (node) => ownProject?.knows(node) === true,
   }
   const holder = createFragmentHolder({ mesh, clock, timers, mayKeep: isActive, project })
-  const projects = (): NodeId[] =>
-    consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : []))
+  const projects = (): NodeId[] => listLiveProjects(consents)
   const fromGenesis = (genesis: PersonalityGenesis) =>
-    createOwnPersonality({ ...base, mesh, relationships, isActive, projects }, genesis)
+    createOwnPersonality(
+      { ...base, mesh, relationships, isActive, projects },
+      genesis,
+      habitStore.of(genesis.seed),
+    )
   let own = fromGenesis(first)
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
@@ -231,7 +99,7 @@ export async function openPersonalityService(
     announcement: (to) => signAnnouncement(own.genesis, mesh.self, to, claimTimeFor(to)),
     behaviorFor: (node) => (isCoordinator(node) ? own.behavior() : null),
     // Without a live consent, only existing partners get an answer.
-    mayAnswer: (isPartner) => isActive() || (isPartner && setting !== 'off'),
+    mayAnswer: (isPartner) => isActive() || (isPartner && setting.get() !== 'off'),
     audit,
     clock,
   })
@@ -249,22 +117,7 @@ export async function openPersonalityService(
       if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
   })
-  /** For each partner whose personality may still be unknown: when to retry the greeting, and the delay after that retry. */
-  const greeted = new Map<NodeId, { readonly at: Milliseconds; readonly pause: Milliseconds }>()
-  const greet = (partner: NodeId): void => {
-    const now = clock.monotonic()
-    const { at, pause } = greeted.get(partner) ?? { at: now, pause: GREETING_RETRY_DELAY }
-    if (setting === 'off' || at > now) return
-    if (pause > MAX_GREETING_DELAY || relationships.get(partner)?.personality != null) {
-      greeted.delete(partner)
-      return
-    }
-    greeted.set(partner, { at: now + pause, pause: 2 * pause })
-    greeting.greet(partner).catch((error: unknown) => {
-      // Older agents do not support greetings.
-      logger.debug({ partner, error: errorText(error) }, 'a partner was not greeted')
-    })
-  }
+  const greetings = createGreetingSchedule({ greeting, relationships, setting, clock, logger })
 
   /** Stores a genesis record and the relationships recovered with it, and restarts the personality from that record. */
   const setGenesis = async (genesis: PersonalityGenesis, recovered: readonly PartnerRelationship[] = []) => {
@@ -300,66 +153,29 @@ export async function openPersonalityService(
     ])
     recovery.begin()
   }
-  const viewOf = (relationship: PartnerRelationship): PartnerView => {
-    const { partner, personality, since, seen, counts } = relationship
-    const now = clock.now()
-    const comfort = computePartnerFamiliarity(relationship, now)
-    const trust = computePartnerTrust(relationship, now)
-    return { node: partner, personality, since, seen, counts, comfort, trust }
-  }
 
+  const settlements = createSettlementDetector(clock)
   let actedAt = Number.NEGATIVE_INFINITY
-  const shortageOf = ({ kind, holders, asked }: FragmentPlacement) => {
-    const hasContent = {
-      core: () => true,
-      relationships: () => relationships.recent(1).length > 0,
-      behavior: () => clock.monotonic() - actedAt < FRAGMENT_KINDS.behavior.lifetime,
-    }[kind]
-    const inactive = setting === 'off' ? 'off' : 'no-consent'
-    const projects = new Set(consents.list().map(({ manifest }) => manifest.requester))
-    return explainShortage({
-      holders,
-      wanted: FRAGMENT_KINDS[kind].copies,
-      obstacle: isActive() ? (hasContent() ? undefined : 'nothing-to-store') : inactive,
-      hasPeers: mesh.peers().length > 0,
-      // A project is no candidate for the faster kinds.
-      asked: mesh.isSettling?.()
-        ? undefined
-        : asked?.filter((node) => kind === 'core' || !projects.has(node)),
-    })
-  }
-
-  let credit = (): ReadonlyMap<NodeId, bigint> => new Map()
-  let settled: ReadonlyMap<NodeId, bigint> | undefined
-  let workedAt = clock.monotonic()
-  const poll = (): void => {
-    if (clock.monotonic() - workedAt <= SETTLEMENT_TIMEOUT) {
-      const now = new Map(credit())
-      for (const [requester, fuel] of settled === undefined ? [] : now) {
-        if (fuel > (settled?.get(requester) ?? 0n)) observe(requester, 'settled')
-      }
-      settled = now
-    }
-    for (const partner of greeted.keys()) greet(partner)
-    if (isActive()) own.refresh()
-    holder.enforcePermission()
-  }
   const observe = (partner: NodeId, interaction: InteractionKind): void => {
-    if (interaction === 'asked') workedAt = clock.monotonic()
+    if (interaction === 'asked') settlements.recordTaskStart()
     relationships.observe(partner, interaction)
     changes++
     actedAt = clock.monotonic()
     own.acted(interaction)
   }
+  const poll = (): void => {
+    for (const requester of settlements.poll()) observe(requester, 'settled')
+    greetings.retry()
+    if (isActive()) own.refresh()
+    holder.enforcePermission()
+  }
   let subscriptions: readonly (() => void)[] = []
 
   return {
     observe,
-    observeCredit(source) {
-      credit = source
-    },
+    observeCredit: settlements.setSource,
     announcementFor(to) {
-      if (setting === 'off') return null
+      if (setting.get() === 'off') return null
       const [since, cached] = [claimTimeFor(to), announcements.get(to)]
       const bytes =
         cached?.since === since ? cached.bytes : signAnnouncement(own.genesis, mesh.self, to, since)
@@ -382,29 +198,11 @@ export async function openPersonalityService(
     traits: () => habits.traits,
     quirks: () => habits.quirks,
     counts: () => ({ found: relationships.use(), changes, loading }),
-    view: () => ({
-      ...own.view(),
-      ...habits,
-      recovery: recovery.view(),
-      fragments: {
-        setting,
-        active: isActive(),
-        own: own.placements().map(({ kind, holders, at, asked }) => ({
-          kind,
-          key: toHex(fragmentDhtKey(own.view().id as NodeId, kind)),
-          holders: [...holders],
-          wanted: FRAGMENT_KINDS[kind].copies,
-          at,
-          shortage: shortageOf({ kind, holders, at, asked }),
-        })),
-        others: {
-          ...holder.holds(),
-          maxBytes: project.admits()
-            ? MAX_PROJECT_FRAGMENT_BYTES + (isActive() ? MAX_STORED_FRAGMENT_BYTES : 0)
-            : MAX_STORED_FRAGMENT_BYTES,
-        },
-      },
-    }),
+    view() {
+      const idleTime = clock.monotonic() - actedAt
+      const sources = { mesh, consents, relationships, setting, own, holder, project, idleTime }
+      return { ...own.view(), recovery: recovery.view(), fragments: toFragmentsView(sources) }
+    },
     async of(node) {
       const found = await own.announcementOf(node)
       if (found === undefined) {
@@ -422,16 +220,20 @@ export async function openPersonalityService(
     async exchange(next) {
       const content = { setting: next }
       await audit.append({ action: 'fragments.exchange-set', subject: 'system', outcome: 'done', content })
-      setting = next
-      coversDisk = next === 'on'
-      poll()
-      file.write({ setting, ...(coversDisk && { coversDisk }) })
+      try {
+        setting.set(next)
+      } finally {
+        poll()
+      }
     },
     settle: async (place) => setGenesis({ ...own.genesis, place }),
-    partners: () => relationships.recent(MAX_LISTED).map(viewOf),
+    partners: () => relationships.recent(MAX_LISTED).map((one) => toPartnerView(one, clock.now())),
     partner(id) {
       const relationship = relationships.find(id)
-      return { ...viewOf(relationship), history: [...relationships.history(relationship.partner)] }
+      return {
+        ...toPartnerView(relationship, clock.now()),
+        history: [...relationships.history(relationship.partner)],
+      }
     },
     async split(count) {
       const root = identityFromSeed(own.genesis.seed)
@@ -453,7 +255,7 @@ export async function openPersonalityService(
     },
     genesis: () => own.genesis,
     recentRelationships: () => relationships.recent(MAX_FRAGMENT_RELATIONSHIPS),
-    diskSetting: () => (setting === 'on' && !coversDisk ? 'with-consent' : setting),
+    diskSetting: setting.forDisk,
     holdFor(next) {
       ownProject = next
       return { ...project, table: openLastingFragmentTable(database) }
@@ -467,7 +269,7 @@ export async function openPersonalityService(
       subscriptions = [
         timers.every(POLL_INTERVAL, poll),
         consents.onEnded(poll),
-        relationships.onStranger(greet),
+        relationships.onUnknownPersonality(greetings.greet),
       ]
     },
     async stop() {
