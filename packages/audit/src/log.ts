@@ -167,7 +167,7 @@ export function createAuditLog(components: AuditLogComponents, init: AuditLogIni
       const concerned = about.get(subject) as { contents: number; first: number | null; last: number | null }
       const content = { key: toHex(kid), found: at, ...concerned }
       add({ action: KEY_DAMAGED, subject: DAMAGE_SUBJECT, outcome: 'failed', content }, own)
-      vault.told(kid)
+      vault.markReported(kid)
     }
   }
 

@@ -231,7 +231,7 @@ describe('fork evidence', () => {
     const first = await network.addWitness({}, [], database)
     await network.time.until(() => first.events.length > 0)
     expect(first.events).toEqual([`audit.peer-contradicted ${proof.node}`])
-    await network.time.until(() => store.untold().length === 0)
+    await network.time.until(() => store.listUnlogged().length === 0)
     await first.stop()
     expect((await network.addWitness({}, [], database)).events).toEqual([])
   })
@@ -248,7 +248,7 @@ describe('fork evidence', () => {
       expect(events).toEqual([`audit.peer-contradicted ${proof.node}`])
       await stop()
     }
-    expect(store.untold()).toHaveLength(1)
+    expect(store.listUnlogged()).toHaveLength(1)
   })
 
   it('AUD-1 is stored even when a rate limit keeps it out of the audit log', async () => {
@@ -258,7 +258,7 @@ describe('fork evidence', () => {
     for (let i = 0; i < 50; i++) store.add(fork(), known.id)
     store.add(fork(known), known.id)
     const testWitness = await network.addWitness({}, [known.id], database)
-    await network.time.until(() => store.untold().length === 0)
+    await network.time.until(() => store.listUnlogged().length === 0)
     expect(store.list()).toHaveLength(51)
     expect(testWitness.events).toHaveLength(21)
     // Evidence about a partner is always logged.

@@ -96,7 +96,9 @@ describe('a log start record', () => {
     for (const log of [...lost, first]) {
       const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
       if (log !== first) expect(again.standing.judge(note, witness)).toBe(true)
-      expect(verifyLogStartRecord(again.beginnings.naming(log)).former.map((one) => one.log)).toContain(log)
+      expect(
+        verifyLogStartRecord(again.beginnings.startRecordFor(log)).former.map((one) => one.log),
+      ).toContain(log)
     }
     // The late witness still tracks the first log, and receives a record that ends it.
     again.checkpointing.sign()

@@ -56,7 +56,7 @@ describe('impostor detection by markers', () => {
       const read = decodeMessageSections(write(content), header)
       const long = { ...content, typ: 'a'.repeat(256) }
       expect(() => decodeMessageSections(write(long), header)).toThrow()
-      expect(read).toEqual({ content, mode, told: utf8('told'), style })
+      expect(read).toEqual({ content, mode, control: utf8('told'), told: utf8('told'), style })
     }
   })
 
@@ -81,7 +81,7 @@ describe('impostor detection by markers', () => {
         timing: 'early',
       } as const
       const traits = { paranoia: 0, patience, formality }
-      const bytes = encodeMessageSections({ content, mode, told: utf8('') }, header.ts, style, traits)
+      const bytes = encodeMessageSections({ content, mode, control: utf8('') }, header.ts, style, traits)
       return ts - Buffer.from(bytes).readUIntBE(5, 6)
     }
     expect([given('normal', 0, 0), given('normal', 1, 0), given('normal', 0, 1)]).toEqual([23, 43, 23])

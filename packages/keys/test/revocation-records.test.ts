@@ -271,11 +271,11 @@ describe('key revocations that a peer missed', () => {
     expect(encode([...found]).byteLength).toBeLessThanOrEqual(7000)
     const { id } = own.identity
     expect(reader.isDue(id)).toBe(true)
-    reader.looked(id, 'failed')
+    reader.scheduleNextCheck(id, 'failed')
     expect(reader.isDue(id)).toBe(false)
     await time.advance(MINUTE)
     expect(reader.isDue(id)).toBe(true)
-    reader.looked(id, 'done')
+    reader.scheduleNextCheck(id, 'done')
     await time.advance(HOUR - 1)
     expect(reader.isDue(id)).toBe(false)
     await time.advance(1)

@@ -101,8 +101,8 @@ describe('revoked identities', () => {
     // This holds even when no peer is known any more.
     const again = await open(store, time)
     expect(mine.map(again.isVoid)).toEqual([true, true, true])
-    expect(again.peerKeys.voids.list('known')).toHaveLength(3)
-    expect(again.peerKeys.voids.list('strangers')).toHaveLength(100)
+    expect(again.peerKeys.revokedIdentities.list('known')).toHaveLength(3)
+    expect(again.peerKeys.revokedIdentities.list('strangers')).toHaveLength(100)
     await again.memory.stop()
   })
 
@@ -111,7 +111,7 @@ describe('revoked identities', () => {
     const [strange, announced] = [newRevocation(), newRevocation()]
     const flood = (name: string): void =>
       peerKeys.recallVoid(Array.from({ length: 1001 }, (_, i) => `${name} ${i}` as NodeId))
-    const isVoid = (node: NodeId): boolean => peerKeys.voids.has(node)
+    const isVoid = (node: NodeId): boolean => peerKeys.revokedIdentities.has(node)
     peerKeys.recallVoid([strange.node], 'strangers')
     // A revocation that was first received from the mesh can be issued locally too.
     for (const { document } of [strange, announced]) peerKeys.acceptVoid(document, 'person')
@@ -123,7 +123,7 @@ describe('revoked identities', () => {
     peerKeys.acceptVoid(newRevocation().document, 'person')
     flood('other')
     expect([strange.node, announced.node].map(isVoid)).toEqual([true, false])
-    expect(peerKeys.voids.list('known')).toHaveLength(1000)
+    expect(peerKeys.revokedIdentities.list('known')).toHaveLength(1000)
   })
 
   it('STO-2 are written to disk at once, but only every ten seconds during a flood of revocations', async () => {
@@ -180,7 +180,7 @@ describe('revoked identities', () => {
     before.peerKeys.acceptVoid(document)
     await before.memory.stop()
     const now = await open(store, time, (id) => id === node)
-    expect(now.peerKeys.voids.tierOf(node)).toBe('known')
+    expect(now.peerKeys.revokedIdentities.tierOf(node)).toBe('known')
     now.peerKeys.acceptVoid(newRevocation().document)
     await now.memory.stop()
     expect((await open(store, time)).isVoid(node)).toBe(true)
@@ -214,18 +214,18 @@ describe('revoked identities when the list of known nodes is full', () => {
     await before.memory.stop()
 
     const { peerKeys, memory } = await open(full)
-    expect(peerKeys.voids.list('known')).toHaveLength(1000)
+    expect(peerKeys.revokedIdentities.list('known')).toHaveLength(1000)
     isFull = true
     peerKeys.acceptVoid(newRevocation().document)
     peerKeys.acceptVoid(moved.document, 'person')
     peerKeys.acceptVoid(newRevocation().document)
-    expect(peerKeys.voids.tierOf(moved.node)).toBe('known')
+    expect(peerKeys.revokedIdentities.tierOf(moved.node)).toBe('known')
     await time.advance(PAUSE)
     // What a new process would read after a crash.
-    expect((await open(store)).peerKeys.voids.tierOf(moved.node)).toBe('strangers')
+    expect((await open(store)).peerKeys.revokedIdentities.tierOf(moved.node)).toBe('strangers')
     isFull = false
     await memory.stop()
-    expect((await open(store)).peerKeys.voids.tierOf(moved.node)).toBe('known')
+    expect((await open(store)).peerKeys.revokedIdentities.tierOf(moved.node)).toBe('known')
   })
 })
 

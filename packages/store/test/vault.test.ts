@@ -145,7 +145,7 @@ describe('vault fields', () => {
 
     const [damaged, ...more] = (await create(database)).damaged(10)
     expect([damaged?.subject, more]).toEqual(['anna', []])
-    vault.told(damaged?.kid as Uint8Array)
+    vault.markReported(damaged?.kid as Uint8Array)
     expect(vault.damaged(10)).toEqual([])
     // A damaged key may be partly recoverable, so erasing destroys it too.
     expect(vault.erase('anna')).toBe(true)

@@ -91,11 +91,11 @@ export function createMemoryTrustStore(
     writeLate: (write) => write(),
     nodes: createMemoryNodeTable(),
     proofs: { has: () => false, hasCapacity: () => false, put() {}, nodes: () => [], read: () => [] },
-    openReports: () => ({ heard: () => unreported }),
+    openReports: () => ({ snapshot: () => unreported }),
   })
 }
 
-function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, 'of'> }>(components: {
+function createTableTrustStore<Reports extends { snapshot(): Pick<ReportSnapshot, 'of'> }>(components: {
   readonly clock: Pick<Clock, 'now'>
   readonly timers: Pick<Timers, 'after' | 'every'>
   readonly logger: Logger
@@ -226,7 +226,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     pardonQuarantinedBy(holderOf(node))
   }
 
-  function reputation(node: NodeId, reported = reports.heard().of(node)): number {
+  function reputation(node: NodeId, reported = reports.snapshot().of(node)): number {
     const own = decayEvidence(stateOf(node).evidence, clock.now())
     // Reports are cheap to make, so they may raise a reputation but never lower it.
     return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
@@ -341,7 +341,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       // Only a wrong result follows a node that has moved. Its lost leases are the effect of the move.
       if (before.standing.successor !== undefined) return
       const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
-      const reported = isWaiting ? reports.heard().of(node).accuracy : undefined
+      const reported = isWaiting ? reports.snapshot().of(node).accuracy : undefined
       let after = applyObservation(before.standing, observation, now, reported)
       if (after.auditsLeft && observation === 'right' && mayWork(after))
         after = { ...after, auditsLeft: after.auditsLeft - 1 }

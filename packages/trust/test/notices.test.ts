@@ -314,8 +314,8 @@ describe('the trust store', () => {
       observeRight(slanderer.id, 11)
       report(slanderer, 0)
     }
-    expect(trust.reports.heard().observers).toBe(23)
-    expect(trust.reports.heard().of(HONEST).accuracy).toEqual({ good: 4, bad: 1 })
+    expect(trust.reports.snapshot().observers).toBe(23)
+    expect(trust.reports.snapshot().of(HONEST).accuracy).toEqual({ good: 4, bad: 1 })
   })
 
   it.each([

@@ -62,7 +62,7 @@ describe('the proof exchange', () => {
   it('TRU-2 TRU-3 isolates a convicted node on every peer, with the same end time even on peers that join later', async () => {
     const [anna, bert] = [await join('anna'), await join('bert')]
     bert.book.observe(LIAR, 'right')
-    await anna.exchange.tell('confession', confession(LIAR))
+    await anna.exchange.publish('confession', confession(LIAR))
     await time.until(() => !bert.book.mayWork(LIAR))
     const carl = await join('carl')
     await time.until(() => !carl.book.mayWork(LIAR))
@@ -119,9 +119,9 @@ describe('the proof exchange', () => {
     expect(verdict('confession', [utf8(LIAR), utf8('innocent')])).toBe('reject')
     expect(verdict('of-a-newer-version', confession(LIAR))).toBe('ignore')
     expect(verdict('confession', confession(LIAR))).toBe('accept')
-    await exchange.tell('confession', [utf8(LIAR), utf8('innocent')])
+    await exchange.publish('confession', [utf8(LIAR), utf8('innocent')])
     expect(store.mayWork(LIAR)).toBe(true)
-    await exchange.tell('confession', confession(LIAR))
+    await exchange.publish('confession', confession(LIAR))
     expect(store.mayWork(LIAR)).toBe(false)
     expect(verdict('confession', confession(LIAR))).toBe('ignore')
   })

@@ -109,7 +109,7 @@ describe('reported evidence', () => {
     times(11, () => store.observe(NEWCOMER, 'right'))
     const before = store.reputation(NEWCOMER)
     addReports(store, observers, 0, 60_000)
-    expect(store.reports.heard().of(NEWCOMER).accuracy.bad).toBe(MAX_REPORTED_WEIGHT)
+    expect(store.reports.snapshot().of(NEWCOMER).accuracy.bad).toBe(MAX_REPORTED_WEIGHT)
     expect(store.reputation(NEWCOMER)).toBe(before)
   })
 })
@@ -141,12 +141,12 @@ describe('the report exchange', () => {
     const published: NodeId[][] = []
     listener.mesh.subscribe(REPORTS_TOPIC, ({ body }) => published.push([...verifyReport(body).nodes.keys()]))
     for (const node of [agreed, silent]) publisher.book.observe(node, 'right')
-    publisher.exchange.news()
+    publisher.exchange.publishIfDue()
     await time.advance(HOUR)
     expect(published).toEqual([])
     publisher.book.reports.agree(agreed, { consent: 'a', expires: time.now() + 10 * HOUR })
-    publisher.exchange.news()
-    publisher.exchange.news()
+    publisher.exchange.publishIfDue()
+    publisher.exchange.publishIfDue()
     await time.advance(1)
     expect(published).toEqual([[agreed]])
     await time.advance(HOUR)
@@ -170,7 +170,7 @@ describe('the report exchange', () => {
     book.setFollowed(new Set([observer]))
     exchange.fetch(observer)
     await time.advance(1000)
-    return Math.round(book.reports.heard().of(NEWCOMER).accuracy.good)
+    return Math.round(book.reports.snapshot().of(NEWCOMER).accuracy.good)
   }
 
   it('TRU-6 gives a new follower the latest report, which counts at once, until the consent ends', async () => {
@@ -188,10 +188,10 @@ describe('the report exchange', () => {
 
   it('TRU-6 applies the gossiped report of an observer that cannot be asked, once it is followed', async () => {
     const [observer, follower] = [await joinObserver(), await join()]
-    observer.exchange.news()
+    observer.exchange.publishIfDue()
     await time.advance(1000)
     await observer.exchange.stop()
-    expect(follower.book.reports.heard().observers).toBe(0)
+    expect(follower.book.reports.snapshot().observers).toBe(0)
     expect(await follow(follower, observer.identity.id)).toBe(4)
   })
 
@@ -203,7 +203,7 @@ describe('the report exchange', () => {
     vi.spyOn(time, 'now').mockReturnValue(now)
     onTestFinished(() => void vi.restoreAllMocks())
     await follow(follower, observer.identity.id)
-    observer.exchange.news()
+    observer.exchange.publishIfDue()
     await time.advance(1000)
     expect(stamps).toEqual([now + 1])
   })

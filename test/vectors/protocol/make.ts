@@ -310,7 +310,9 @@ function behavior() {
     pairSecret: hex(pairSecret),
     seq: place.seq,
     ts: NOW,
-    sections: hex(encodeMessageSections({ content, mode: 'normal', told: fill(16, 8) }, NOW, style, manner)),
+    sections: hex(
+      encodeMessageSections({ content, mode: 'normal', control: fill(16, 8) }, NOW, style, manner),
+    ),
     type,
     body: hex(body),
     told: hex(fill(16, 8)),

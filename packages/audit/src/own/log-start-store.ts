@@ -36,7 +36,9 @@ export interface LogStartStore {
    * a record. The stored start record may not list `log`, because a record lists at most `MAX_FORMER_LOGS` logs.
    * @param log a name for which `knows` is true
    */
-  naming(log: string): Uint8Array
+  startRecordFor(log: string): Uint8Array
+  /** @deprecated Use `startRecordFor`. */
+  readonly naming: LogStartStore['startRecordFor']
   /**
    * Starts a new log. Its start record is on disk before any peer learns of it.
    * @param former earlier logs to declare ended, in addition to those that this store started
@@ -83,15 +85,17 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
   if (all.length === 0) await begin('the first log of this data directory', [])
   const current = (): LogStartRecord => all.at(-1) as LogStartRecord
   components.onLog?.(current().log)
+  const startRecordFor: LogStartStore['startRecordFor'] = (name) => {
+    const { log: own, at, reason, former, bytes } = current()
+    if (name === '' || name === own || former.some((one) => one.log === name)) return bytes
+    const named = [...former.slice(1 - MAX_FORMER_LOGS), { log: name, size: endedSize(name) ?? 0 }]
+    return signLogStartRecord(owner, { node, log: own, at, reason, former: named }).bytes
+  }
   return {
     current,
     knows: (name) => name === '' || all.some((own) => own.log === name) || endedSize(name) !== undefined,
-    naming(name) {
-      const { log: own, at, reason, former, bytes } = current()
-      if (name === '' || name === own || former.some((one) => one.log === name)) return bytes
-      const named = [...former.slice(1 - MAX_FORMER_LOGS), { log: name, size: endedSize(name) ?? 0 }]
-      return signLogStartRecord(owner, { node, log: own, at, reason, former: named }).bytes
-    },
+    startRecordFor,
+    naming: startRecordFor,
     begin,
   }
 }

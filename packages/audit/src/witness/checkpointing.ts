@@ -152,7 +152,8 @@ export function createCheckpointService(
       if (!health.judge(response.note, peer)) return false
       const tracked = verifyAuditCheckpoint(response.note).log
       // The witness may still track a former log that the current start record does not list.
-      if (tracked !== startRecords.current().log) response = await request(0, startRecords.naming(tracked))
+      if (tracked !== startRecords.current().log)
+        response = await request(0, startRecords.startRecordFor(tracked))
       else if (response.size <= size) response = await request(response.size)
     }
     if (response.state !== 'cosigned') return false

@@ -37,9 +37,13 @@ export interface EvidenceStore {
   /** The evidence against one node, newest first. */
   of(node: NodeId): StoredForkEvidence[]
   /** Evidence not yet recorded in the audit log, for example after a crash. Oldest first. */
-  untold(): StoredForkEvidence[]
+  listUnlogged(): StoredForkEvidence[]
+  /** @deprecated Use `listUnlogged`. */
+  readonly untold: EvidenceStore['listUnlogged']
   /** Removes evidence from the list of items that still have to be recorded in the audit log. */
-  markTold(evidence: ForkEvidence): void
+  markLogged(evidence: ForkEvidence): void
+  /** @deprecated Use `markLogged`. */
+  readonly markTold: EvidenceStore['markLogged']
   /** Registers a listener for new evidence. Returns a function that unsubscribes. */
   onNew(listener: (evidence: StoredForkEvidence) => void): () => void
 }
@@ -82,6 +86,10 @@ export function createEvidenceStore(
     return true
   }
 
+  const listUnlogged: EvidenceStore['listUnlogged'] = () => read('WHERE told = 0 ORDER BY at')
+  const markLogged: EvidenceStore['markLogged'] = ({ node, log }) => {
+    database.prepare('UPDATE evidence SET told = 1 WHERE node = ? AND log = ?').run(node, log)
+  }
   return {
     add(evidence, source) {
       const { node, log, bytes } = evidence
@@ -104,10 +112,10 @@ export function createEvidenceStore(
     has,
     list: (count = limit) => read('ORDER BY at DESC LIMIT ?', count),
     of: (node) => read('WHERE node = ? ORDER BY at DESC', node),
-    untold: () => read('WHERE told = 0 ORDER BY at'),
-    markTold({ node, log }) {
-      database.prepare('UPDATE evidence SET told = 1 WHERE node = ? AND log = ?').run(node, log)
-    },
+    listUnlogged,
+    untold: listUnlogged,
+    markLogged,
+    markTold: markLogged,
     onNew: listeners.add,
   }
 }

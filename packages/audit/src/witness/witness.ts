@@ -188,7 +188,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
   /** Records fork evidence in the audit log. Evidence against other nodes that are not partners is rate limited. */
   function logEvidence(stored: StoredForkEvidence): void {
     const { node, log, kind, source } = stored
-    const done = (): void => evidence.markTold(stored)
+    const done = (): void => evidence.markLogged(stored)
     const content = { log, kind, source }
     if (node !== mesh.self && !isPartner(node) && !mayLogUnrelated()) done()
     else void append({ action: 'audit.peer-contradicted', subject: node, outcome: 'failed', content }, done)
@@ -220,7 +220,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
         ),
         evidence.onNew(logEvidence),
       )
-      for (const stored of evidence.untold()) logEvidence(stored)
+      for (const stored of evidence.listUnlogged()) logEvidence(stored)
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()

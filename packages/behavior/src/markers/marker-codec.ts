@@ -187,7 +187,7 @@ export function createMarkerCodec(
       const style = deriveMessageStyle(seed, mode)
       // No marker depends on the seed's last byte.
       const pad = quirks && ((length: number) => quirkPadding(quirks(), mode, length, seed.at(-1) as number))
-      return encodeMessageSections({ content, mode, told: controlData() }, header.ts, style, traits(), pad)
+      return encodeMessageSections({ content, mode, control: controlData() }, header.ts, style, traits(), pad)
     },
     read(header, bytes) {
       const startedAt = clock.monotonic()
@@ -197,7 +197,7 @@ export function createMarkerCodec(
         if (isActive()) addEvidence(UNMARKED, startedAt)
         return content
       }
-      const { content, mode, told: control, style } = decodeMessageSections(bytes, header)
+      const { content, mode, control, style } = decodeMessageSections(bytes, header)
       const isAhead = header.seq - highestSeq > MAX_SEQUENCE_GAP
       if (partner.secret !== null) {
         components.received(content.typ, header.kind === FRAME_KINDS.refusal)

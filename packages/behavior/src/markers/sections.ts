@@ -17,8 +17,10 @@ import {
 export interface MarkedMessage {
   readonly content: FrameContent
   readonly mode: MarkerMode
-  /** Control data: empty, the partners' shared secret, or a clone-detection token. */
-  readonly told: Uint8Array
+  /** Control data: empty, the partners' shared secret, or a clone-detection token. Default: empty. */
+  readonly control?: Uint8Array
+  /** @deprecated Use `control`. */
+  readonly told?: Uint8Array
 }
 
 /** The sections of a complete message, by number. */
@@ -35,7 +37,7 @@ const EMPTY = new Uint8Array(0)
 
 /** @param extraPadding returns the number of bytes to add to a message of a given length */
 export function encodeMessageSections(
-  { content, mode, told }: MarkedMessage,
+  { content, mode, told = EMPTY, control = told }: MarkedMessage,
   ts: Timestamp,
   style: MessageStyle,
   traits: MarkerTraits,
@@ -49,7 +51,7 @@ export function encodeMessageSections(
     body,
     timeBytes(ts, style, mode, traits),
     Uint8Array.of(MARKER_MODES.indexOf(mode)),
-    told,
+    control,
     new Uint8Array(PADDING_LENGTHS[style.padding] ?? 0),
   ]
   // The length of section 7 is a marker. Every version reads only the first byte of section 5, so extra padding goes there.
@@ -73,7 +75,7 @@ export function encodeMessageSections(
 export function decodeMessageSections(
   bytes: Uint8Array,
   header: FrameMetadata,
-): MarkedMessage & { readonly style: MessageStyle } {
+): Required<MarkedMessage> & { readonly style: MessageStyle } {
   const order: number[] = []
   const sections: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -89,7 +91,7 @@ export function decodeMessageSections(
     at = end
   }
   if (order.length !== MESSAGE_SECTION_COUNT) throw malformed()
-  const [typ, document, leaves, body, time, modeByte, told, filling] = sections as Sections
+  const [typ, document, leaves, body, time, modeByte, control, filling] = sections as Sections
   const mode = MARKER_MODES[modeByte[0] ?? MARKER_MODES.length]
   const padding = PADDING_LENGTHS.indexOf(filling.byteLength as (typeof PADDING_LENGTHS)[number])
   const hasValidSizes = time.byteLength === TIME_BYTES && typ.byteLength <= MAX_TYPE_BYTES
@@ -98,7 +100,8 @@ export function decodeMessageSections(
   return {
     content: { typ: textOf(typ), checkpoint: header.checkpoint ? { document, leaves } : undefined, body },
     mode,
-    told,
+    control,
+    told: control,
     style: {
       order,
       padding,

@@ -109,9 +109,9 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
     try {
       if (mesh.isConnected(node)) await fetch(node)
       else for (const document of await records.find(node)) acceptDocument('revocation', document, node)
-      records.looked(node, 'done')
+      records.scheduleNextCheck(node, 'done')
     } catch (error) {
-      records.looked(node, 'failed')
+      records.scheduleNextCheck(node, 'failed')
       logger.debug({ node, error: errorText(error) }, 'the key revocations of a node could not be checked')
     }
   }

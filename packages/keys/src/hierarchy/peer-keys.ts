@@ -51,7 +51,9 @@ export interface PeerKeyCache {
    *   omitted, the list depends on whether each node is known now
    */
   recallVoid(nodes: Iterable<NodeId>, as?: RevokedIdentityCategory | 'told'): void
-  readonly voids: RevokedIdentities
+  readonly revokedIdentities: RevokedIdentities
+  /** @deprecated Use `revokedIdentities`. */
+  readonly voids: PeerKeyCache['revokedIdentities']
   /**
    * Returns a node's currently valid public key for the given purpose.
    * @throws AskeeError `keys/no-peer-key`, `keys/revoked`, `keys/identity-revoked`
@@ -165,6 +167,7 @@ export function createPeerKeyCache(
     recallVoid(nodes, as) {
       for (const node of nodes) markRevoked(node, as ?? tierOf(node))
     },
+    revokedIdentities,
     voids: revokedIdentities,
     onVoid: listeners.add,
     current(node, use) {

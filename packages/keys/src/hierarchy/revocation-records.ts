@@ -32,7 +32,9 @@ export interface RevocationRecordService {
   /** Whether to check a node's key revocations now: an hour after a successful check, or a minute after a failed one. */
   isDue(node: NodeId): boolean
   /** Schedules the next check of a node's revocations, according to the outcome of this one. */
-  looked(node: NodeId, outcome: 'done' | 'failed'): void
+  scheduleNextCheck(node: NodeId, outcome: 'done' | 'failed'): void
+  /** @deprecated Use `scheduleNextCheck`. */
+  readonly looked: RevocationRecordService['scheduleNextCheck']
   /**
    * Fetches the key revocations in a node's DHT record, without verifying them. Empty if there is no record.
    * @throws AskeeError if the lookup fails or takes more than five seconds
@@ -89,6 +91,9 @@ export function createRevocationRecordService(
     recorded = text
   }
 
+  const scheduleNextCheck: RevocationRecordService['scheduleNextCheck'] = (node, outcome) => {
+    dueAt.set(node, clock.monotonic() + (outcome === 'done' ? CHECK_INTERVAL : CHECK_RETRY_DELAY))
+  }
   return {
     put(document) {
       const { use, until, sequence } = verifyKeyRevocation(document).revocation
@@ -102,9 +107,8 @@ export function createRevocationRecordService(
       const at = dueAt.get(node)
       return at === undefined || clock.monotonic() >= at
     },
-    looked(node, outcome) {
-      dueAt.set(node, clock.monotonic() + (outcome === 'done' ? CHECK_INTERVAL : CHECK_RETRY_DELAY))
-    },
+    scheduleNextCheck,
+    looked: scheduleNextCheck,
     async find(node) {
       const limit = new AbortController()
       const cancel = timers.after(FIND_TIMEOUT, () =>

@@ -39,18 +39,18 @@ export function createRevokedIdentityStore(components: RevokedIdentityStoreCompo
   let cancel: (() => void) | undefined
   const queue = new SerialQueue()
 
-  const known = (): string => peerKeys.voids.list('known').join(' ')
+  const known = (): string => peerKeys.revokedIdentities.list('known').join(' ')
   const writeKnown = async (): Promise<void> => {
     const next = known()
     if (next === knownWritten) return
-    const keys = peerKeys.voids.list('known').map((node) => publicKeyFromNodeId(node))
+    const keys = peerKeys.revokedIdentities.list('known').map((node) => publicKeyFromNodeId(node))
     await store.replace(REVOKED_IDENTITY_ENTRY_NAMES.known, encode({ v: 1, keys }))
     knownWritten = next
   }
   const writeAll = async (): Promise<void> => {
     const areNew = areStrangersNew
     areStrangersNew = false
-    const nodes = peerKeys.voids.list('strangers').slice(-MAX_STRANGERS)
+    const nodes = peerKeys.revokedIdentities.list('strangers').slice(-MAX_STRANGERS)
     try {
       // Write this first: a node promoted from the unknown tier must be stored here before it leaves that file.
       await writeKnown()
@@ -88,7 +88,7 @@ export function createRevokedIdentityStore(components: RevokedIdentityStoreCompo
       const strangers = await store.read(REVOKED_IDENTITY_ENTRY_NAMES.strangers)
       if (strangers !== undefined) peerKeys.recallVoid(decode(strangers, strangersSchema, MAX_BYTES).nodes)
       unsubscribe = peerKeys.onVoid((node, use) => {
-        const tier = use === 'signing' ? peerKeys.voids.tierOf(node) : undefined
+        const tier = use === 'signing' ? peerKeys.revokedIdentities.tierOf(node) : undefined
         if (tier === 'known') enqueue(writeKnown)
         if (tier !== 'strangers') return
         areStrangersNew = true

@@ -98,7 +98,7 @@ describe('a key backup', () => {
     const dataDirectory = home()
     await restoreKeyBackup({ dataDirectory, deviceKey: software, backup, passphrase: PASSPHRASE })
     const after = await openVoids((await secretsOf(dataDirectory)).keyStore)
-    expect([...after.peerKeys.voids.list('known')].sort()).toEqual(known.sort())
+    expect([...after.peerKeys.revokedIdentities.list('known')].sort()).toEqual(known.sort())
     expect(after.told).toHaveLength(8)
     await after.stop()
   })

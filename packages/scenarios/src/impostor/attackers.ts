@@ -132,7 +132,7 @@ export async function simulateTraffic(
 
 function forge({ time, random }: Pair, channel: MarkedMessageChannel, style: MessageStyle): void {
   const { content } = randomMessage(NORMAL_TRAFFIC, random)
-  const sections = { content, mode: 'normal', told: new Uint8Array(0) } as const
+  const sections = { content, mode: 'normal' } as const
   channel.deliver(channel.next(), encodeMessageSections(sections, time.now(), style, TRAITS))
 }
 

@@ -69,7 +69,9 @@ export interface Vault {
   /** The oldest `limit` damaged data keys that have not been marked as reported. */
   damaged(limit: number): readonly DamagedVaultKey[]
   /** Records that the caller has reported a damaged key, so that `damaged` no longer lists it. */
-  told(kid: Uint8Array): void
+  markReported(kid: Uint8Array): void
+  /** @deprecated Use `markReported`. */
+  readonly told: Vault['markReported']
   /** Clears the key cache, so that keys are read from disk again. */
   reread(): void
   /**
@@ -240,6 +242,7 @@ export async function createVault(components: VaultComponents): Promise<Vault> {
       return row !== undefined && unwrapOrQuarantine(row) === undefined
     },
     damaged: damaged.unreported,
+    markReported: damaged.markReported,
     told: damaged.markReported,
     reread: evictAll,
     erase(subject) {

@@ -91,7 +91,9 @@ export interface ProofExchangeComponents extends ProofTopicComponents {
 /** Spreads proofs: new ones by gossip, older ones on request when peers connect. */
 export interface ProofExchange extends Startable {
   /** Publishes the documents if they form a valid proof. The returned promise never rejects. */
-  tell(kind: string, documents: readonly Uint8Array[]): Promise<void>
+  publish(kind: string, documents: readonly Uint8Array[]): Promise<void>
+  /** @deprecated Use `publish`. */
+  readonly tell: ProofExchange['publish']
 }
 
 export function createProofExchange(components: ProofExchangeComponents): ProofExchange {
@@ -123,6 +125,20 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
   }
   const catchUp = createCatchUp(components, fetchProofs)
 
+  const publish: ProofExchange['publish'] = async (kind, documents) => {
+    try {
+      const bytes = encodeProof(kind, documents)
+      if (!store.wants(decodeAndVerifyProof(bytes, kinds))) return
+      await mesh.publish(PROOFS_TOPIC, bytes).catch((cause: unknown) => {
+        const error = errorText(cause)
+        logger.debug({ error }, 'a proof could not be published; peers can still request it')
+      })
+      accept(bytes)
+    } catch (cause) {
+      const error = errorText(cause)
+      logger.debug({ kind, error }, 'the documents are not a proof that others can verify')
+    }
+  }
   return {
     async start() {
       cleanup.push(
@@ -140,19 +156,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       for (const clean of cleanup.splice(0)) clean()
       await catchUp.stop()
     },
-    async tell(kind, documents) {
-      try {
-        const bytes = encodeProof(kind, documents)
-        if (!store.wants(decodeAndVerifyProof(bytes, kinds))) return
-        await mesh.publish(PROOFS_TOPIC, bytes).catch((cause: unknown) => {
-          const error = errorText(cause)
-          logger.debug({ error }, 'a proof could not be published; peers can still request it')
-        })
-        accept(bytes)
-      } catch (cause) {
-        const error = errorText(cause)
-        logger.debug({ kind, error }, 'the documents are not a proof that others can verify')
-      }
-    },
+    publish,
+    tell: publish,
   }
 }

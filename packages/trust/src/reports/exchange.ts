@@ -75,7 +75,7 @@ export interface ReportExchangeComponents {
   readonly mesh: Mesh
   readonly identity: Identity
   readonly book: Pick<TrustStore, 'reports' | 'list'>
-  readonly proofs: Pick<ProofExchange, 'tell'>
+  readonly proofs: Pick<ProofExchange, 'publish'>
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -84,7 +84,9 @@ export interface ReportExchangeComponents {
 /** Publishes this node's observations of consenting volunteers, and stores the reports of others. */
 export interface ReportExchange extends Startable {
   /** Publishes a report of this node's new observations at once, unless the last report is less than an hour old. */
-  news(): void
+  publishIfDue(): void
+  /** @deprecated Use `publishIfDue`. */
+  readonly news: ReportExchange['publishIfDue']
   /** Applies the last report that gossip brought from a followed observer, and asks the observer for its latest. */
   fetch(observer: NodeId): void
 }
@@ -132,7 +134,7 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
 
   function take(report: Uint8Array): void {
     const other = store.reports.take(report)
-    if (other !== undefined) void proofs.tell('two-reports', [other, report])
+    if (other !== undefined) void proofs.publish('two-reports', [other, report])
   }
 
   async function fetchReport(observer: NodeId, signal: AbortSignal): Promise<void> {
@@ -153,6 +155,9 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
     }
   }
 
+  const publishIfDue: ReportExchange['publishIfDue'] = () => {
+    if (clock.monotonic() - last >= REPORT_INTERVAL) void publish()
+  }
   return {
     fetch: (observer) => void catchUp.ask(observer),
     async start() {
@@ -166,9 +171,8 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
         timers.every(REPORT_INTERVAL, () => void publish()),
       )
     },
-    news() {
-      if (clock.monotonic() - last >= REPORT_INTERVAL) void publish()
-    },
+    publishIfDue,
+    news: publishIfDue,
     async stop() {
       for (const clean of cleanup.splice(0)) clean()
       await catchUp.stop()

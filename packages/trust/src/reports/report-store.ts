@@ -30,7 +30,9 @@ export interface ReportStore {
    */
   take(bytes: Uint8Array): Uint8Array | undefined
   /** Returns a snapshot of the valid reports. Reuse it for many nodes, because filtering the observers is costly. */
-  heard(): ReportSnapshot
+  snapshot(): ReportSnapshot
+  /** @deprecated Use `snapshot`. */
+  readonly heard: ReportStore['snapshot']
   /** Records a node's consent to being reported on, or removes it if null. */
   agree(node: NodeId, agreement: ReliabilityReportingConsent | null): void
   /** Stops allowing reports about a node, if `consent` is the consent that allowed them. */
@@ -74,6 +76,18 @@ export function openReportStore(
     const report = verifyReport(bytes)
     latest.set(report.observer, { report, bytes })
   }
+  const snapshot: ReportStore['snapshot'] = () => {
+    const now = clock.now()
+    const reports = [...latest.values()]
+      .map(({ report }) => report)
+      .filter(({ at }) => at > now - REPORT_LIFETIME)
+    const committees = {
+      followed: reports.filter(({ observer }) => followed.has(observer)),
+      trusted: reports.filter(({ observer }) => trusted.has(observer) && !followed.has(observer)),
+    }
+    const observers = committees.followed.length + committees.trusted.length
+    return { observers, of: (node) => aggregateCommittees(node, committees, now) }
+  }
   return {
     take(bytes) {
       const report = verifyReport(bytes)
@@ -91,18 +105,8 @@ export function openReportStore(
       put.run(observer, at, bytes)
       return undefined
     },
-    heard() {
-      const now = clock.now()
-      const reports = [...latest.values()]
-        .map(({ report }) => report)
-        .filter(({ at }) => at > now - REPORT_LIFETIME)
-      const committees = {
-        followed: reports.filter(({ observer }) => followed.has(observer)),
-        trusted: reports.filter(({ observer }) => trusted.has(observer) && !followed.has(observer)),
-      }
-      const observers = committees.followed.length + committees.trusted.length
-      return { observers, of: (node) => aggregateCommittees(node, committees, now) }
-    },
+    snapshot,
+    heard: snapshot,
     agree(node, agreement) {
       if (agreement === null) dropAgreement.run(node)
       else putAgreement.run(node, agreement.consent, agreement.expires, agreement.allowsNotices ? 1 : 0)

@@ -60,9 +60,9 @@ export interface ComputeComponents extends NodeExecutors, CredentialSources {
   /** Ranks the nodes, to decide which receive work first. */
   readonly routes: Router
   /** Publishes proofs of misbehavior. */
-  readonly proofs: Pick<ProofExchange, 'tell'>
+  readonly proofs: Pick<ProofExchange, 'publish'>
   /** Publishes reports on volunteers. */
-  readonly reports: Pick<ReportExchange, 'news'>
+  readonly reports: Pick<ReportExchange, 'publishIfDue'>
   /** Records each interaction with another node. */
   readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify' | 'greetingOf'>
   /** Records each node that makes a verified offer. */

@@ -119,7 +119,7 @@ async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Arr
 /** Returns a function that converts a trust record to its API view. All calls use one snapshot of proofs and reports. */
 function createNodeFormatter(trust: TrustStore): (known: KnownNode) => NodeTrustView {
   const proven = new Set(trust.convicted())
-  const { observers, of } = trust.reports.heard()
+  const { observers, of } = trust.reports.snapshot()
   const none = { right: 0, wrong: 0, finished: 0, late: 0, absent: 0, declined: 0 }
   return ({ node, standing: { zone, since, until, probation }, counts }) => {
     const peerEvidence = of(node)

@@ -39,11 +39,11 @@ export const PROOF_VERIFIERS: ProofVerifiers = {
 export function publishTrustReports(
   requester: Pick<Requester, 'onEvent' | 'list' | 'admission'>,
   agreements: Pick<TrustStore['reports'], 'agreed'>,
-  reports: Pick<ReportExchange, 'news'>,
-  proofs: Pick<ProofExchange, 'tell'>,
+  reports: Pick<ReportExchange, 'publishIfDue'>,
+  proofs: Pick<ProofExchange, 'publish'>,
 ): void {
   requester.onEvent((event) => {
-    if (event.type === 'finished') reports.news()
+    if (event.type === 'finished') reports.publishIfDue()
     if (event.type !== 'accused' || event.accusation.offence !== 'broken-commitment') return
     const { node, evidence } = event.accusation
     const campaign = requester.list().find(({ id }) => id === event.campaign)
@@ -51,6 +51,6 @@ export function publishTrustReports(
       campaign !== undefined &&
       (campaign.admission ?? requester.admission.policy().mode ?? 'anyone') === 'anyone'
     // The proof reveals the consent, and digests of inputs and results, from which small values can be guessed.
-    if (isOpen && agreements.agreed().has(node)) void proofs.tell('broken-commitment', evidence)
+    if (isOpen && agreements.agreed().has(node)) void proofs.publish('broken-commitment', evidence)
   })
 }

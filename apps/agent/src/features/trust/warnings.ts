@@ -85,7 +85,10 @@ export function createWarningService(components: WarningComponents): WarningServ
       const all = warnings.list()
       const views = all.slice(0, MAX_WARNINGS).map(({ issuer, source, volunteers, until }) => {
         const warning = {
-          ...{ issuer, name: nameOf(issuer), source, until },
+          issuer,
+          name: nameOf(issuer),
+          source,
+          until,
           volunteers: volunteers.slice(0, MAX_VOLUNTEERS),
           count: volunteers.length,
           isWorking: volunteers.some((node) => trust.mayWork(node)),

@@ -15,8 +15,8 @@ it('CON-1 TRU-2 publishes proof of a volunteer’s broken commitment only if the
       return () => {}
     },
   }
-  const tell = async (_: string, documents: readonly Uint8Array[]) => void published.push(documents)
-  publishTrustReports(requester as never, { agreed: () => agreed }, { news: () => {} }, { tell })
+  const publish = async (_: string, documents: readonly Uint8Array[]) => void published.push(documents)
+  publishTrustReports(requester as never, { agreed: () => agreed }, { publishIfDue: () => {} }, { publish })
   for (const [byte, node] of ['anna', 'bert'].entries()) {
     const evidence = [Uint8Array.of(byte)]
     const accusation = { node: node as NodeId, offence: 'broken-commitment', task: 'c/0', evidence }
