@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { findAgentProcess } from '@askee/client'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { ASKEE_BIN_PATH, askee } from '../../fixtures/askee.ts'
 import { compileModules } from '../../fixtures/modules.ts'
@@ -14,6 +15,7 @@ const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--l
 /** An unprivileged user that the tests switch to when they run as root. */
 const NOBODY = 65_534
 const mayBeNobody =
+  process.platform === 'linux' &&
   process.geteuid?.() === 0 &&
   spawnSync(process.execPath, [ASKEE_BIN_PATH, '--version'], { uid: NOBODY, gid: NOBODY, cwd: '/' })
     .status === 0
@@ -83,18 +85,25 @@ describe('a command that hits an I/O error', () => {
   )
 
   it.skipIf(!mayBeNobody)(
-    'OPS-9 root leaves no files in a user’s data, and names the remedy for earlier ones',
+    'OPS-9 root leaves neither files nor variables to a user’s agent, and names the remedy for earlier files',
     async () => {
       const data = join(folder, 'user')
       mkdirSync(data, { mode: 0o700 })
       chownSync(data, NOBODY, NOBODY)
       chmodSync(folder, 0o755)
-      for (const command of [
-        ['start', ...AGENT, '--listen', '/ip4/127.0.0.1/tcp/0'],
-        ['stop'],
-        ['data', 'repair'],
-      ])
+      const start = ['start', ...AGENT, '--listen', '/ip4/127.0.0.1/tcp/0', '--data', data]
+      const variables = { TOKEN: 'secret', HTTPS_PROXY: 'http://root:secret@127.0.0.1:9', TZ: 'UTC' }
+      expect(await askee(start, variables)).toMatchObject({ code: 0 })
+      // The owner reads it, as root may lack the capability.
+      const environment = spawnSync('cat', [`/proc/${findAgentProcess(data)?.pid}/environ`], {
+        uid: NOBODY,
+        gid: NOBODY,
+        encoding: 'utf8',
+      }).stdout.split('\0')
+      for (const command of [['stop'], ['data', 'repair']])
         expect(await askee([...command, '--data', data])).toMatchObject({ code: 0 })
+      expect(environment).toEqual(expect.arrayContaining(['TZ=UTC', 'USER=nobody']))
+      expect(environment.filter((line) => /secret|^HOME=\/root$/.test(line))).toEqual([])
       expect(execFileSync('find', [data, '-user', '0'], { encoding: 'utf8' })).toBe('')
       chownSync(join(data, 'consents.db'), 0, 0)
       expect((await askee(['data', 'repair', '--data', data])).stderr).toMatch(

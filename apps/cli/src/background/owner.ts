@@ -15,10 +15,18 @@ import { dirname, join, resolve } from 'node:path'
 import { AskeeError, orUndefined, shellQuote } from '@askee/core'
 import { printNote } from '../terminal/output.ts'
 
+/** The variables that configure an agent's proxy and trusted certificates. */
+export const NETWORK_VARIABLES = /^(?:HTTPS_PROXY|NO_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|SSL_CERT_DIR)$/i
 /** The folders whose entries are checked too. The others may hold very many. */
 const SMALL_FOLDERS = ['keys', 'keys/secrets', 'remembered', 'server']
 /** An agent works even if it cannot open these. */
 const INESSENTIAL = /^(?:alone|lock-host|repair-\w+|set-aside|updates|agent\.log.*|agent-process\.json)$/
+/** The variables of root that still apply when it acts as the owner. */
+const KEPT_VARIABLES = [
+  /^(?:PATH|LANG|LC_\w+|TZ|TERM|NO_COLOR|CI|DISPLAY|WAYLAND_DISPLAY|XAUTHORITY|CREDENTIALS_DIRECTORY)$/,
+  /^(?:ASKEE_\w+|npm_lifecycle_\w+)$/,
+  NETWORK_VARIABLES,
+]
 
 interface Owner {
   readonly uid: number
@@ -67,10 +75,20 @@ export function tryToActAsOwner(data: string, options: object = {}): string | un
   }
   process.setgid?.(gid)
   process.setuid?.(owner.uid)
-  if (user !== undefined)
-    Object.assign(process.env, { HOME: user.homedir, USER: user.username, LOGNAME: user.username })
-  printNote(`Acting as the user ${user?.username ?? owner.uid}, the owner of ${data}`)
+  const name = user?.username ?? String(owner.uid)
+  printNote(`Acting as the user ${name}, the owner of ${data}`)
+  replaceEnvironment(name, user?.homedir ?? '/')
   return undefined
+}
+
+/** Removes root's variables, because the owner can read the environment of an agent that this process starts. */
+function replaceEnvironment(user: string, home: string): void {
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    const hasLogin = /^https_proxy$/i.test(name) && value.includes('@')
+    if (hasLogin) printNote(`warning: ${name} is not used, because that user could read its password`)
+    if (hasLogin || !KEPT_VARIABLES.some((pattern) => pattern.test(name))) delete process.env[name]
+  }
+  Object.assign(process.env, { HOME: home, USER: user, LOGNAME: user })
 }
 
 /** @throws AskeeError `agent/foreign-directory` if this process is root's, and the data is another user's */

@@ -4,14 +4,13 @@ import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { writeDurably } from '@askee/store'
+import { NETWORK_VARIABLES } from '../../background/owner.ts'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
 import { type ServeOptions, serverPath } from './settings.ts'
 
 export const SERVICE_NAME = 'askee-server'
 const UNIT_FILE = `/etc/systemd/system/${SERVICE_NAME}.service`
-/** A proxy's URL may contain a password, so these variables go into a private file and not into the unit. */
-const INHERITED_VARIABLES = /^(?:HTTPS_PROXY|NO_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|SSL_CERT_DIR)$/i
 
 /** @throws AskeeError `cli/usage` */
 export function assertCanInstallService(options: ServeOptions): void {
@@ -29,7 +28,8 @@ export function assertCanInstallService(options: ServeOptions): void {
 
 /** Installs the service for the current user and stops it if it runs. @throws AskeeError `server/service` */
 export function installService(options: ServeOptions): void {
-  const variables = Object.entries(process.env).filter(([name]) => INHERITED_VARIABLES.test(name))
+  // A proxy's URL may contain a password, so these variables go into a private file and not into the unit.
+  const variables = Object.entries(process.env).filter(([name]) => NETWORK_VARIABLES.test(name))
   const lines = variables.map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`)
   writeDurably(serverPath(options, 'environment'), Buffer.from(lines.join('')))
   const draft = serverPath(options, `${SERVICE_NAME}.service`)
