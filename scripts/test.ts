@@ -10,12 +10,14 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { copyFileSync, existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { freshBundle } from '../apps/cli/bin/bundle.js'
-import { listPassedFiles, locateProgressFile } from '../test/runner/progress.ts'
+import { listPassedFiles, locateProgressFile, readProgress } from '../test/runner/progress.ts'
 
 /** Receives what the tests and their programs write to standard error. It is printed only after a failure. */
 const LOG = 'test.log'
+/** Receives each file's time and the skipped tests of a soak run that has passed, including the runs that it resumed. */
+const SOAK_LOG = 'soak.log'
 const isCi = process.env.CI === 'true'
 const isRecording = process.argv.includes('--record')
 const [command, ...args] = process.argv.slice(2).filter((arg) => arg !== '--record')
@@ -65,12 +67,17 @@ async function soak(): Promise<void> {
   const resumed = listPassedFiles().length
   if (resumed > 0)
     console.log(`Resuming: ${resumed} test files have passed already. --restart runs them again.`)
+  console.log(`Progress is recorded in ${progress}`)
+  const skippedEarlier = readProgress().filter((line) => line.startsWith('skipped: '))
   await Promise.all([build(), checkSources()])
   await runTests('all tests at full size', [
     '--reporter=./test/runner/progress.reporter.ts',
     '--passWithNoTests',
   ])
-  rmSync(progress, { force: true })
+  if (skippedEarlier.length > 0) console.log(['Before the run was resumed:', ...skippedEarlier].join('\n'))
+  copyFileSync(progress, SOAK_LOG)
+  rmSync(progress)
+  console.log(`${SOAK_LOG} lists each file's time in seconds, and every skipped test.`)
 }
 
 /** Runs the platform's own program, or else its test files. */

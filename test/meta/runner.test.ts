@@ -1,11 +1,11 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { listProjectFiles } from '../../scripts/test-names.ts'
 import { ROOT } from '../runner/durations.ts'
-import { listPassedFiles, locateProgressFile } from '../runner/progress.ts'
+import { locateProgressFile, readProgress } from '../runner/progress.ts'
 
 const VITEST = join(ROOT, 'node_modules/vitest/vitest.mjs')
 
@@ -68,12 +68,22 @@ describe('the progress of a long run', () => {
     const env = { ...process.env, ASKEE_TEST_PROGRESS: join(cwd, 'progress') }
     writeFileSync(env.ASKEE_TEST_PROGRESS, 'earlier\n')
     spawnSync(process.execPath, [VITEST, ...args], { cwd, env })
-    return listPassedFiles(env.ASKEE_TEST_PROGRESS).map((file) => basename(file))
+    return readProgress(env.ASKEE_TEST_PROGRESS).map((line) => line.replace(/\S*\//, ''))
   }
 
-  it('gains only the files that pass', () => {
-    const files = { 'a.test.js': "it('a', () => {})", 'b.test.js': "it('b', () => expect.fail())" }
-    expect(record(files)).toEqual(['earlier', 'a.test.js'])
+  it('gains only the files that pass, with their times and skipped tests', () => {
+    const passing = "it('a', () => {}); it('c', ({ skip }) => skip('no compiler'))"
+    expect(record({ 'a.test.js': passing, 'b.test.js': "it('b', () => expect.fail())" })).toEqual([
+      'earlier',
+      expect.stringMatching(/^a\.test\.js\t[\d.]+$/),
+      'skipped: a.test.js > c (no compiler)',
+    ])
+  })
+
+  it('gains a file that skips all its tests', () => {
+    expect(record({ 'a.test.js': "it.skip('a', () => {})" })).toContain(
+      'skipped: a.test.js > a (see its condition)',
+    )
   })
 
   it('gains nothing from a run with an unhandled error', () => {

@@ -1,7 +1,7 @@
 /** The recorded duration of each test file. It only decides which files start first. */
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { BaseSequencer, type TestModule, type TestSpecification } from 'vitest/node'
 
 /** Seconds by test file. */
 export type Durations = Record<string, number>
@@ -11,6 +11,11 @@ export const DURATIONS_FILE: string = join(import.meta.dirname, 'durations.json'
 
 export function readDurations(): Durations {
   return JSON.parse(readFileSync(DURATIONS_FILE, 'utf8'))
+}
+
+/** How long a file's tests took, rounded up to a tenth of a second. */
+export function secondsOf(module: TestModule): number {
+  return Math.ceil(module.diagnostic().duration / 100) / 10
 }
 
 /** A path relative to the checkout, with forward slashes on every system. */

@@ -1,12 +1,13 @@
 import { appendFileSync, writeFileSync } from 'node:fs'
 import type { Reporter, TestModule, Vitest } from 'vitest/node'
-import { toProjectPath } from './durations.ts'
-import { listPassedFiles } from './progress.ts'
+import { secondsOf, toProjectPath } from './durations.ts'
+import { readProgress } from './progress.ts'
+import { describeSkip } from './summary.reporter.ts'
 
 /** Adds each test file that passes to the progress file that `ASKEE_TEST_PROGRESS` names. */
 export default class ProgressReporter implements Reporter {
   readonly #file: string = process.env.ASKEE_TEST_PROGRESS ?? ''
-  readonly #passedEarlier: readonly string[] = listPassedFiles()
+  readonly #earlierLines: readonly string[] = readProgress()
   #isCancelled = false
   #vitest: Vitest | undefined
 
@@ -22,12 +23,15 @@ export default class ProgressReporter implements Reporter {
     const errors = this.#vitest?.state.getUnhandledErrors() ?? []
     // The run may be killed before it ends.
     if (errors.length > 0) this.onTestRunEnd([], errors)
-    else if (module.state() === 'passed' && !this.#isCancelled)
-      appendFileSync(this.#file, `${toProjectPath(module.moduleId)}\n`)
+    else if (['passed', 'skipped'].includes(module.state()) && !this.#isCancelled) {
+      const skips = [...module.children.allTests('skipped')].map(describeSkip)
+      const lines = [`${toProjectPath(module.moduleId)}\t${secondsOf(module)}`, ...skips, '']
+      appendFileSync(this.#file, lines.join('\n'))
+    }
   }
 
   onTestRunEnd(_modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
     // Such an error fails the run but no file, so resuming would hide it.
-    if (unhandledErrors.length > 0) writeFileSync(this.#file, [...this.#passedEarlier, ''].join('\n'))
+    if (unhandledErrors.length > 0) writeFileSync(this.#file, [...this.#earlierLines, ''].join('\n'))
   }
 }

@@ -1,4 +1,7 @@
-/** The progress file of `npm run test:soak`, which lists the test files that have passed. */
+/**
+ * The progress file of `npm run test:soak`. It has a line `PATH<tab>SECONDS` for each test file that has passed, followed by a line
+ * `skipped: …` for each test that the file skipped.
+ */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
@@ -26,6 +29,10 @@ export function locateProgressFile(root: string = ROOT): string {
   return join(folder, hash.digest('hex'))
 }
 
-export function listPassedFiles(file: string | undefined = process.env.ASKEE_TEST_PROGRESS): string[] {
+export function readProgress(file: string | undefined = process.env.ASKEE_TEST_PROGRESS): string[] {
   return file !== undefined && existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []
+}
+
+export function listPassedFiles(): string[] {
+  return readProgress().flatMap((line) => /^(.*)\t[\d.]+$/.exec(line)?.[1] ?? [])
 }

@@ -30,7 +30,7 @@ export default class SummaryReporter implements Reporter {
     ]
 
     const unexplained = skipped.filter((test) => !EXEMPT.test(reasonOf(test) ?? ''))
-    for (const test of skipped) print(`skipped: ${nameOf(test)} (${reasonOf(test) ?? 'see its condition'})`)
+    for (const test of skipped) print(describeSkip(test))
     // Readers and some CI systems see only the end of a long log.
     for (const [name, error] of failed.slice(0, MAX_REPEATED_FAILURES))
       print(`failed: ${name}: ${error?.message.replace(/\s+/g, ' ').slice(0, 200)}`)
@@ -41,6 +41,10 @@ export default class SummaryReporter implements Reporter {
     }
     print(`Tests: ${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
   }
+}
+
+export function describeSkip(test: TestCase): string {
+  return `skipped: ${nameOf(test)} (${reasonOf(test) ?? 'see its condition'})`.replace(/\s+/g, ' ')
 }
 
 function reasonOf(test: TestCase): string | undefined {
