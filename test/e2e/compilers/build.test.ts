@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 
-const MAIN = join(import.meta.dirname, '../../../apps/cli/bin/askee.js')
 const has = (command: string): boolean => spawnSync(command, ['--version']).error === undefined
 
 /** Writes a project, and returns functions that run commands in it. */
@@ -18,7 +18,8 @@ function createProject(files: Readonly<Record<string, string>>) {
     writeFileSync(join(cwd, name), text)
   }
   const shell = (script: string) => spawnSync('sh', ['-ec', script], { cwd, encoding: 'utf8' })
-  const askee = (...args: string[]) => spawnSync(process.execPath, [MAIN, ...args], { cwd, encoding: 'utf8' })
+  const askee = (...args: string[]) =>
+    spawnSync(process.execPath, [ASKEE_BIN_PATH, ...args], { cwd, encoding: 'utf8' })
   /** Returns the script's output, and fails the test if it fails. */
   const build = (script: string): string => {
     const { status, stdout, stderr } = askee('build', 'sh', '-ec', script)
@@ -112,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
 
   it('WSM-10 passes SIGTERM to the command, and removes its temporary folder', async () => {
     const script = 'echo "$ASKEE_BUILD"; exec sleep 600'
-    const child = spawn(process.execPath, [MAIN, 'build', 'sh', '-c', script])
+    const child = spawn(process.execPath, [ASKEE_BIN_PATH, 'build', 'sh', '-c', script])
     const folder = String(await once(child.stdout, 'data')).trim()
     expect(existsSync(folder)).toBe(true)
     child.kill()

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { checkFortranTools } from '@askee/toolchain'
 import { expect, it, onTestFinished } from 'vitest'
+import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 
-const MAIN = join(import.meta.dirname, '../../../apps/cli/bin/askee.js')
 const hasFlang = checkFortranTools().some(({ command, remedy }) => command === 'askee fc' && remedy === null)
 
 const SHAPES = `module shapes
@@ -47,7 +47,8 @@ end
 it.runIf(hasFlang)('WSM-10 askee fc builds a program of two files that runs as a task', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'askee-fortran-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  const askee = (...args: string[]) => promisify(execFile)(process.execPath, [MAIN, ...args], { cwd })
+  const askee = (...args: string[]) =>
+    promisify(execFile)(process.execPath, [ASKEE_BIN_PATH, ...args], { cwd })
   const files = { 'shapes.f90': SHAPES, 'main.f90': MAIN_PROGRAM, 'radius.txt': '2\n' }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
 

@@ -3,15 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 import { createControlClient } from '@askee/client'
 import { loadModule } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
+import { ASKEE_BIN_PATH, askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import { waitForCondition } from '../../fixtures/mesh.ts'
 
-const MAIN = fileURLToPath(new URL('../../../apps/cli/bin/askee.js', import.meta.url))
 const COMPOSE = new URL('../../../installers/fleet/compose.yaml', import.meta.url)
 const MACHINES = 5
 
@@ -34,7 +32,7 @@ describe('the services of installers/fleet/compose.yaml', () => {
     const command = services[service]!.command.filter((word) => !word.startsWith('--listen=')).map((word) =>
       word.replace('/data', path(volume)).replace('/run/secrets', directory),
     )
-    const child = spawn(process.execPath, [MAIN, ...command, ...more, '--json'], {
+    const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...command, ...more, '--json'], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     running.push(child)

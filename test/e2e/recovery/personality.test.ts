@@ -1,13 +1,12 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, describe, expect, it } from 'vitest'
 import { askee } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
-  TEST_CONSENT_PURPOSE,
+  submitPrimesCampaign,
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 
@@ -21,22 +20,7 @@ const personality = async (...args: string[]) =>
   JSON.parse((await askee(['personality', ...args, '--json'])).stdout)
 
 async function work(requester: RunningAgent): Promise<void> {
-  const workload = WORKLOADS.get('primes')!
-  const inputs = workload.plan('default').next().value as readonly Uint8Array[]
-  const module = await requester.client.putBlock(await loadModule(workload.moduleName))
-  const digests: string[] = []
-  for (const input of inputs) digests.push(await requester.client.putBlock(input))
-  const { id } = await requester.client.submit({
-    purpose: TEST_CONSENT_PURPOSE,
-    kind: 'scientific-compute',
-    module,
-    inputs: digests,
-    resources: { fuel: '10000000000', memoryBytes: 64 * 1_048_576, outputBytes: 4096, wallTimeMs: 60_000 },
-    f: 0,
-    deadlineMs: 300_000,
-    minReputation: 0,
-  })
-  await requester.client.wait(id)
+  await requester.client.wait(await submitPrimesCampaign(requester))
 }
 
 describe('askee personality', () => {

@@ -4,15 +4,15 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 
-const MAIN = join(import.meta.dirname, '../../../apps/cli/bin/askee.js')
 const PROGRAMS = join(import.meta.dirname, '../../../apps/cli/test/programs')
 const folder = mkdtempSync(join(tmpdir(), 'askee-cc-test-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const run = (command: string, ...args: string[]) =>
   spawnSync(command, args, { cwd: folder, encoding: 'utf8', env: { ...process.env, TZ: 'UTC' } })
-const askee = (...args: string[]) => run(process.execPath, MAIN, ...args)
+const askee = (...args: string[]) => run(process.execPath, ASKEE_BIN_PATH, ...args)
 
 /** Compiles a C program from text. */
 function compile(name: string, text: string, ...flags: string[]) {

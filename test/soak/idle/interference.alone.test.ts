@@ -1,13 +1,11 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { InterferenceCondition } from '../../../packages/scenarios/src/interference/conditions.ts'
 import type { MeasuredInterference } from '../../../packages/scenarios/src/interference/measure.ts'
 import { recordFigure } from '../../bench/record-figure.ts'
-import { startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
+import { ASKEE_BIN_PATH, startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
 import { waitForCondition } from '../../fixtures/mesh.ts'
 
-const MAIN = fileURLToPath(new URL('../../../apps/cli/bin/askee.js', import.meta.url))
 /** CPU use at which tasks count as running, as a percentage of all cores. */
 const BUSY = 20
 const IDLE = 5
@@ -45,7 +43,9 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
 
   it('GOV-6 exits on Ctrl-C during a measurement and leaves no agent running', async ({ onTestFinished }) => {
     // A terminal sends SIGINT to the whole process group, including the agents.
-    const command = spawn(process.execPath, [MAIN, 'interference', 'measure', '--quick'], { detached: true })
+    const command = spawn(process.execPath, [ASKEE_BIN_PATH, 'interference', 'measure', '--quick'], {
+      detached: true,
+    })
     onTestFinished(() => void command.kill('SIGKILL'))
     const all = waitForCommandExit(command)
     // Agents that are not being measured are suspended.

@@ -1,7 +1,8 @@
 /** Lays out the manual for a terminal. */
-import { stripVTControlCharacters, styleText } from 'node:util'
+import { styleText } from 'node:util'
 import { type Content, type Element, type SearchResult, type Section, textOf } from '@askee/manual'
 import { withNpxPrefix } from '../terminal/hints.ts'
+import { displayWidth } from '../terminal/wrap.ts'
 
 export interface Layout {
   readonly columns: number
@@ -39,7 +40,7 @@ class Formatter {
   section({ level, heading, body }: Section): string[] {
     const { columns } = this.#layout
     const title = wrap(this.#style('bold', textOf(heading)), columns)
-    const rule = level > 2 ? [] : [(level === 1 ? '=' : '-').repeat(Math.max(...title.map(widthOf)))]
+    const rule = level > 2 ? [] : [(level === 1 ? '=' : '-').repeat(Math.max(...title.map(displayWidth)))]
     return separate([[...title, ...rule], ...body.map((block) => this.#block(block, columns))])
   }
 
@@ -70,11 +71,13 @@ class Formatter {
   /** Aligns a table in columns if it fits, and otherwise lists its rows, with a line for each cell. */
   #table(elements: readonly Element[], width: number): string[] {
     const [header = [], ...rows] = elements.map((row) => row.children.map((cell) => this.#inline([cell])))
-    const widths = header.map((_, i) => Math.max(...[header, ...rows].map((row) => widthOf(row[i] ?? ''))))
+    const widths = header.map((_, i) =>
+      Math.max(...[header, ...rows].map((row) => displayWidth(row[i] ?? ''))),
+    )
     const align = (row: string[]): string =>
-      row.map((cell, i) => cell + ' '.repeat((widths[i] ?? 0) - widthOf(cell))).join('  ')
+      row.map((cell, i) => cell + ' '.repeat((widths[i] ?? 0) - displayWidth(cell))).join('  ')
     const rule = widths.map((length) => '─'.repeat(length))
-    if (widthOf(align(rule)) <= width)
+    if (displayWidth(align(rule)) <= width)
       return [header, rule, ...rows].map((row) => align(row).replaceAll(GLUE, ' ').trimEnd())
     const formatRow = (row: string[]): string[] =>
       row.flatMap((cell, i) => {
@@ -120,14 +123,10 @@ function wrap(text: string, width: number): string[] {
   const lines: string[] = []
   for (const word of text.match(/\S+/g) ?? []) {
     const longer = `${lines.at(-1)} ${word}`
-    if (lines.length > 0 && widthOf(longer) <= width) lines[lines.length - 1] = longer
+    if (lines.length > 0 && displayWidth(longer) <= width) lines[lines.length - 1] = longer
     else lines.push(word)
   }
   return lines.map((line) => line.replaceAll(GLUE, ' '))
-}
-
-function widthOf(text: string): number {
-  return stripVTControlCharacters(text).length
 }
 
 function indent(lines: readonly string[], margin: string): string[] {
