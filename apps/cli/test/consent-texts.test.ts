@@ -43,7 +43,7 @@ describe('the consent and campaign commands', () => {
     expect(explained).toMatchObject({
       code: 'consent/signature',
       message: expect.stringMatching(
-        /^bad\.jwt .*the signature is not theirs\. Ask the requester for it again/,
+        /^bad\.jwt .*the signature is not theirs\. Ask the project for it again/,
       ),
     })
     const other = new AskeeError('client/unreachable', 'no agent')

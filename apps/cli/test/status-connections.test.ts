@@ -11,7 +11,7 @@ it('NET-7 askee status warns, with the remedy, once the node has turned peers aw
     formatConnections({ peers: [], connections: { ...connections, refused: 40, lastRefusedAt: 0 } }),
   ).toEqual([
     'peers     80 of at most 80',
-    'FULL      this node turned peers away 40 times, last at 1970-01-01 00:00 UTC',
+    'FULL      this computer turned peers away 40 times, last at 1970-01-01 00:00 UTC',
     '          Raise --max-connections.',
   ])
 })

@@ -13,7 +13,7 @@ describe('the output of askee trust show', () => {
     expect(format({})).toMatch(/^results +6 right, 0 wrong$/m)
     expect(format({})).not.toMatch(/others saw|proof/)
     expect(format({ heard: { observers: 7, right: 4.6, wrong: 0 } })).toMatch(
-      /^others saw +5 right, 0 wrong \(the median of 7 nodes that you trust, 5 at most\)$/m,
+      /^others saw +5 right, 0 wrong \(the median of 7 computers that you trust, 5 at most\)$/m,
     )
     expect(format({ proven: true })).toMatch(
       /^proof +two documents with its signature, which anybody can check$/m,

@@ -46,8 +46,8 @@ it.for([
 it.for([
   ['anyone', /invite create --purpose folding$/m],
   ['invited', /invite create --private --purpose folding$/m],
-  ['approved', /askee volunteers approve NODE$/m],
-  ['fleet', /your fleet.*askee volunteers approve NODE$/m],
+  ['approved', /askee volunteers approve VOLUNTEER$/m],
+  ['fleet', /your fleet.*askee volunteers approve VOLUNTEER$/m],
 ] as const)('CLI-1 suggests how to get volunteers that the mode %s admits', async ([admission, advice]) => {
   expect(await textOf(createClient(['no-machine']), { admission, stalled: 'no-volunteers' })).toMatch(advice)
 })

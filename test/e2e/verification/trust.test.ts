@@ -35,7 +35,7 @@ describe('trust in volunteers', () => {
   beforeAll(async () => {
     modules = await compileModules(['echo'])
     requester = await mesh.host('requester')
-    expect((await trust('list')).stdout).toBe('nobody has computed for this node yet\n')
+    expect((await trust('list')).stdout).toBe('nobody has computed for you yet\n')
     liar = await mesh.hostLiar('liar', requester.addresses)
     honest = [await mesh.host('anna', requester.addresses), await mesh.host('bert', requester.addresses)]
     for (const volunteer of [...honest, liar]) await grantTestConsent(volunteer, requester)

@@ -47,7 +47,7 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
     'advice',
     phrase`${f + 1} computers must agree on each result, but ${connected || 'none'} ${connected > 1 ? 'are' : 'is'} connected. You can:
   - wait, or invite more: askee invite create
-  - mark a computer as yours, so that it works alone: askee volunteers own NODE
+  - mark a computer as yours, so that it works alone: askee volunteers own VOLUNTEER
   - trust ${trusted}: ${lower}${reuse}`,
   )
 }

@@ -167,7 +167,7 @@ async function describeAwaitedSite(client: Client): Promise<string | undefined> 
 
 function adviseOnRecruiting(mode: AdmissionModeView, purpose: string, agentOptions: string): string {
   const terms = `--purpose ${shellQuote(escapeTerminalText(purpose))}${agentOptions}`
-  const approve = `askee volunteers approve NODE${agentOptions}`
+  const approve = `askee volunteers approve VOLUNTEER${agentOptions}`
   return {
     anyone: `To invite volunteers for this purpose: askee invite create ${terms}`,
     invited: `To invite volunteers who may work on this private job: askee invite create --private ${terms}`,

@@ -27,7 +27,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
   'another-machine': [
     'another machine, to confirm an answer',
     phrase`Invite one more, repeat the command with a lower ${option('f')}, or let a machine of yours work alone`,
-    'askee volunteers own NODE',
+    'askee volunteers own VOLUNTEER',
   ],
   engine: [
     'a machine with another WebAssembly engine',
@@ -64,7 +64,7 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
 }
 
 const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
-  'not-admitted': ['not admitted to this job', 'To admit one', 'askee volunteers approve NODE'],
+  'not-admitted': ['not admitted to this job', 'To admit one', 'askee volunteers approve VOLUNTEER'],
   excluded: ['excluded, removed or stopped', 'See why, and what to do', 'askee volunteers'],
   'no-offer': [
     'connected, but not offering to work on this job',

@@ -26,7 +26,7 @@ export async function readModule(path: string): Promise<Uint8Array> {
   if (path.endsWith('.wat') || /^\s*(;;[^\n]*\s*|\(;[^;]*;\)\s*)*\(module\b/.test(start)) {
     const binary = path.endsWith('.wat') ? path.replace(/\.wat$/, '.wasm') : `${path}.wasm`
     throw usageError(
-      `${path} is WebAssembly text; nodes run the binary form. Make it with: npx wat2wasm ${shellQuote(path)} -o ${shellQuote(binary)}`,
+      `${path} is WebAssembly text; volunteers run the binary form. Make it with: npx wat2wasm ${shellQuote(path)} -o ${shellQuote(binary)}`,
     )
   }
   throw new AskeeError(

@@ -123,7 +123,7 @@ export async function restoreFromBackup(
     }
     if (found.generation.entries.some(({ name }) => name === HOSTING_STATE_ENTRY)) {
       problems.add(
-        'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for NODE',
+        'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for COMPUTER',
       )
     }
     const keys = found.generation.entries.find(({ name }) => name === KEYS_ENTRY_NAME)

@@ -45,7 +45,7 @@ it('REC-1 a restore skips the backup hosting quotas and leaves existing files un
   const restored = await restoreNode({ dataDirectory, deviceKey, key, places: [disk] })
   expect(restored).toMatchObject({
     node: lost.node.id,
-    problems: [expect.stringContaining('askee recovery keep-for NODE')],
+    problems: [expect.stringContaining('askee recovery keep-for COMPUTER')],
   })
   expect(readdirSync(join(dataDirectory, 'remembered')).sort()).toEqual([
     'backups.sealed',

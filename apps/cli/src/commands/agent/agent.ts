@@ -267,7 +267,7 @@ export async function runAgent(
   const isOnLoopback = init.listen.every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
   if (init.network === 'public' && init.relay === 'off' && !isOnLoopback && hasPublicAddress()) {
     printNote(
-      'this machine has a public address: with --relay it helps nodes behind routers reach each other',
+      'this computer has a public address: with --relay it helps others behind routers reach each other',
     )
   }
   const request = await waitForStop(agent.stopRequested, lifeline, stopping)

@@ -102,7 +102,7 @@ export function formatConnections({
   if (lastRefusedAt === null) return [count]
   return [
     count,
-    `FULL      this node turned peers away ${formatCount(refused, 'time')}, last at ${formatUtcMinute(lastRefusedAt)}`,
+    `FULL      this computer turned peers away ${formatCount(refused, 'time')}, last at ${formatUtcMinute(lastRefusedAt)}`,
     `          ${escapeTerminalText(remedy)}`,
   ]
 }

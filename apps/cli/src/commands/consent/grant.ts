@@ -107,7 +107,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   const { isNodeId } = await import('@askee/keys')
   if (!isNodeId(requester)) {
     throw usageError(
-      `--requester: ${requester} is not a node id (12D3KooW…). The requester finds theirs with: askee status --id`,
+      `--requester: ${requester} is not a computer's id (12D3KooW…). The project finds its own with: askee status --id`,
     )
   }
   const terms = ownTerms(options, requester, purpose)
@@ -140,7 +140,7 @@ export function explainManifestError(file: string, error: unknown): unknown {
   if (!(error instanceof AskeeError) || !INVALID_MANIFEST_CODES.includes(error.code)) return error
   return new AskeeError(
     error.code,
-    `${file} is not a valid signed manifest (askee consent offer makes them): ${error.message}. Ask the requester for it again; nothing was granted`,
+    `${file} is not a valid signed manifest (askee consent offer makes them): ${error.message}. Ask the project for it again; nothing was granted`,
     error.details,
     { cause: error },
   )

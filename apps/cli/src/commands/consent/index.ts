@@ -54,8 +54,8 @@ function createConsentListCommand(): Command {
 
 function nothingListed({ all }: { all?: boolean }): string {
   return all === true
-    ? 'no consents and no invitations: nothing was granted or asked on this machine'
-    : 'no consents: nothing was granted on this machine (--all shows invitations too)'
+    ? 'no consents and no invitations: nothing was granted or asked on this computer'
+    : 'no consents: nothing was granted on this computer (--all shows invitations too)'
 }
 
 export function formatConsentTable(
@@ -69,7 +69,7 @@ export function formatConsentTable(
     c.requester,
     escapeTerminalText(c.purpose),
   ])
-  return formatTable(['consent', 'live', 'phase', 'until', 'requester', 'purpose'], rows)
+  return formatTable(['consent', 'live', 'phase', 'until', 'project', 'purpose'], rows)
 }
 
 /** Formats a consent's expiry for the table. For an unanswered invitation, this is the deadline for accepting it. */
@@ -141,12 +141,12 @@ function consentText(c: ConsentWithUsageView): string {
   return [
     `consent     ${c.id}`,
     `phase       ${c.phase}${c.live ? ', live' : ''}`,
-    `requester   ${c.requester}${c.name === null ? '' : ` ("${escapeTerminalText(c.name)}", self-declared)`}`,
-    `terms by    ${c.author === c.requester ? 'the requester' : 'the owner of this machine'}`,
+    `project     ${c.requester}${c.name === null ? '' : ` ("${escapeTerminalText(c.name)}", self-declared)`}`,
+    `terms by    ${c.author === c.requester ? 'the project' : 'the owner of this computer'}`,
     `purpose     ${escapeTerminalText(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,
     `about       ${c.data.join(', ')}`,
-    `limits      ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
+    `limits      ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, project's reputation at least ${limits.minReputation}`}`,
     `on disk     ${c.storage === null ? 'nothing' : `${megabytes(c.storage.usedBytes)} of ${megabytes(c.storage.allowedBytes)} MB`}`,
     `until       ${new Date(c.expires).toISOString()}, ${c.renewalsLeft} renewals left`,
     `text        ${c.textDigest ?? 'nothing was agreed to'}`,
@@ -189,7 +189,7 @@ function createConsentRevokeCommand(): Command {
       for (const other of await client.consents('given')) {
         if (other.live && other.requester === revoked.consents[0]?.requester)
           printHint(
-            `A later consent for this requester is still live. To end it: askee consent revoke ${other.id}`,
+            `A later consent for this project is still live. To end it: askee consent revoke ${other.id}`,
           )
       }
     })

@@ -124,12 +124,12 @@ export function restrictiveTermsWarnings(terms: VolunteerChoices): readonly stri
   }
   if (minReputation > 0) {
     notes.push(
-      'These terms require a reputation that the requester earns only by computing for you: until then nothing runs. Ask for an invitation without it.',
+      'These terms require a reputation that the project earns only by computing for you: until then nothing runs. Ask for an invitation without it.',
     )
   }
   if (data !== undefined && !(data.includes('task') && data.includes('machine'))) {
     notes.push(
-      "Whatever --about lists, the requester receives the results and learns this computer's engine, slots and memory.",
+      "Whatever --about lists, the project receives the results and learns this computer's engine, slots and memory.",
     )
   }
   return notes

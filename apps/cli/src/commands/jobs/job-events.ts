@@ -100,7 +100,7 @@ function formatReplacedCampaign(id: string, isAwaited: boolean): string {
 
 function formatOtherCampaigns(ids: readonly string[]): string {
   const list = withNpxPrefix(`askee jobs${extractAgentOptions(process.argv)}`)
-  return `${formatCount(ids.length, 'older job')} of this node ${ids.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${list}, ${cancelCommand(ids[0] ?? '')})`
+  return `${formatCount(ids.length, 'older job')} of yours ${ids.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${list}, ${cancelCommand(ids[0] ?? '')})`
 }
 
 function cancelCommand(id: string): string {

@@ -26,7 +26,7 @@ const PATH_POLL_MS = 10_000
 const POLL_MS = 1_000
 const POLL_MS_PER_VOLUNTEER = 3
 const PROOF_NEEDS =
-  'To prove answers, a node also needs o1js and a consent of 1,024 MiB a task (askee help researchers/checkers#proofs).'
+  'To prove answers, a computer also needs o1js and a consent of 1,024 MiB a task (askee help researchers/checkers#proofs).'
 
 export interface AwaitedCampaigns extends SubmittedCampaigns {
   /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */

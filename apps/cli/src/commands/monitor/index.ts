@@ -56,7 +56,7 @@ function createPartnersCommand(): Command {
     .description('show whether your partner computers behave as usual, or somebody else may have their keys')
     .action(async (options: ClientOptions) => {
       const partners = await createClient(options).behavior()
-      const none = 'this node has worked with nobody yet'
+      const none = 'this computer has worked with nobody yet'
       printResult(options, partners, partners.length === 0 ? none : formatPartnersTable)
     })
 }
@@ -72,7 +72,7 @@ function createDismissAlarmCommand(): Command {
       printResult(
         options,
         partners,
-        'the alarm is dismissed; the node gets work unless its results were wrong',
+        'the alarm is dismissed; the computer gets work unless its results were wrong',
       )
     })
 }
@@ -83,7 +83,7 @@ function formatPartnersTable(partners: readonly BehaviorView[]): string {
     one.since === null ? '' : formatUtcMinute(one.since),
     behaviorText(one),
   ])
-  return formatTable(['node', 'known since', 'behavior'], rows)
+  return formatTable(['computer', 'known since', 'behavior'], rows)
 }
 
 function behaviorText({ phase, alarm, odd, tier }: BehaviorView): string {
@@ -94,6 +94,6 @@ function behaviorText({ phase, alarm, odd, tier }: BehaviorView): string {
   }
   const since = `since ${formatUtcMinute(alarm.at)}`
   return alarm.cause === 'copy'
-    ? `TWO machines act as this node ${since}: its files were copied, or restored from an older copy`
+    ? `TWO machines act as this computer ${since}: its files were copied, or restored from an older copy`
     : `somebody ELSE has its keys ${since}, or it lost its files`
 }

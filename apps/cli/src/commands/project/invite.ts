@@ -287,7 +287,7 @@ function withdrawCommand(): Command {
       else
         printNote(
           makeCommandsPasteable(
-            'Machines that joined with it stay. To stop one: askee volunteers remove NODE',
+            'Machines that joined with it stay. To stop one: askee volunteers remove VOLUNTEER',
           ),
         )
       printNote(makeCommandsPasteable(describeAdmission(mode)))

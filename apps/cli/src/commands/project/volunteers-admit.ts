@@ -95,7 +95,7 @@ export async function describeUnadmitted(
   const [refused, excluded] = [sum('waiting', 'not-admitted'), sum('excluded', 'stopped')]
   const notes = [
     refused > 0 &&
-      `Not admitted, and so without work: ${formatCount(refused, 'volunteer')}. Find them with: askee volunteers${options}. Admit one with: askee volunteers approve NODE${options}`,
+      `Not admitted, and so without work: ${formatCount(refused, 'volunteer')}. Find them with: askee volunteers${options}. Admit one with: askee volunteers approve VOLUNTEER${options}`,
     excluded > 0 &&
       `Excluded or stopped: ${formatCount(excluded, 'volunteer')}. See why, and what to do, with: askee volunteers${options}`,
   ]

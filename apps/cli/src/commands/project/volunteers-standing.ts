@@ -13,7 +13,7 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
   'fleet-only': 'it has no valid certificate of your fleet',
   removed: 'you removed it',
   blocked: 'you blocked it',
-  retired: 'its standing has moved to the node on which its personality was restored',
+  retired: 'its standing has moved to the computer on which its personality was restored',
   quarantined: 'it is quarantined for a wrong result, so have its hardware checked',
   isolated: 'it is isolated for a result that was proven wrong, so have its hardware checked',
   suspected: 'it behaves unusually, or another machine seems to use its keys',

@@ -38,10 +38,10 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   'no-claims': 'lacks the software claims that the job asks for',
   excluded: 'gets no work, because its results are in doubt',
   stopped: 'has stopped itself, because its disk was copied or reset',
-  waiting: 'waits for you: askee volunteers approve NODE',
+  waiting: 'waits for you: askee volunteers approve VOLUNTEER',
   'not-admitted': 'no invitation or fleet certificate admits it',
   removed: 'gets nothing until you unblock it or invite it again',
-  blocked: 'gets nothing until: askee volunteers unblock NODE',
+  blocked: 'gets nothing until: askee volunteers unblock VOLUNTEER',
   'no-offer': 'connected, but has not offered to work on a running job',
   'consent-ended': 'its consent expired or was revoked',
   offline: 'not connected',
@@ -86,13 +86,13 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
   const hasNotes = notes.some((note) => note !== '')
   const table = formatTable(
     [
-      'node',
+      'computer',
       'state',
       alignRight('busy'),
       alignRight('CPUs'),
       alignRight('hours'),
       'last seen',
-      ...(hasNotes ? ['machine'] : []),
+      ...(hasNotes ? ['notes'] : []),
     ],
     volunteers.map(({ node, state, busyCpus, cpus, taskTimeMs, lastSeen }, i) => [
       ...[node, state, String(busyCpus), String(cpus)],

@@ -144,7 +144,7 @@ function printRecoveryStatus(view: RecoveryStatusView, { json }: ClientOptions):
 function formatTargets({ places, alarms }: RecoveryStatusView, now: number): string[] {
   if (places.length === 0) {
     return [
-      'There is no backup. Name a folder on another disk, or a node that keeps one: askee recovery use PLACE',
+      'There is no backup. Name a folder on another disk, or a computer that keeps one: askee recovery use PLACE',
     ]
   }
   const lines = places.flatMap(({ place, last, problem, drill }) => [

@@ -277,7 +277,7 @@ function formatAnnouncedPersonality(view: AnnouncedPersonalityView): string[] {
 
 function formatPartnerTable(partners: readonly PartnerView[]): string {
   return formatTable(
-    ['node', 'since', 'seen', 'comfort', 'trust', 'interactions'],
+    ['computer', 'since', 'seen', 'comfort', 'trust', 'interactions'],
     partners.map(({ node, since, seen, comfort, trust, counts }) => [
       node,
       formatUtcMinute(since),
@@ -292,7 +292,7 @@ function formatPartnerTable(partners: readonly PartnerView[]): string {
 function formatPartnerHistory(partner: PartnerHistoryView): string[] {
   const { node, personality, since, seen, comfort, trust, history } = partner
   return [
-    `node         ${node}`,
+    `computer     ${node}`,
     `personality  ${personality ?? 'not announced'}`,
     `known        ${formatUtcMinute(since)} to ${formatUtcMinute(seen)}`,
     `comfort      ${comfort.toFixed(2)} of 1`,

@@ -21,7 +21,7 @@ const EFFECTS = {
   isolated: 'isolated',
   quarantined: 'quarantined',
   audited: 'audited more often',
-  none: 'it is this node',
+  none: 'it is this computer',
 } as const
 
 export function createNoticesCommand(): Command {
@@ -42,11 +42,11 @@ function formatNotices({ following, notices, total }: ZoneNoticesView): string {
   const rows = notices.map(({ node, zone, issuer, source, until, effect }) => [
     node,
     zone,
-    source === 'own' ? 'this node' : `${shortNodeId(issuer)} (${source})`,
+    source === 'own' ? 'this computer' : `${shortNodeId(issuer)} (${source})`,
     formatUtcMinute(until),
     EFFECTS[effect],
   ])
-  lines.push('', total === 0 ? 'no notices' : formatTable(['node', 'zone', 'by', 'until', 'here'], rows))
+  lines.push('', total === 0 ? 'no notices' : formatTable(['computer', 'zone', 'by', 'until', 'here'], rows))
   if (total > rows.length) lines.push(`and ${total - rows.length} more: askee trust notices --json`)
   return lines.join('\n')
 }
@@ -86,7 +86,7 @@ export function createFollowCommand(): Command {
       const client = createClient(options)
       const requester = await expandRequesterId(client, given)
       await client.follow(requester)
-      const text = `following ${requester}: a node that it finds lying gets no work here until it passes audits`
+      const text = `following ${requester}: a computer that it finds lying gets no work here until it passes audits`
       printResult(options, { requester, followed: true }, text)
     })
 }

@@ -70,7 +70,7 @@ function listCommand(): Command {
           return printToStdout(makeCommandsPasteable(formatTrustSummary(summary)))
       }
       const nodes = await client.trust()
-      printResult(options, nodes, nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable)
+      printResult(options, nodes, nodes.length === 0 ? 'nobody has computed for you yet' : trustTable)
     })
 }
 
@@ -89,12 +89,12 @@ function formatTrustSummary(summary: TrustSummaryView): string {
   ].join('\n')
 }
 
-const NODE = 'its id, or a unique part of it'
+const COMPUTER_HELP = 'its id, or a unique part of it'
 
 function showCommand(): Command {
   return createClientCommand('show')
     .description("show one computer's zone and the reason for it")
-    .argument('<computer>', NODE)
+    .argument('<computer>', COMPUTER_HELP)
     .action(async (node: string, options: ClientOptions) => {
       const known = await createClient(options).trustHistory(node)
       printResult(options, known, () => makeCommandsPasteable(formatTrustHistory(known).join('\n')))
@@ -104,7 +104,7 @@ function showCommand(): Command {
 function historyCommand(): Command {
   return createClientCommand('history')
     .description("show one computer's zone changes, oldest first")
-    .argument('<computer>', NODE)
+    .argument('<computer>', COMPUTER_HELP)
     .action(async (node: string, options: ClientOptions) => {
       const { changes } = await createClient(options).trustHistory(node)
       printResult(options, changes, () => makeCommandsPasteable(historyTable(changes)))
@@ -118,7 +118,7 @@ function showsRank(zone: TrustZoneView, isDetailed: boolean): boolean {
 
 function trustTable(nodes: readonly NodeTrustView[]): string {
   return formatTable(
-    ['node', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'],
+    ['computer', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'],
     nodes.map(({ node, zone, since, seen, reputation, ...more }) => [
       node,
       zone,
@@ -157,9 +157,9 @@ export function formatTrustHistory(known: TrustHistoryView, isDetailed = showsDe
   const last = changes.at(-1)
   const othersSaw =
     heard &&
-    `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} nodes that you trust, 5 at most)`
+    `others saw  ${Math.round(heard.right)} right, ${Math.round(heard.wrong)} wrong (the median of ${heard.observers} computers that you trust, 5 at most)`
   return [
-    `node        ${node}`,
+    `computer    ${node}`,
     `zone        ${zone} since ${formatUtcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${formatUtcMinute(until)}`}`,
     ...(last === undefined ? [] : [`why         ${causeOf(last)}`]),
     ...(audits === undefined
@@ -187,7 +187,7 @@ const REASONS: Readonly<Record<string, string>> = {
 function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
   const rank =
     others === 0
-      ? 'no other node volunteered'
+      ? 'no other computer volunteered'
       : `gets tasks before ${before} of ${formatCount(others, 'other volunteer')}`
   const why = reasons.flatMap((reason) => REASONS[reason] ?? [])
   const now =
@@ -230,7 +230,7 @@ function taskName(task: string, purpose: string | null): string {
 function createExportProofCommand(): Command {
   return createClientCommand('proof')
     .description('write a proof, which anybody can check, that a computer gave a wrong result')
-    .argument('<computer>', 'its id, or a unique part of it')
+    .argument('<computer>', COMPUTER_HELP)
     .argument('<file>', 'where to write it')
     .action(async (node: string, file: string, options: ClientOptions) => {
       const proof = await createClient(options).fraudProof(node)

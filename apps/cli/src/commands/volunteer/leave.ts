@@ -74,8 +74,8 @@ async function leave(options: LeaveOptions, command: Command): Promise<void> {
   if (options.json === true) return printJson({ ...ended, left })
   printToStdout(
     ended.failure === undefined
-      ? `${formatCount(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their requesters. The agent has stopped`
-      : `The agent does not start, so no requester was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
+      ? `${formatCount(ended.consents, 'consent')} ended, ${ended.told} of them confirmed by their projects. The agent has stopped`
+      : `The agent does not start, so no project was told that your consents end. Its data is deleted: nothing can run under them.\n${ended.failure}`,
   )
   if (options.erase !== true)
     printNote(`Its data is still in ${directory}. To delete it, delete that folder, or use --erase next time`)
@@ -132,7 +132,7 @@ async function dismissStandby(client: ControlClient): Promise<void> {
     // Older agents have no standby route.
     if (['recovery/no-standby', 'control/not-found'].includes(errorCode(error) ?? '')) return
     printNote(
-      `Stop the standby of this node, or it will bring the node back. It could not be notified: ${errorText(error)}`,
+      `Stop the standby of this computer, or it will bring the agent back. It could not be notified: ${errorText(error)}`,
     )
   }
 }

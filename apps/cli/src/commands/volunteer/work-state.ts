@@ -84,7 +84,7 @@ function taskLines(
     `${formatCount(tasks.length, ...forms)} ${activity}:`,
     ...tasks.map(
       ({ requester, name, purpose, since }) =>
-        `  for ${name === null ? `node ${requester}` : `"${escapeTerminalText(name)}"`}: "${escapeTerminalText(purpose)}", since ${formatLocalTime(since)}`,
+        `  for ${name === null ? `project ${requester}` : `"${escapeTerminalText(name)}"`}: "${escapeTerminalText(purpose)}", since ${formatLocalTime(since)}`,
     ),
   ]
 }
