@@ -8,7 +8,7 @@ from test_pool import run
 #: Stands in for the agent. It answers each call with twice its index, and prints the sizes of the campaigns.
 AGENT = """
     import pickle, threading, types
-    from askee import _calls, _campaign, _codec, _runtime
+    from askee import _calls, _campaign, _codec, _job, _runtime, _tasks
     state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:
@@ -39,7 +39,7 @@ AGENT = """
             made = {".askee-answer": _codec.dumps([(_codec.dumps(2 * at), "", "", [], []) for at in pickle.loads(task["stdin"])[3]])}
             return _campaign.Result(index, None, files=made, _fuel=state.start + state.call * 8 // len(self))
 
-    _calls.Submitter, _calls.Campaign = Submitter, Campaign
+    _job.Submitter, _tasks.Campaign = Submitter, Campaign
     plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
     def double(x): return 2 * x
     def round(**options): assert askee.map(double, range(8), compare="off", **options).values() == list(range(0, 16, 2))

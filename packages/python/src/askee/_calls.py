@@ -1,74 +1,52 @@
-"""Batches function calls into tasks, runs them on volunteers or locally, and returns each call's result."""
+"""Follows a group of function calls to their results, and sends again the batches that need it."""
 
 from __future__ import annotations
 
 import collections
 import contextlib
-import functools
 import math
 import threading
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from ._answers import has_answers, read_answers
+from ._batches import Batch, Item, choose_batch_size, make_batches, pack_separately
 from ._campaign import Campaign, Result
-from ._comparison import Comparison, Sample
-from ._continuation import Continuation, Group, Reused, notify_rejected
-from ._errors import AskeeError
-from ._files import Files, size_of, user_files
+from ._comparison import Sample
+from ._continuation import Group, Reused, notify_rejected
+from ._errors import AskeeError, ignoring
+from ._files import user_files
 from ._fingerprint import CallDigests, digest_files, digest_of, digest_runtime
-from ._fork import Fork, fork_process
+from ._fork import fork_process
 from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from ._history import history_of, remember
-from ._inputs import read_input
+from ._job import Job
 from ._modules import Modules
-from ._positions import MAX_SCATTERED, Positions, format_positions, is_consecutive
+from ._positions import Positions
 from ._progress import Progress
-from ._request import Options, Submitter
-from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
+from ._runtime import find_runtime
 from ._settings import Settings
-from ._shipping import Call, Parcel, Shipment
-from ._snapshot import snapshot_files
-from ._tailoring import missed_package, store_options, unlikely_packages, unreachable_packages
+from ._shipping import Shipment
+from ._tailoring import missed_package
+from ._tasks import Tasks
 
-#: A batch with more input than this is split.
-_BATCH_BYTES = 16 * 1024 * 1024
-#: Enough to balance the load between fast and slow volunteers. More would waste time, since each task starts an interpreter.
-_TASKS_PER_VOLUNTEER = 4
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
 _PARTS, _MAX_SPLITS = 8, 2
 #: Calls that were merged into few tasks, because the last round was short, are spread out again if they take this long.
 _MERGED_SECONDS = 10.0
 
 
-@dataclass(frozen=True)
-class Item:
-    index: int
-    #: What `Result.input` shows.
-    value: Any
-    call: Call
-    #: The settings, and perhaps a copy of the process, from when an executor got the call. `map` takes them when it sends its calls.
-    settings: Settings | None = None
-    fork: Fork | None = None
-
-
-@dataclass(frozen=True)
-class _Batch:
-    items: Sequence[Item]
-    parcel: Parcel
-
-
 @dataclass
 class _Round:
     """Batches of calls that are submitted together, as one campaign or for a local run."""
 
-    batches: list[_Batch]
+    batches: list[Batch]
     splits: int
     #: None for batches that run locally.
     campaign: Campaign | None = None
-    failed: list[_Batch] = field(default_factory=list)
+    failed: list[Batch] = field(default_factory=list)
     #: The items that are sent again with a task each, because they share state that cannot be reset.
     separate: list[Item] = field(default_factory=list)
     #: Whether its calls were merged into few tasks, and whether it was cancelled because they took long.
@@ -76,38 +54,7 @@ class _Round:
     is_overdue: bool = False
     #: Whether packages were omitted from the library, and the batches that are sent again because they needed one.
     omits_packages: bool = False
-    incomplete: list[_Batch] = field(default_factory=list)
-
-
-class Job:
-    """What all calls of one `map` or `Executor` share."""
-
-    def __init__(self, options: Options, is_whole_job: bool = False) -> None:
-        """:param is_whole_job: whether all calls are known at once, as in `map`"""
-        self.options, self.is_whole_job = options, is_whole_job
-        self.continuation = Continuation(options, is_whole_job)
-        self.comparison = Comparison(options)
-        #: The id of the first campaign, which stands for all of them in the queue.
-        self.id: str | None = None
-        #: Held while a campaign is submitted, so that only one can be the first.
-        self.submitting = threading.Lock()
-        #: Derived from the first calls, so that it does not depend on how later ones are grouped.
-        self.seed: int | None = None
-        #: The registry of the warnings that were shown.
-        self.warned: dict[Any, Any] = {}
-        self._streams: dict[int, int] = {}
-        self._submitter: Submitter | None = None
-
-    def create_submitter(self) -> Submitter:
-        self._submitter = (self._submitter and self._submitter.for_next_round()) or Submitter(self.options)
-        return self._submitter
-
-    def check_streams(self, result: Result) -> Result:
-        """Adds a warning to a result whose call drew the same random numbers as another."""
-        if {self._streams.setdefault(stream, result.index) for stream in result._streams} <= {result.index}:
-            return result
-        text = "several items got a copy of one random generator, and drew the same numbers. Create it in the function, with a seed for each item"
-        return replace(result, _warnings=(*result._warnings, (UserWarning(text), "<askee>", 0)))
+    incomplete: list[Batch] = field(default_factory=list)
 
 
 class Calls:
@@ -140,8 +87,8 @@ class Calls:
         self._scheduled: dict[str, int] = {}
         self._submitter = None if options.local else job.create_submitter()
         self._runtime = find_runtime(options.runtime)
-        self._files = user_files(options.files)
-        modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
+        files = user_files(options.files)
+        modules = Modules(self._runtime, [path.removesuffix(".py") for path in files if path.endswith(".py")])
         for module in options.modules:
             modules.add_package(getattr(module, "__name__", module))
         initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))
@@ -156,19 +103,20 @@ class Calls:
         self._shipment.seed = job.seed
         self._code, variables = self._shipment.identify(items[0].call)
         self._history = history_of(self._code)
-        self._size = size = self._batch_size(len(items))
+        self._size = size = choose_batch_size(len(items), self._options, self._submitter)
         # The second `map` call is often the real job, after a short trial.
         if options.batch_size is None and not options.local and self._history.rounds > is_whole_job:
             size = max(size, math.ceil(len(items) / self._history.useful_tasks(len(items))))
-        batches = self._batches(items, size)
+        batches = make_batches(self._shipment, items, size)
         # A snapshot is part of the work that an idempotency key stands for, so it must not depend on earlier runs.
-        self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
-        self._names = {name for batch in batches for name in batch.parcel.names}
+        may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
+        names = {name for batch in batches for name in batch.parcel.names}
+        self._tasks = Tasks(job, self._runtime, self._shipment, files, names, may_skip_snapshot)
         arguments = [_arguments(item) for item in items]
         modules.announce()
         modules.check_types([*variables, *arguments[0]])
-        modules.check_files([*map(str, self._shipment.item_files), *self._files])
-        modules.check_integers(self._names)
+        modules.check_files([*map(str, self._shipment.item_files), *files])
+        modules.check_integers(names)
         is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
         sampled = job.comparison.select(items[0].call[0], self._history, is_new, arguments, self._runtime.sampling)
         self._continue(items)
@@ -180,7 +128,7 @@ class Calls:
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             fork = fork_process() if is_whole_job else items[0].fork
-            self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes, fork)
+            self._sample = Sample(job.comparison, parcel, self._tasks.shared_files(parcel.values), self._shipment.classes, fork)
         elif items[0].fork:
             items[0].fork.kill()
 
@@ -216,7 +164,7 @@ class Calls:
         digests = CallDigests(shipment, [item.call for item in items])
         calls = {item.index: digests.of_call(item.call) for item in items}
         setup = digests.of_shared((shipment.initializer, shipment.settings))
-        files = self._shared_files(())
+        files = self._tasks.shared_files(())
         context = digest_of(setup, digest_files(files), digest_runtime(self._runtime))
         sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]
         self._group = Group(calls, context, digests.of_shared(items[0].call[0]).hex(), sources, shipment.seed, shipment.modules.reads_clock)
@@ -230,7 +178,8 @@ class Calls:
 
     def _send_items(self, positions: Iterable[int]) -> None:
         if items := [self._items[position] for position in positions]:
-            self._send(self._batches(items, self._batch_size(len(items))), splits=0)
+            size = choose_batch_size(len(items), self._options, self._submitter)
+            self._send(make_batches(self._shipment, items, size), splits=0)
 
     def _receive_reused(self) -> list[Result]:
         """Sends the rejected items as soon as nothing more can be learned without waiting."""
@@ -292,7 +241,7 @@ class Calls:
         current = self._rounds[0]
         if current.campaign is None:
             results = self._run_locally(current.batches[0])
-            current.batches[:1], current.separate = self._pack(current.separate, 1), []
+            current.batches[:1], current.separate = pack_separately(self._shipment, current.separate), []
             if not current.batches:
                 self._rounds.popleft()
             return results
@@ -300,21 +249,21 @@ class Calls:
         task = self._next_update(current, current.campaign)
         if task is None:
             sizes = (self._size if current.is_overdue else math.ceil(len(one.items) / _PARTS) for one in current.failed)
-            parts = [part for one, size in zip(current.failed, sizes) for part in self._batches(one.items, size)]
+            parts = [part for one, size in zip(current.failed, sizes) for part in make_batches(self._shipment, one.items, size)]
             if parts:
                 self.is_respread |= current.is_overdue
                 self._send(parts, current.splits + (not current.is_overdue))
             if self._is_cancelled:
                 self._rounds.popleft()
                 unsent = [*current.separate, *(item for batch in current.incomplete for item in batch.items)]
-                return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in unsent]
+                return _failures(unsent, "cancelled", is_own=False)
             if current.incomplete:
                 # The order is part of the work that an idempotency key stands for.
                 self._send(sorted(current.incomplete, key=lambda one: one.items[0].index), current.splits)
                 current.incomplete = []
             while current.separate and self._submitter is not None:
                 count = int(self._submitter.plan["maxTasks"])
-                self._send(self._pack(current.separate[:count], 1), current.splits)
+                self._send(pack_separately(self._shipment, current.separate[:count]), current.splits)
                 del current.separate[:count]
             self._rounds.popleft()
             return []
@@ -338,137 +287,33 @@ class Calls:
         if sample := self._sample:
             sample.stop()
         for campaign in [*(one.campaign for one in list(self._reused)), *(one.campaign for one in list(self._rounds))]:
-            try:
-                if campaign is not None:
+            if campaign is not None:
+                with ignoring("compute/over"):
                     campaign.cancel(reason)
-            except AskeeError as error:
-                if error.code != "compute/over":
-                    raise
 
     def schedule(self, change: dict[str, int]) -> None:
         for campaign in self.campaigns:
             campaign._schedule(change)
         self._scheduled.update(change)
 
-    def _batch_size(self, count: int) -> int:
-        size = self._options.batch_size
+    def _send(self, batches: list[Batch], splits: int) -> None:
         if self._submitter is None:
-            return size or count
-        plan = self._submitter.plan
-        if size is None and self._options.idempotency_key is not None:
-            raise AskeeError("askee/option", "idempotency_key= needs batch_size=, because the default batches depend on the connected volunteers")
-        if size is None and count == 1:
-            return 1
-        if size is None:
-            peers = len(self._submitter.agent.ask("GET", "/v1/status")["peers"])
-            size = math.ceil(count / max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // plan["replicas"]))
-        return max(size, math.ceil(count / min(int(plan["maxTasks"]), self._options.max_workers or count)))
-
-    def _pack(self, items: Sequence[Item], size: int) -> list[_Batch]:
-        parts = (items[start : start + size] for start in range(0, len(items), size))
-        return [_Batch(part, self._shipment.pack({item.index: item.call for item in part})) for part in parts]
-
-    def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
-        """Packs batches of `size` items, and splits those with too much input of their own."""
-        batches = self._pack(items, size if is_consecutive([item.index for item in items]) else min(size, MAX_SCATTERED))
-        shared = self._shared_values(batches)
-        return [part for batch in batches for part in self._split(batch, shared)]
-
-    def _split(self, batch: _Batch, shared: set[str]) -> list[_Batch]:
-        size = self._input_bytes(batch, shared)
-        count = min(len(batch.items), math.ceil(size / _BATCH_BYTES))
-        if count <= 1:
-            return [batch]
-        fitted = []
-        for part in self._pack(batch.items, math.ceil(len(batch.items) / count)):
-            # Files differ in size, so one part may have all the large ones.
-            is_uneven = len(part.parcel.values - shared) > 1 and self._input_bytes(part, shared) > 2 * _BATCH_BYTES
-            fitted += self._split(part, shared) if is_uneven else [part]
-        return fitted
-
-    def _input_bytes(self, batch: _Batch, shared: set[str]) -> int:
-        return len(batch.parcel.pickled) + sum(size_of(self._shipment.values[name]) for name in batch.parcel.values - shared)
-
-    def _shared_values(self, batches: Sequence[_Batch]) -> set[str]:
-        """Returns the file names of the large values that several batches use. All volunteers get them, so no `File` is among them."""
-        uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
-        return {name for name, count in uses.items() if count > 1 and isinstance(self._shipment.values[name], bytes)}
-
-    def _shared_files(self, values: Iterable[str]) -> Files:
-        code = {f"{CODE_FOLDER}/{path}": file for path, file in self._shipment.modules.files.items()}
-        return {**self._files, **code, **{name: self._shipment.values[name] for name in sorted(values)}}
-
-    def _sandbox_files(self, values: Iterable[str]) -> Files:
-        files = self._shared_files(values)
-        if not self._options.snapshot:
-            return files
-        return {**files, **snapshot_files(self._runtime, self._shipment.modules.imports, self._names, files, self._may_skip_snapshot)}
-
-    def _omitted_packages(self) -> list[str]:
-        table, modules = self._runtime.omittable, self._shipment.modules
-        if table is None or self._has_missed_package:
-            return []
-        if self._options.idempotency_key is None:
-            return unlikely_packages(table, modules.imports, self._names)
-        # This job may have to finish without the process that would send a second attempt.
-        files = [*self._files, *map(str, self._shipment.item_files)]
-        return unreachable_packages(table, modules.imports | self._names, modules.files, files)
-
-    def _send(self, batches: list[_Batch], splits: int) -> None:
-        submitter, runtime = self._submitter, self._runtime
-        if submitter is None:
             self._rounds.append(_Round(batches, splits))
             return
-        shared = self._sandbox_files(self._shared_values(batches))
-        omitted = self._omitted_packages()
-        tailoring = store_options(omitted, self._shipment.modules.imports, shared) if runtime.omittable else []
-
-        label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
-
-        def task(submitter: Submitter, parcel: Parcel) -> dict[str, Any]:
-            own = {name: submitter.content(read_input(self._shipment.values[name])) for name in sorted(parcel.values) if name not in shared}
-            return {"stdin": submitter.content(parcel.pickled), "files": own}
-
-        def send(submitter: Submitter, refresh: bool, group: Group | None = None) -> Any:
-            stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring)
-            program = {name: stored[name] for name in ("module", "shared")}
-            tasks = [task(submitter, batch.parcel) for batch in batches]
-            work = [program, [batch.parcel.digest for batch in batches]]
-            positions = [[item.index for item in batch.items] for batch in batches]
-            names = list(map(format_positions, positions))
-            fields: dict[str, Any] = {"program": program, "label": label, "args": [*runtime.args, SCRIPT], "env": runtime.env, "tasks": tasks}
-            with self._job.submitting:
-                post = functools.partial(submitter.submit, work, self._job.id, names, **fields)
-                response = post() if group is None else self._job.continuation.submit(submitter, group, positions, post)
-                self._job.id = self._job.id or response["id"]
-            return response
-
-        def submit(refresh: bool) -> Campaign:
-            response = send(submitter, refresh, self._group)
-            campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
-            campaign._resend = lambda: send(submitter.for_repeating(response), refresh=True)
-            return campaign
-
-        try:
-            campaign = submit(refresh=False)
-        except AskeeError as error:
-            # The agent may have dropped the runtime since this process stored it.
-            if not error.code.startswith(("blocks/", "compute/", "control/unknown-block")):
-                raise
-            campaign = submit(refresh=True)
+        omitted = [] if self._has_missed_package else self._tasks.omittable_packages()
+        campaign = self._tasks.submit(self._submitter, batches, omitted, self._group)
         self.campaigns.append(campaign)
         self._rounds.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
         if self._scheduled:
             campaign._schedule(self._scheduled)
 
-    def _run_locally(self, batch: _Batch) -> list[Result]:
+    def _run_locally(self, batch: Batch) -> list[Result]:
         if self._is_cancelled:
             return _failures(batch.items, "cancelled", is_own=False)
-        files = self._sandbox_files(batch.parcel.values)
-        made, messages = self._runtime.run_locally(files, batch.parcel.pickled, [*self._options.for_command(), f"--ok-exit={CALL_RAISED}"])
+        made, messages = self._tasks.run_locally(batch)
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch.items, messages.strip()[-1000:])
 
-    def _results(self, batch: _Batch, made: Any) -> list[Result]:
+    def _results(self, batch: Batch, made: Any) -> list[Result]:
         if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:
             self._rounds[0].separate += batch.items
             return []

@@ -13,7 +13,7 @@ from typing import Any
 
 from . import _interrupts
 from ._agent import Agent
-from ._errors import AskeeError, TaskFailed, with_keywords
+from ._errors import AskeeError, TaskFailed, ignoring, with_keywords
 from ._inputs import Input
 from ._program import ProgramOutput, read_output
 from ._progress import Progress, duration_text
@@ -193,11 +193,8 @@ class Campaign(Iterator[Result], Queued):
         return found.get("state") == "running" and "progress" in found and not found.get("held")
 
     def _schedule(self, change: dict[str, int]) -> None:
-        try:
+        with ignoring("compute/over"):
             self._agent.ask("POST", f"/v1/campaigns/{self.id}/schedule", change)
-        except AskeeError as error:
-            if error.code != "compute/over":
-                raise
 
     def _follow(self) -> Iterator[Result]:
         if self._is_over:

@@ -15,7 +15,7 @@ from typing import Any
 
 from ._agent import Agent
 from ._campaign import Campaign, Result
-from ._errors import AskeeError
+from ._errors import AskeeError, ignoring
 from ._files import state_of
 from ._fingerprint import digest_of
 from ._guest_main import CALL_RAISED
@@ -94,12 +94,10 @@ class Reused:
     def next_results(self, decode: Decoder) -> list[Result] | None:
         """Waits for a task, and returns those of its results that stand. Returns None after the last task."""
         self.is_unread = False
-        try:
-            task = None if self._ends_early and not self._awaited else self.campaign.next_update()
-        except AskeeError as error:
-            if error.code not in _GONE:
-                raise
-            task = None
+        task = None
+        if self._awaited or not self._ends_early:
+            with ignoring(*_GONE):
+                task = self.campaign.next_update()
         if task is None:
             self.campaign._stop_following()
             self.rejected += [one for index in sorted(self._awaited) for one in self.wanted[index] if one is not None]
@@ -280,12 +278,9 @@ class Continuation:
     def _rename(self, agent: Agent, campaigns: Iterable[str]) -> None:
         for campaign in campaigns:
             names = [format_positions(task) for task in self._layouts[campaign]]
-            try:
+            # The submission that follows waits for an agent that restarts, and its tasks take precedence anyway.
+            with ignoring(*_GONE, "client/cut", "client/unreachable"):
                 agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"taskNames": names})
-            except AskeeError as error:
-                # The submission that follows waits for an agent that restarts, and its tasks take precedence anyway.
-                if error.code not in (*_GONE, "client/cut", "client/unreachable"):
-                    raise
 
     def _append(self, kind: str, value: Any = None) -> None:
         try:
@@ -310,9 +305,6 @@ def notify_rejected(count: int) -> None:
 
 def _cancel(agent: Agent, campaign: str) -> Any:
     """Ends a campaign whose unfinished tasks are sent again. Returns its overview."""
-    try:
+    with ignoring("compute/over"):
         agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": "replaced by a later run of its script", "outputs": "omitted"})
-    except AskeeError as error:
-        if error.code != "compute/over":
-            raise
     return agent.ask("GET", f"/v1/campaigns/{campaign}/overview")

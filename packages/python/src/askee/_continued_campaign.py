@@ -9,7 +9,7 @@ from dataclasses import replace
 from ._agent import Agent
 from ._campaign import Campaign, Result
 from ._continuation import Continuation, Group, Reused, notify_rejected
-from ._errors import AskeeError
+from ._errors import ignoring
 from ._inputs import Input
 from ._positions import Positions
 
@@ -34,11 +34,8 @@ class ContinuedCampaign(Campaign):
         """Cancels the remaining work. Results that were already accepted are kept."""
         self._is_cancelled = True
         for campaign in self._parts():
-            try:
+            with ignoring("compute/over"):
                 campaign.cancel(reason)
-            except AskeeError as error:
-                if error.code != "compute/over":
-                    raise
 
     def _schedule(self, change: dict[str, int]) -> None:
         self._changes.update(change)

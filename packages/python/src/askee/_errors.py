@@ -1,7 +1,8 @@
 from __future__ import annotations
 
+import contextlib
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
@@ -45,6 +46,16 @@ class ResultDiffers(TaskFailed):
 
 class ResultDiffersWarning(RuntimeWarning):
     """A function's result differs from the one that your own Python computes."""
+
+
+@contextlib.contextmanager
+def ignoring(*codes: str) -> Iterator[None]:
+    """Suppresses an `AskeeError` with one of these codes."""
+    try:
+        yield
+    except AskeeError as error:
+        if error.code not in codes:
+            raise
 
 
 def with_keywords(phrase: Iterable[Any]) -> str:

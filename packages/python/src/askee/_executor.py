@@ -9,12 +9,14 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
-from ._calls import Calls, Item, Job
+from ._batches import Item
+from ._calls import Calls
 from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
 from ._fork import fork_process
 from ._guest_settings import is_equal
 from ._interrupts import reporting_interrupts
+from ._job import Job
 from ._progress import Progress
 from ._request import Options
 from ._settings import Settings

@@ -14,7 +14,7 @@ from typing import Any
 from ._files import Files, state_of
 from ._guest_state import CACHED_FUNCTION
 from ._runtime import GUEST_FILES, Runtime
-from ._shipping import Call, Shipment, _Pickler
+from ._shipping import Call, Shipment, CallPickler
 from ._source import Source
 
 _ATOMS = (int, float, bool, str, bytes, type(None))
@@ -82,7 +82,7 @@ class CallDigests:
         return self._shared[id(value)][1]
 
 
-class _Canonical(_Pickler):
+class _Canonical(CallPickler):
     def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests | None) -> None:
         """:param digests: supplies the digests that stand for code and large values. None pickles those in full"""
         super().__init__(file, shipment, calls)

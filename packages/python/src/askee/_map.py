@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, overload
 
 from ._agent import local_path
-from ._calls import Item
+from ._batches import Item
 from ._campaign import Campaign
 from ._continuation import Continuation, Group
 from ._continued_campaign import ContinuedCampaign

@@ -9,10 +9,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from ._command import run_askee
 from ._errors import AskeeError
 from ._inputs import listed
 from ._remote import select_socket
-from ._runtime import _askee
 
 
 def record(
@@ -73,7 +73,7 @@ def verify(
 
 def _run(command: str, options: dict[str, Any], words: Sequence[str], argument: str) -> dict[str, Any]:
     given = [f"--{name}={value}" for name, value in options.items() if value is not None]
-    ended = _askee([command, "--json", *given, *words, "--", argument], None)
+    ended = run_askee([command, "--json", *given, *words, "--", argument], None)
     if "unknown command" in ended.stderr:
         raise AskeeError("askee/command", f"{ended.args[0]} is too old for records: update Askee")
     try:

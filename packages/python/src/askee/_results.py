@@ -6,9 +6,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ._agent import Agent
-from ._calls import Calls, Item, Job
+from ._batches import Item
+from ._calls import Calls
 from ._campaign import Result
 from ._interrupts import reporting_interrupts
+from ._job import Job
 from ._progress import Progress
 from ._queue import Queued
 from ._request import Options

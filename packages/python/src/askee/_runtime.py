@@ -3,22 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import importlib.metadata
 import json
 import os
-import shutil
-import subprocess
 import sys
 import tempfile
 import threading
-import urllib.parse
-import urllib.request
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ._errors import AskeeError, with_keywords
+from ._command import checked_output, run_askee
 from ._files import Files, lay_out, state_of
 from ._stand_ins import ADDED_MODULES
 
@@ -70,7 +65,7 @@ class Runtime:
         with _lock:
             if refresh or key not in _stored:
                 with staged(files) as (folder, names):
-                    _stored[key] = json.loads(_checked(_askee([*words, "--files", *names], folder, relays=True)))
+                    _stored[key] = json.loads(checked_output(run_askee([*words, "--files", *names], folder, relays=True)))
             return _stored[key]
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> tuple[dict[str, bytes], str]:
@@ -78,9 +73,9 @@ class Runtime:
         with staged(files) as (folder, names):
             (folder.parent / "input").write_bytes(stdin)
             words = ["run", SCRIPT, "--local", "--no-compare", *self.options, *options, "--each", "../input", "--output-dir", "../out"]
-            ended = _askee([*words, "--files", *names], folder)
+            ended = run_askee([*words, "--files", *names], folder)
             if not (folder.parent / "out" / "input.out").exists() and not (folder.parent / "out" / "input.failed").exists():
-                _checked(ended)
+                checked_output(ended)
             made = folder.parent / "out" / "input.files"
             return {file.relative_to(made).as_posix(): file.read_bytes() for file in made.rglob("*") if file.is_file()}, ended.stderr
 
@@ -91,7 +86,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
     with _lock:
         if name not in _runtimes:
             options = [] if name is None else ["--runtime", name]
-            found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
+            found = json.loads(checked_output(run_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset([*found["modules"], *ADDED_MODULES])
             optional = found.get("snapshots"), found.get("sampling"), found.get("omittable"), found.get("limits")
             _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
@@ -103,7 +98,7 @@ def compare_values(request: Any, doubles: bytearray) -> Any:
     with tempfile.TemporaryDirectory(prefix="askee-") as folder:
         Path(folder, "request.json").write_text(json.dumps(request, separators=(",", ":")))
         Path(folder, "doubles").write_bytes(doubles)
-        return json.loads(_checked(_askee(["compare-values", folder], None)))
+        return json.loads(checked_output(run_askee(["compare-values", folder], None)))
 
 
 def _standard_modules() -> Any:
@@ -116,68 +111,3 @@ def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
         yield folder, [".", *(f"./{link}" for link in lay_out({**files, **GUEST_FILES}, folder, may_link))]
-
-
-def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
-    """Runs the `askee` command. Echoes its stderr: every line if `relays` is true, else only the "Preparing ..." notices."""
-    # The pip of this environment downloads the runtime, with its settings.
-    env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
-    # Notebooks set it, and Node then warns about NO_COLOR.
-    env.pop("FORCE_COLOR", None)
-    # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
-    env["ASKEE_PHRASES"] = "2"
-    command = [*_command(), *words]
-    flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
-    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
-        command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, creationflags=flags
-    ) as process:
-        messages = []
-        try:
-            for line in process.stderr or ():
-                messages.append(_worded(line.decode(errors="replace")))
-                if relays or line.startswith(b"Preparing "):
-                    sys.stderr.write(messages[-1])
-        except BaseException:
-            process.terminate()
-            raise
-        process.wait()
-        stdout.seek(0)
-        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
-
-
-def _worded(line: str) -> str:
-    """With `ASKEE_PHRASES`, the command prints a note that names options as JSON, after a record separator (RFC 7464)."""
-    before, separator, phrase = line.rpartition("\x1e")
-    with contextlib.suppress(ValueError, TypeError, KeyError):
-        if separator:
-            return f"{before}{with_keywords(json.loads(phrase))}\n"
-    return line
-
-
-def _checked(ended: subprocess.CompletedProcess[str]) -> str:
-    if ended.returncode == 0:
-        return ended.stdout
-    if "unknown command" in ended.stderr:
-        raise AskeeError("askee/command", f"{ended.args[0]} is too old to run Python functions: update Askee")
-    raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
-
-
-def _command() -> list[str]:
-    """Finds the `askee` command: in `ASKEE_COMMAND`, on the PATH, or in the checkout that this package came from."""
-    named = os.environ.get("ASKEE_COMMAND")
-    if found := shutil.which(named or "askee"):
-        return [os.path.abspath(found)]
-    node = shutil.which("node")
-    for package in [] if named else _origins():
-        script = package.parent.parent / "apps" / "cli" / "bin" / "askee.js"
-        if node and script.is_file():
-            return [node, str(script)]
-    text = f"there is no command {named or 'askee'}, which Python functions need. Install Askee, or set ASKEE_COMMAND to its path"
-    raise AskeeError("askee/command", text)
-
-
-def _origins() -> Iterator[Path]:
-    yield Path(__file__).parent.parent.parent
-    with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
-        url = json.loads(importlib.metadata.distribution("askee").read_text("direct_url.json") or "")["url"]
-        yield Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))

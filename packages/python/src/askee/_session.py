@@ -61,17 +61,17 @@ def _module_values(
         elif initial is _COMPUTED:
             # A computed flag usually describes the platform.
             is_flag = type(value) is bool and name in written
-            is_sent = (_is_portable(value) and not is_flag) or getattr(value, "__module__", None) == "__main__"
+            is_sent = (is_portable(value) and not is_flag) or getattr(value, "__module__", None) == "__main__"
         else:
             is_sent = initial is not _CONDITIONAL and repr(initial) != repr(value) and can_send(value)
         if is_sent:
             yield (name,), value
         elif isinstance(value, types.FunctionType) and value.__module__ in own:
             defaults = {key: getattr(value, key) for key in ("__defaults__", "__kwdefaults__")}
-            yield from (((name, key), one) for key, one in defaults.items() if one and _is_portable(one))
+            yield from (((name, key), one) for key, one in defaults.items() if one and is_portable(one))
         elif _holds_settings(value if isinstance(value, type) else type(value), own):
             for key, one in getattr(value, "__dict__", {}).items():
-                if key in names and not key.startswith("__") and _is_portable(one):
+                if key in names and not key.startswith("__") and is_portable(one):
                     yield (name, key), one
     # The module's own code may use a class that the sent code never names.
     for name, value in vars(module).items():
@@ -127,11 +127,11 @@ def closure_of(function: Any) -> dict[str, Any]:
     return closure
 
 
-def _is_portable(value: Any, depth: int = 10) -> bool:
+def is_portable(value: Any, depth: int = 10) -> bool:
     """Whether a value is plain data that means the same on another machine."""
     kind = type(value)
     if kind in (list, tuple, set, frozenset, dict):
-        return depth > 0 and all(_is_portable(one, depth - 1) for one in (itertools.chain(value, value.values()) if kind is dict else value))
+        return depth > 0 and all(is_portable(one, depth - 1) for one in (itertools.chain(value, value.values()) if kind is dict else value))
     if kind is str:
         return not os.path.isabs(value)
     package = kind.__module__.partition(".")[0]

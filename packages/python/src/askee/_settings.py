@@ -19,7 +19,7 @@ from ._library_variables import Script, is_standard, resolve, set_by_call
 from ._limits import warn_without_raising
 from ._modules import Modules
 from ._private_values import may_be_private
-from ._session import _is_portable
+from ._session import is_portable
 
 #: The libraries whose settings a job gets only if it may use them, each with the packages and names that are signs of that.
 #: Otherwise a script's plot style would load Matplotlib in each task, and editing it would start the job again.
@@ -136,7 +136,7 @@ class TaskState:
             # `np.add(a, b)` changes no module, and `DataFrame.update(a, b)` no class.
             if isinstance(value, types.ModuleType) or (is_in_place and callable(value)) or _NOT_VARIABLES.match(label):
                 continue
-            is_data = _is_portable(value) and (not is_in_place or type(value) in (dict, list, set))
+            is_data = is_portable(value) and (not is_in_place or type(value) in (dict, list, set))
             if is_data and may_be_private(path[0], steps, value, self._script.written):
                 self._warn(f"your value of {label} may be private, so volunteers do not get it. If the function needs it, set it in an initializer")
             elif is_data or (not is_in_place and _is_definition(value) and self._can_send(value)):

@@ -107,10 +107,10 @@ class Shipment:
         pickler = self._pickle([call])[1]
         return frozenset(pickler.code), pickler.variables
 
-    def _pickle(self, calls: list[Call]) -> tuple[bytes, _Pickler]:
+    def _pickle(self, calls: list[Call]) -> tuple[bytes, CallPickler]:
         """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and settings."""
         file = io.BytesIO()
-        pickler = _Pickler(file, self, calls)
+        pickler = CallPickler(file, self, calls)
         try:
             self.dump(pickler, (self.initializer, calls))
             self.settings = self._state.select(pickler.mentioned)
@@ -121,7 +121,7 @@ class Shipment:
             raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
         return file.getvalue(), pickler
 
-    def dump(self, pickler: _Pickler, value: Any) -> None:
+    def dump(self, pickler: CallPickler, value: Any) -> None:
         """Pickles a value, and then the assignments to modules that its code needs."""
         pickler.dump(value)
         sent: set[Any] = set()
@@ -143,7 +143,7 @@ class Shipment:
 
     def can_send(self, value: Any) -> bool:
         try:
-            _Pickler(io.BytesIO(), self, None).dump(value)
+            CallPickler(io.BytesIO(), self, None).dump(value)
         except (*_PICKLING_ERRORS, AskeeError):
             return False
         return True
@@ -173,7 +173,7 @@ class Shipment:
         return known
 
 
-class _Pickler(pickle.Pickler):
+class CallPickler(pickle.Pickler):
     def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call] | None) -> None:
         """:param calls: searched for formulas. None for a trial, which does not follow formulas"""
         super().__init__(file, protocol=4)
