@@ -1,8 +1,12 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { AGENT_LOG_FILE, AGENT_PROCESS_FILE, type AgentProcessRecord, inspectProcess } from '@askee/client'
+import { DISK_RESERVE } from '@askee/core'
+import { toolchainCachePath } from '@askee/toolchain/cache'
 import { describe, expect, it, vi } from 'vitest'
 import { buildOnce } from '../../../test/fixtures/build-once.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
@@ -144,6 +148,38 @@ report("none.sock", "running")`
         expect.stringMatching(pattern),
       ),
     )
+  })
+
+  it("OPS-9 agrees with the command on the disk's reserve, the cache's folder and the record of the agent's process", async () => {
+    const { at, write } = await createResearcherFixture()
+    const running: Required<AgentProcessRecord> = {
+      pid: process.pid,
+      identity: inspectProcess(process.pid)?.identity,
+      phase: 'running',
+      command: 'serve',
+      directory: at('gone'),
+      control: 'other.sock',
+      programs: [at('removed.js')],
+      hasLog: true,
+    }
+    const dead = { ...running, identity: 'another process' }
+    const records = { running, moved: dead, crashed: { ...dead, directory: at('crashed') } }
+    for (const [name, record] of Object.entries(records))
+      write(`${name}/${AGENT_PROCESS_FILE}`, JSON.stringify(record))
+    const code = `import os
+from askee import _ledger, _process, _snapshot
+os.environ.update(ASKEE_CACHE="", HOME=${JSON.stringify(homedir())})
+print(_snapshot._RESERVE_SHARE, _snapshot._MAX_RESERVE_BYTES, _ledger._cache_folder())
+print(_process.explain_move(pathlib.Path("running")))
+for name in ("running", "moved", "crashed"):
+    print(_process.explain_absence(pathlib.Path(name)))`
+    expect(await python(at('.'), code)).toEqual([
+      `${DISK_RESERVE.share} ${DISK_RESERVE.maxBytes} ${toolchainCachePath({})}`,
+      expect.stringMatching(/installation was moved.*askee serve/),
+      expect.stringContaining("control='other.sock'"),
+      expect.stringContaining(`moved from ${at('gone')}`),
+      expect.stringContaining(join('crashed', AGENT_LOG_FILE)),
+    ])
   })
 
   it('CMP-9 tells how to cancel a campaign that outlives the script', async () => {

@@ -101,12 +101,16 @@ class Resuming(unittest.TestCase):
         values = [eval(line.replace("] ", "], ")) for line in ended.stdout.splitlines()]
         return values[0] if len(values) == 1 else values
 
+    def notices(self):
+        """Returns what the last script has logged."""
+        return (self.folder / "notices").read_text()
+
     def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
         show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, jobs())".format
         self.script("agent.after_submit = lambda: os._exit(0)", show("[1, 2, 2, 3, 4]"))
         self.assertEqual(self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1))
         notice = "Continuing job 0aaaaaaaaaaa: 4 of 6 items were sent before. For a new job, pass resume=False\n"
-        self.assertEqual((self.folder / "notices").read_text(), notice)
+        self.assertEqual(self.notices(), notice)
         self.assertEqual(self.script("print(askee.results('squares').values())", name="other"), [25, 9, 4, 4, 4, 1])
 
     def test_nothing_is_reused_after_a_change_of_anything_that_can_change_a_value(self):
@@ -133,9 +137,12 @@ class Resuming(unittest.TestCase):
         self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
         self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
         runtime = "import dataclasses; known = askee._runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
-        self.assertEqual(self.script(runtime, "CHANGES = ['']", script), [1])
+        self.assertNotIn("has changed", self.notices())
+        self.assertEqual(self.script(runtime, "CHANGES = ['', '']", script), [1, 1])
+        self.assertEqual(self.notices().count("its Python runtime has changed"), 1)
         self.write(model="N = 1\ndef value(): return -N")
         self.assertEqual(self.script("CHANGES = ['']", script), [1])
+        self.assertNotIn("has changed", self.notices())
 
     def test_each_call_of_a_script_keeps_its_own_job_even_if_a_trial_is_added(self):
         show = "print([run(str, range(count)).id[0] for count in {}], sent)".format
@@ -239,7 +246,7 @@ class Resuming(unittest.TestCase):
     def test_a_job_runs_although_the_cache_cannot_be_written(self):
         (self.folder / "cache").touch()
         self.assertEqual(self.script("print(run(abs, [-1]).values())"), [1])
-        self.assertIn("will not continue this job", (self.folder / "notices").read_text())
+        self.assertIn("will not continue this job", self.notices())
 
     def test_names_hold_positions(self):
         for positions, name in ([4, 5], "4"), ([4, None, None], "4,x2"), ([None, 3, 2, 1, 7, 8, 0], "x1,3-1,7-8,0"):

@@ -165,9 +165,10 @@ class Calls:
         calls = {item.index: digests.of_call(item.call) for item in items}
         setup = digests.of_shared((shipment.initializer, shipment.settings))
         files = self._tasks.shared_files(())
-        context = digest_of(setup, digest_files(files), digest_runtime(self._runtime))
+        context = digest_of(setup, digest_files(files))
         sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]
-        self._group = Group(calls, context, digests.of_shared(items[0].call[0]).hex(), sources, shipment.seed, shipment.modules.reads_clock)
+        function, runtime = digests.of_shared(items[0].call[0]).hex(), digest_runtime(self._runtime)
+        self._group = Group(calls, context, function, runtime, sources, shipment.seed, shipment.modules.reads_clock)
         with job.submitting:
             job.continuation.join(self._submitter, self._group)
             job.id = job.continuation.id

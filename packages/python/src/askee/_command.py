@@ -26,7 +26,7 @@ def run_askee(words: Sequence[str], folder: Path | None, relays: bool = False) -
     env.pop("FORCE_COLOR", None)
     # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
     env["ASKEE_PHRASES"] = "2"
-    command = [*_find_command(), *words]
+    command = [*find_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
         command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, creationflags=flags
@@ -62,7 +62,7 @@ def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
     raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
 
 
-def _find_command() -> list[str]:
+def find_command() -> list[str]:
     """Finds the `askee` command: in `ASKEE_COMMAND`, on the PATH, or in the checkout that this package came from."""
     named = os.environ.get("ASKEE_COMMAND")
     if found := shutil.which(named or "askee"):

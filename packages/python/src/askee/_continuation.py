@@ -20,7 +20,7 @@ from ._files import state_of
 from ._fingerprint import digest_of
 from ._guest_main import CALL_RAISED
 from ._guest_random import SHARED_DRAWS
-from ._ledger import Ledger, Part, open_ledgers
+from ._ledger import Ledger, Part, name_work, open_ledgers
 from ._positions import MAX_NAME_LENGTH, Positions, format_positions
 from ._request import Options, Submitter
 
@@ -40,10 +40,12 @@ class Group:
 
     #: The digest of each item, by position.
     digests: Mapping[int, str]
-    #: The digest of everything else that determines their results.
+    #: The digest of everything else that determines their results, except for the runtime.
     context: str
     #: The digest of the first item's function, which narrows the search for the job.
     function: str = ""
+    #: The digest of the runtime and of the code that Askee adds to each task.
+    runtime: str = ""
     #: The files that the digests cover, which are read again whenever tasks are sent.
     sources: Iterable[Path] = ()
     seed: int = 0
@@ -217,7 +219,7 @@ class Continuation:
 
     def _open(self, submitter: Submitter, group: Group) -> None:
         terms, limits = self._options.for_identity()
-        self._work = digest_of(self._script, submitter.node, terms, self._is_whole_job, group.context, group.function)
+        self._work = name_work(digest_of(self._script, submitter.node, terms, self._is_whole_job, group.context, group.function), group.runtime)
         self._limits = digest_of(limits, [submitter.plan[name] for name in ("purpose", "kind", "memoryMb")])
         keys = list(group.keys.values())
         self._listed = (len(keys), digest_of(keys)) if self._is_whole_job else None
@@ -226,6 +228,8 @@ class Continuation:
         except OSError as error:
             return self._give_up(error)
         if ledger is None:
+            if self._options.resume and open_ledgers().has_runtime_changed(self._work):
+                notify("Starting a new job, because Askee or its Python runtime has changed. `askee jobs` shows whether the earlier job still runs")
             return None
         if group.reads_clock and ledger.is_received:
             return notify("The function reads the clock, so the results of the script's last run are not reused")

@@ -14,7 +14,7 @@ from typing import Any
 from ._files import Files, state_of
 from ._guest_state import CACHED_FUNCTION
 from ._runtime import GUEST_FILES, Runtime
-from ._shipping import Call, Shipment, CallPickler
+from ._shipping import Call, CallPickler, Shipment
 from ._source import Source
 
 _ATOMS = (int, float, bool, str, bytes, type(None))

@@ -85,6 +85,11 @@ class Ledger:
             file.write(f"\n{json.dumps([kind, value], separators=(',', ':'))}\n".encode())
 
 
+def name_work(digest: str, runtime: str) -> str:
+    """Returns the beginning of a job's file name. The runtime's digest stands apart, so that a change of it alone can be reported."""
+    return f"{digest}.{runtime}"
+
+
 class Ledgers:
     """The jobs that one process can continue. A job belongs to the first process that claims it, for as long as that lives."""
 
@@ -102,6 +107,10 @@ class Ledgers:
                     path.unlink()
                 elif path.suffix == ".jsonl":
                     self._files.setdefault(path.name.partition("-")[0], []).append(path)
+        #: The runtimes that earlier processes have used, by the digest of the rest of their work.
+        self._runtimes: dict[str, set[str]] = {}
+        for digest, _, runtime in (work.partition(".") for work in self._files):
+            self._runtimes.setdefault(digest, set()).add(runtime)
         self._token, self._pid = secrets.token_hex(8), os.getpid()
         self._held = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
         atexit.register(self._close)
@@ -133,6 +142,11 @@ class Ledgers:
                         ledger.used = sum(key in ledger.keys for key in keys)
                         return ledger
             return None
+
+    def has_runtime_changed(self, work: str) -> bool:
+        """Whether earlier processes have sent this work, but only with other runtimes. It is true at most once for each work."""
+        digest, _, runtime = work.partition(".")
+        return runtime not in self._runtimes.pop(digest, {runtime})
 
     def release(self, work: str, ledger: Ledger) -> None:
         """Offers a job to a later call that has more of its items, as when a short trial was added before the real call."""

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import cast
 
 from ._agent import control_socket
+from ._command import find_command
 from ._errors import AskeeError
-from ._runtime import _command
 
 _lock = threading.Lock()
 _tunnels: dict[str, tuple[subprocess.Popen[bytes], Path]] = {}
@@ -40,7 +40,7 @@ def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
     """The tunnel ends with this process, because its standard input closes."""
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
-    command = [*_command(), "tunnel", "--json", "--", host, str(socket)]
+    command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
     # A login may show a link, or ask for a security key. A notebook displays only what is written to `sys.stderr`.
     is_direct = sys.stderr is None or sys.stderr.isatty()
     process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=None if is_direct else subprocess.PIPE)

@@ -34,6 +34,8 @@ _WITH_NUMPY = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._codec_s
 #: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and pandas. A task imports the rest.
 _WITH_SKLEARN = ("cluster", "compose", "datasets", "ensemble", "impute", "model_selection", "naive_bayes", "neural_network", "pipeline")
 _MAX_CACHED = 12
+#: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
+_RESERVE_SHARE, _MAX_RESERVE_BYTES = 0.05, 500_000_000
 _PRELOAD = """import os, sys
 os.environ.update({env!r})
 sys.dont_write_bytecode = True
@@ -159,8 +161,7 @@ def _make(runtime: Runtime, source: bytes) -> bytes:
 def _store(path: Path, snapshot: bytes) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     disk = shutil.disk_usage(path.parent)
-    # The same reserve as the agent's (DISK_RESERVE).
-    if disk.total > 0 and disk.free - len(snapshot) < min(0.05 * disk.total, 500e6):
+    if disk.total > 0 and disk.free - len(snapshot) < min(_RESERVE_SHARE * disk.total, _MAX_RESERVE_BYTES):
         raise OSError(f"the disk of {path.parent} is too full")
     with tempfile.TemporaryDirectory(dir=path.parent) as scratch:
         Path(scratch, path.name).write_bytes(snapshot)
