@@ -20,7 +20,7 @@ export const WORDING = {
 export type Wording = (typeof WORDING)[keyof typeof WORDING]
 
 /** Removes the line that lets published records identify this machine. */
-const WITHOUT_RECORDS: Rewording = [[/^ +\(records of its jobs .*\n/m, '']]
+const WITHOUT_RECORDS: Rewording = [[/^ +\(records of its jobs, .*\n/m, '']]
 
 /** Turns the current consent text into its sixth version, which gave the requester the same quota as a volunteer. */
 const TO_SIXTH: Rewording = [

@@ -19,7 +19,7 @@ export type ConsentClause =
   | 'program'
   /** This node stores others' recovery fragments on disk. */
   | 'recovery-fragments'
-  /** The published records of the requester's jobs contain this node's id and receipts. */
+  /** The published records of the requester's jobs contain this node's id and receipts, also those from before this consent. */
   | 'job-records'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -194,7 +194,7 @@ const LINES: readonly Line[] = [
   {
     text: ({ containment }) =>
       containment !== 'browser' &&
-      "                (records of its jobs may list this computer's id and signed results; a published record cannot be recalled)",
+      "                (records of its jobs, including earlier ones, may list this computer's id and signed results; a published record cannot be recalled)",
     allows: { 'job-records': WORDING.records },
   },
   // The invitation store contacts these two only while the consent lasts.
