@@ -99,11 +99,14 @@ describe.skipIf(!canMountDisks)('the disk’s reserve (needs root on Linux)', ()
     },
   )
 
-  it('GOV-10 needs space only for the rest of an interrupted download', async () => {
-    const { store, download } = await setUp()
+  it('GOV-10 keeps an interrupted download while space is short, and needs space only for its rest', async () => {
+    const { path, store, download } = await setUp()
     const cut = download(block(8), (at) => at === 6 * MIB && Promise.reject(new Error('cut off')))
     await expect(cut).rejects.toThrow('cut off')
-    await download(block(8))
+    const otherWrite = claimDiskSpace(path, 3 * MIB)
+    await expect(download(block(8))).rejects.toMatchObject(DISK_FULL)
+    otherWrite.release()
+    await download(block(8), (at) => expect(at).toBeGreaterThan(5 * MIB))
     expect(await store.has(digestOf(block(8)))).toBe(true)
   })
 })

@@ -232,11 +232,14 @@ export async function createBlockStore(
     const unpin = await exclusive.run(() => openPartial(partial, length))
     if (unpin === undefined)
       return store(blockOf(digest), length, verifyStream(digest, length, incoming.read(0)))
+    let isWaiting = false
     try {
       // The file is sparse, so only its received part takes space.
       const received =
         (statSync(files.path(partial), { throwIfNoEntry: false })?.blocks ?? 0) * STAT_BLOCK_BYTES
+      isWaiting = received > 0
       const claim = await exclusive.run(() => claimDisk(files.diskBytes(length) - received))
+      isWaiting = false
       const read = (offset: number) => reportingTo(claim, incoming.read(offset))
       await completePartialFile(files.path(partial), format, { ...incoming, read }).finally(claim.release)
       await whenRecorded?.()
@@ -245,7 +248,8 @@ export async function createBlockStore(
       }))
       await synced
     } catch (error) {
-      if (errorCode(error) === 'blocks/other-bytes' || isDiskFull(error))
+      // A download that cannot continue yet keeps what it has. One that has filled the disk returns the space.
+      if (errorCode(error) === 'blocks/other-bytes' || (isDiskFull(error) && !isWaiting))
         await exclusive.run(() => deleteBlock(partial))
       rethrow(error)
     } finally {
