@@ -1,4 +1,5 @@
 import { AskeeError, type Digest, digestOf } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import {
   type AdmittedModuleInfo,
   checkAdmissible,
@@ -6,6 +7,7 @@ import {
   lowerModule,
   surveyModule,
   WASM_ERROR_CODES,
+  type WasmErrorDetails,
   withDeepStack,
   withMemoryMaximum,
   withoutLauncher,
@@ -107,10 +109,17 @@ function lowerIfNeeded(task: Uint8Array): Uint8Array {
 function explained(error: unknown, reasons: readonly string[]): unknown {
   if (!(error instanceof AskeeError) || !(WASM_ERROR_CODES as readonly string[]).includes(error.code))
     return error
-  const advice = reasons.length > 0 ? reasons : [ADVICE[error.code]].filter((text) => text !== undefined)
+  const advice = reasons.length > 0 ? reasons : [adviseOn(error)].filter((text) => text !== undefined)
   if (advice.length === 0) return error
   const text = [`${error.message}.`, ...advice].join(advice.length > 1 ? '\n- ' : ' ')
   return new AskeeError(error.code, text, error.details, { cause: error })
+}
+
+function adviseOn({ code, details }: AskeeError): string | undefined {
+  const { initialMemoryBytes } = details as Partial<WasmErrorDetails>
+  if (initialMemoryBytes === undefined) return ADVICE[code]
+  const needed = Math.ceil(initialMemoryBytes / MIB)
+  return `It starts with ${needed} MiB of memory. Allow more than that, such as --memory-mb ${Math.min(2 * needed, 4096)}.`
 }
 
 /** Build advice by error code, for errors that `reasonsToRefuse` does not explain. */
@@ -124,7 +133,6 @@ const ADVICE: Readonly<Record<string, string>> = {
   'wasm/memory64': 'Build it for wasm32, not wasm64.',
   'wasm/gc':
     'Languages that need the garbage collector of WebAssembly cannot be run. Use a compiler for wasm32-wasi.',
-  'wasm/memory-limit': 'Give the task more memory: --memory-mb.',
   'wasm/missing-export':
     'A task is a program for WASI preview 1 (it exports _start), or exports memory and either run or step (askee help reference/determinism).',
 }

@@ -50,7 +50,7 @@ const TOOLCHAINS: readonly {
 const OTHERS = 'It needs functions that no node provides'
 
 /** Lists the problems in a module's format, imports and memory that prevent it from running, each with a remedy. */
-export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): readonly string[] {
+export function reasonsToRefuse({ form, imports, exports, sharedMemory }: ModuleSurvey): readonly string[] {
   if (form === 'component') {
     return [`It is a component (WASI 0.2). Build a module for WASI 0.1 (preview 1) instead: ${HOW}.`]
   }
@@ -70,5 +70,10 @@ export function reasonsToRefuse({ form, imports, sharedMemory }: ModuleSurvey): 
       'It was built for threads (shared memory). Build it for one: without -pthread and -matomics.',
     )
   }
+  const isTask = exports.includes('run') || exports.includes('step')
+  if (imports.length === 0 && exports.includes('_start') && !isTask)
+    reasons.push(
+      `It exports _start, but imports nothing from WASI, so it cannot write a result. Build it for WASI: ${HOW}.`,
+    )
   return reasons
 }

@@ -85,7 +85,8 @@ describe('prepareTask', () => {
     expect(message).toContain('GOOS=wasip1')
     const large = new ModuleBuilder().memory(9, null).exportMemory()
     const wide = large.exportFunction('run', large.func([], [], [], [])).bytes()
-    expect((await refusal(wide)).message).toContain('--memory-mb')
+    expect((await refusal(wide)).message).toMatch(/starts with 1 MiB.*--memory-mb 2\./)
+    expect((await refusal(program(() => []))).message).toContain('imports nothing from WASI')
   })
 
   it('WSM-2 warns that a stack overflow could overwrite data only if the stack cannot be moved to a safe place', async () => {

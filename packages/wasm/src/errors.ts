@@ -29,6 +29,8 @@ export type WasmErrorCode = (typeof WASM_ERROR_CODES)[number]
 export interface WasmErrorDetails {
   /** Byte offset of the violation in the module. */
   readonly offset: number
+  /** For `wasm/memory-limit`: the memory with which the module starts. */
+  readonly initialMemoryBytes?: number
 }
 
 export type WasmError = AskeeError<WasmErrorCode, WasmErrorDetails>
@@ -51,10 +53,15 @@ export function quoteName(name: string): string {
  * Throws an admission error with the violation and its offset. Parts of the text come from the module, so control and
  * invisible characters are escaped.
  */
-export function refuseModule(code: WasmErrorCode, offset: number, offence: string): never {
+export function refuseModule(
+  code: WasmErrorCode,
+  offset: number,
+  offence: string,
+  details: Omit<WasmErrorDetails, 'offset'> = {},
+): never {
   const escaped = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`
   const text = `${offence} at byte ${offset}`.replace(INVISIBLE, escaped)
-  throw new AskeeError<WasmErrorCode, WasmErrorDetails>(code, text, { offset })
+  throw new AskeeError<WasmErrorCode, WasmErrorDetails>(code, text, { offset, ...details })
 }
 
 /** Rejects a reference to something that the module does not define. */

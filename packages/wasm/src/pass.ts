@@ -127,6 +127,8 @@ function withinMemory(module: Module, bytes: number): Module {
   const pages = Math.floor(bytes / PAGE_BYTES)
   const { min, offset } = memory
   if (min > pages)
-    refuseModule('wasm/memory-limit', offset, `memory of ${min} pages where ${pages} are allowed`)
+    refuseModule('wasm/memory-limit', offset, `memory of ${min} pages where ${pages} are allowed`, {
+      initialMemoryBytes: min * PAGE_BYTES,
+    })
   return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
 }
