@@ -31,6 +31,7 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
     /\.(?:getBlock|putBlock|downloadBlock)\(|\bstoreAndPin(?:Block|Output)\(|\bblocks\??\.(?:put|receive|resume)\(/,
     {
       'packages/worker/src/execution/gated-work.ts': 'the consent gate',
+      'packages/worker/src/execution/gated-downloads.ts': 'the consent gate',
       'packages/requester/src/campaigns/draft.ts': 'programs of this node’s campaigns',
       'packages/requester/src/campaigns/task-module.ts': 'programs of this node’s campaigns',
       'packages/requester/src/transfers/inputs.ts': 'inputs of this node’s campaigns',

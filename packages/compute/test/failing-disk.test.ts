@@ -10,7 +10,7 @@ import {
 } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
-import type { Permit } from '../../worker/src/execution/gated-work.ts'
+import type { Permit } from '../../worker/src/execution/consent-guard.ts'
 import { StorageQuotaManager } from '../../worker/src/limits/consent-storage.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'

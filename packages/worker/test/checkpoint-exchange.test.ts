@@ -1,7 +1,7 @@
 import { digestOf, encode, type Fuel, type LeaseId, silentLogger, utf8 } from '@askee/core'
 import { expect, it, vi } from 'vitest'
 import { CheckpointExchange } from '../src/checkpoints/checkpoint-exchange.ts'
-import type { Permit } from '../src/execution/gated-work.ts'
+import type { Permit } from '../src/execution/consent-guard.ts'
 
 it.each([
   [['saved-states'], 2],

@@ -1,9 +1,7 @@
 import { AskeeError } from '@askee/core'
 import { expect, it } from 'vitest'
-import {
-  ConsentCheckedOperations,
-  type ConsentCheckedOperationsComponents,
-} from '../src/execution/gated-work.ts'
+import type { ConsentCheckedOperationsComponents } from '../src/execution/consent-guard.ts'
+import { ConsentCheckedOperations } from '../src/execution/gated-work.ts'
 
 /** The public methods that need no consent, because they only release resources. */
 const UNGATED = ['constructor', 'discard', 'ended']

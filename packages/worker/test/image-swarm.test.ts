@@ -6,7 +6,7 @@ import { createIdentity } from '@askee/keys'
 import { expect, it, vi } from 'vitest'
 import type { WorkerContext } from '../src/context.ts'
 import { ImageSwarm } from '../src/data/image-swarm.ts'
-import type { Permit } from '../src/execution/gated-work.ts'
+import type { Permit } from '../src/execution/consent-guard.ts'
 
 const { sources, directedSources } = COMPUTE_PROTOCOL_IDS
 

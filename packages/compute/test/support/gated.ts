@@ -2,10 +2,8 @@ import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
-import {
-  ConsentCheckedOperations,
-  type ConsentCheckedOperationsComponents,
-} from '../../../worker/src/execution/gated-work.ts'
+import type { ConsentCheckedOperationsComponents } from '../../../worker/src/execution/consent-guard.ts'
+import { ConsentCheckedOperations } from '../../../worker/src/execution/gated-work.ts'
 import { ConsentBandwidthLimiter } from '../../../worker/src/limits/consent-bandwidth.ts'
 import { StorageQuotaManager } from '../../../worker/src/limits/consent-storage.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'

@@ -34,7 +34,7 @@ import { type Checkpoint, MIN_SPOOLED_BYTES } from '@askee/sandbox'
 import type { WorkerContext } from '../context.ts'
 import { permitOf } from '../data/lease-data.ts'
 import { trackDownload } from '../data/track-download.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import { isAllowed } from '../limits/clauses.ts'
 import {
   HANDOVER_POLL_PERIOD,

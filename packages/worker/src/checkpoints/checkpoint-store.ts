@@ -8,7 +8,7 @@ import {
 import { AskeeError, CooperativeYield, type Digest, digestOf } from '@askee/core'
 import type { Checkpoint, SpooledCheckpoint } from '@askee/sandbox'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 
 /** A reference-counted checkpoint in the block store. Its blocks are pinned until the last reference is released. */
 export interface StoredCheckpoint extends SpooledCheckpoint {

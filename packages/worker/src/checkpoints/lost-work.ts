@@ -2,7 +2,7 @@ import type { LostWorkReport } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { BoundedMap, encode, errorText } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import { LOST_WORK_TIMEOUT } from '../timing.ts'
 
 const MAX_PENDING = 64

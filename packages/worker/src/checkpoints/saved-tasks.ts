@@ -33,7 +33,7 @@ import { type Checkpoint, MIN_SPOOLED_BYTES, type SpooledCheckpoint } from '@ask
 import { z } from 'zod'
 import type { WorkerContext } from '../context.ts'
 import type { LeaseData } from '../data/lease-data.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import type { WorkerLease } from '../leases/state.ts'
 import { CHECKPOINT_RETENTION, MIN_LEASE_LEFT } from '../timing.ts'
 import { CheckpointStore, type StoredCheckpoint } from './checkpoint-store.ts'

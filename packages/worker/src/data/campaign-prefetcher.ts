@@ -14,7 +14,7 @@ import {
 } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import { consentRefusal } from '../limits/consent-admission.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { SharedImageCache } from './shared-images.ts'

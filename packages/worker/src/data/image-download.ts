@@ -2,7 +2,7 @@ import { MAX_SOURCES_PER_RESPONSE } from '@askee/compute-protocol/image-sources'
 import { IMAGE_CHUNK_BYTES } from '@askee/compute-protocol/shared-image'
 import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import {
   FORWARDED_CHUNK_TIMEOUT,
   PEER_CHUNK_TIMEOUT,

@@ -23,7 +23,7 @@ import {
 } from '@askee/core'
 import type { z } from 'zod'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import { isAllowed } from '../limits/clauses.ts'
 import { CHUNK_ACCESS_LIFETIME, SWARM_REQUEST_TIMEOUT } from '../timing.ts'
 

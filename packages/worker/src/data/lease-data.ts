@@ -15,7 +15,7 @@ import {
   type NodeId,
 } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 
 /** The permit for operations on a lease's behalf. */
 export function permitOf({ signed, consent }: Pick<LeaseData, 'signed' | 'consent'>): Permit {

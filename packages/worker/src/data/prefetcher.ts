@@ -1,7 +1,7 @@
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { type Digest, errorText, type Milliseconds } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 import { isRetained } from '../protocol/admitted.ts'
 import { PREFETCH_RETRY_DELAY } from '../timing.ts'
 import type { CampaignPrefetcher } from './campaign-prefetcher.ts'

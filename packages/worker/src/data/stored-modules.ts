@@ -11,7 +11,7 @@ import { type Digest, decode, digestOf, encode, errorText, utf8 } from '@askee/c
 import { INSTRUMENTATION_CACHE_VERSION } from '@askee/wasm'
 import { z } from 'zod'
 import type { WorkerContext } from '../context.ts'
-import type { Permit } from '../execution/gated-work.ts'
+import type { Permit } from '../execution/consent-guard.ts'
 
 /** A module that passed admission. */
 export interface InstrumentedModule {

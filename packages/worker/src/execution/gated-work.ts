@@ -1,105 +1,23 @@
 import { channel } from 'node:diagnostics_channel'
-import { enginePolicyOf, type Manifest, requiredFeatures } from '@askee/compute-protocol/manifest'
-import { partialNameOf } from '@askee/compute-protocol/partial-name'
-import { sharedImageOf } from '@askee/compute-protocol/shared-image'
-import { getRequiredConsentLimits, reservedOutputBytes } from '@askee/compute-protocol/task-limits'
+import { enginePolicyOf } from '@askee/compute-protocol/manifest'
 import { digestOfOutput, storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
-import type { TransferTracker } from '@askee/compute-protocol/transfers'
-import type { ConsentPermissions, WorkRequest } from '@askee/consent'
-import {
-  AskeeError,
-  type BlockProgress,
-  type CampaignId,
-  type Digest,
-  errorCode,
-  errorText,
-  type GetBlockOptions,
-  type LeaseId,
-  MIN_RESUMABLE_BLOCK_BYTES,
-  type Milliseconds,
-  type NodeId,
-  orUndefined,
-} from '@askee/core'
+import type { ConsentPermissions } from '@askee/consent'
+import { AskeeError, type Digest, errorText, type LeaseId, type Milliseconds } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
-import {
-  type ExecutionRequest,
-  MIN_PROCESS_BYTES,
-  MIN_SPOOLED_BYTES,
-  type RunningTaskHandle,
-} from '@askee/sandbox'
-import type { WorkerComponents } from '../components.ts'
-import type { PartialFileSweeper } from '../data/partial-files.ts'
-import { trackDownload } from '../data/track-download.ts'
-import { unverifiedMarkOf } from '../data/unverified-blocks.ts'
-import type { ConsentBandwidthLimiter } from '../limits/consent-bandwidth.ts'
-import type { StorageQuotaManager } from '../limits/consent-storage.ts'
-import type { DiskReservation } from '../limits/storage-quota.ts'
+import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
 import { taskCpuPercent } from '../limits/task-cpu-percent.ts'
-import { WORKER_PAUSED_CODE } from '../protocol/admitted.ts'
 
-/** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
-const MAX_COMPRESSED_MBPS = 200
-/** Protocol features that imply that a node can serve compressed blocks. */
-const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
+import {
+  type ConsentCheckedOperationsComponents,
+  ConsentGuard,
+  type Permit,
+  toWorkRequest,
+} from './consent-guard.ts'
+import { type BlockSize, ConsentCheckedDownloads, type FetchOptions } from './gated-downloads.ts'
+
 /** A diagnostics channel for task starts and ends. It has no subscribers in production. */
 const runs = channel('askee:consent')
-
-export interface ConsentCheckedOperationsComponents
-  extends Pick<
-    WorkerComponents,
-    | 'mesh'
-    | 'blocks'
-    | 'executor'
-    | 'prover'
-    | 'consents'
-    | 'holdings'
-    | 'uses'
-    | 'logger'
-    | 'mayFollow'
-    | 'admitDownload'
-  > {
-  readonly storage: StorageQuotaManager
-  readonly bandwidth: ConsentBandwidthLimiter
-  readonly transfers?: TransferTracker
-  readonly partialFiles?: Pick<PartialFileSweeper, 'add'>
-  readonly isPaused?: () => boolean
-  readonly requesterReputation: (requester: NodeId) => number
-  /** Number of concurrent tasks, and number of CPUs of this machine. */
-  readonly slots: number
-  readonly processors: number
-  /** This machine's memory limit for one task. Default: the consent's limit. */
-  readonly memoryBytes?: number
-}
-
-/** The campaign that an operation is for, and the consent that authorizes it. */
-export interface Permit {
-  readonly consent: string
-  readonly campaign: CampaignId
-  readonly manifest: Manifest
-  /** Delays a request for a piece from the requester. The function that it returns is called when the piece has arrived. */
-  readonly throttle?: (signal: AbortSignal) => Promise<() => void>
-}
-
-export interface FetchOptions {
-  readonly maxBytes: number
-  readonly signal: AbortSignal
-  /** Whether the block is stored. Default: true. */
-  readonly keep?: boolean
-  /** The peer to download from. Default: the requester. */
-  readonly from?: NodeId
-  /** Replaces the default, which shows the block as the download of a program or an input. */
-  onProgress?(progress: BlockProgress): void
-}
-
-type BlockSize = { readonly byteLength: number }
-
-/** Builds the query that checks a campaign's tasks against a consent. */
-export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId) => number): WorkRequest {
-  const { requester, kind, purpose } = manifest
-  const limits = getRequiredConsentLimits(manifest)
-  return { requester, kind, purpose, ...limits, requesterReputation: reputation(requester) }
-}
 
 /**
  * The worker's only way to run, fetch or store anything. Each method checks the consent first, and again after
@@ -107,20 +25,18 @@ export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId
  */
 export class ConsentCheckedOperations {
   readonly #components: ConsentCheckedOperationsComponents
-  /**
-   * Downloads in progress of blocks that the requester has not supplied before, keyed by requester and digest. Until such a
-   * download succeeds, the requester's tasks may not use a copy that was stored for someone else.
-   */
-  readonly #unproven = new Map<string, Set<object>>()
+  readonly #guard: ConsentGuard
+  readonly #downloads: ConsentCheckedDownloads
 
   constructor(components: ConsentCheckedOperationsComponents) {
     this.#components = components
+    this.#guard = new ConsentGuard(components)
+    this.#downloads = new ConsentCheckedDownloads(components, this.#guard)
   }
 
-  /** Checks that the consent allows the campaign, and returns its permissions. @throws AskeeError `consent/*` */
-  check({ consent, manifest }: Permit): ConsentPermissions {
-    const { consents, requesterReputation } = this.#components
-    return consents.check(consent, toWorkRequest(manifest, requesterReputation))
+  /** {@link ConsentGuard.check} */
+  check(permit: Permit): ConsentPermissions {
+    return this.#guard.check(permit)
   }
 
   /** One task's limits: the lowest of the campaign's, the consent's and the machine's. @throws AskeeError `consent/*` */
@@ -135,149 +51,18 @@ export class ConsentCheckedOperations {
     }
   }
 
-  /** Returns a block of the campaign from the local store, or downloads it. An interrupted download continues at the next call. */
-  async fetch(permit: Permit, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
-    return this.#fetch(permit, digest, options, (checked) => this.#components.mesh.getBlock(digest, checked))
+  /** {@link ConsentCheckedDownloads.fetch} */
+  fetch(permit: Permit, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
+    return this.#downloads.fetch(permit, digest, options)
   }
 
-  /** Like `fetch`, but leaves a large block on disk and returns only its size, if the executor can read inputs from there. */
-  async download(
+  /** {@link ConsentCheckedDownloads.download} */
+  download(
     permit: Permit,
     digest: Digest,
     options: Omit<FetchOptions, 'keep'>,
   ): Promise<Uint8Array | BlockSize> {
-    const { mesh, blocks, executor } = this.#components
-    return this.#fetch(permit, digest, options, async (checked) => {
-      if (!executor.acceptsSpooledInput || options.maxBytes < MIN_SPOOLED_BYTES)
-        return mesh.getBlock(digest, checked)
-      let byteLength = checked.skipLocal ? 0 : ((await blocks.sizeOf(digest)) ?? 0)
-      let isAdmitted = false
-      const admit = async (bytes: number): Promise<void> => {
-        isAdmitted = true
-        byteLength = bytes
-        await checked.admit?.(bytes)
-      }
-      try {
-        // An assignment states no sizes. Most blocks are small, and a large one costs only one more round trip.
-        if (byteLength < MIN_SPOOLED_BYTES)
-          return await mesh.getBlock(digest, { ...checked, admit, maxBytes: MIN_SPOOLED_BYTES - 1 })
-      } catch (error) {
-        // A provider that changes the size midway must not store a large block in the space reserved for a small one.
-        if (isAdmitted || errorCode(error) !== 'mesh/too-large') throw error
-      }
-      const isUsable = byteLength >= MIN_SPOOLED_BYTES && byteLength <= options.maxBytes
-      // An empty read deletes a damaged block.
-      if (isUsable && (await blocks.readRange(digest, 0, 0))) await admit(byteLength)
-      else await mesh.downloadBlock(digest, { ...checked, admit, into: blocks })
-      return { byteLength }
-    })
-  }
-
-  async #fetch<Block extends BlockSize>(
-    permit: Permit,
-    digest: Digest,
-    options: FetchOptions,
-    transfer: (checked: GetBlockOptions) => Promise<Block>,
-  ): Promise<Block> {
-    this.check(permit)
-    const { blocks, storage, holdings, consents } = this.#components
-    const { consent, campaign, manifest } = permit
-    const { maxBytes, signal, keep = true, from = manifest.requester } = options
-    const key = `${manifest.requester}/${digest}`
-    const skipLocal = !this.#owns(permit, digest)
-    const downloads = this.#unproven.get(key) ?? new Set()
-    const download = {}
-    if (skipLocal) this.#unproven.set(key, downloads.add(download))
-    // Each requester has its own partial file, or it could gain another's block by sending only the end.
-    const partial = partialNameOf(key)
-    const tracked = trackDownload(
-      this.#components,
-      permit,
-      digest === manifest.module ? 'program' : 'input',
-      digest,
-    )
-    const { onProgress = tracked.onProgress } = options
-    let reservation: DiskReservation | undefined
-    let isPartial = false
-    const mark = unverifiedMarkOf(digest)
-    try {
-      const block = await transfer({
-        skipLocal,
-        providers: [from],
-        maxBytes,
-        signal,
-        keep,
-        partial,
-        onProgress(progress) {
-          onProgress(progress)
-          // The record must precede the block, so that the block is erased with the consent.
-          if (isPartial && progress.bytes === progress.totalBytes) holdings.note(consent, digest)
-        },
-        ...(this.#shouldCompress(permit) && { compressed: true }),
-        admit: async (bytes) => {
-          const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
-          this.#components.admitDownload?.({ bytes, isModule: digest === manifest.module, sharedBytes })
-          if (!keep || reservation !== undefined) return
-          if (this.#unproven.has(key)) holdings.note(consent, mark)
-          isPartial = bytes >= MIN_RESUMABLE_BLOCK_BYTES && (skipLocal || !(await blocks.has(digest)))
-          reservation = await storage.fetched(
-            consent,
-            isPartial ? partial : digest,
-            bytes,
-            reservedOutputBytes(manifest),
-          )
-        },
-        pace: (bytes, until = signal) => this.#pace(permit, from, bytes, until),
-      })
-      this.#unproven.delete(key)
-      if (skipLocal) this.#unmark(consent, digest)
-      if (isPartial) {
-        // Both are queued together, so that the partial file's space passes to the block.
-        void this.#release(reservation)
-        reservation = await storage.block(consent, digest, block.byteLength)
-      }
-      return block
-    } finally {
-      tracked.end()
-      await this.#release(reservation)
-      if (this.#unproven.get(key) === downloads) {
-        // The download failed. Its record must not remain, because the block may be stored for another requester.
-        await storage.discard(consent, digest).catch(() => undefined)
-        if (isPartial && this.#unproven.has(key)) holdings.drop([consent], digest)
-        downloads.delete(download)
-        if (downloads.size === 0 && this.#unproven.get(key) === downloads) {
-          this.#unproven.delete(key)
-          if (!holdings.holdersOf(digest).includes(consent)) this.#unmark(consent, digest)
-        }
-      }
-      // An erasure skips a file that is being written.
-      if (isPartial && consents.hasEnded(consent)) await blocks.remove(partial)
-      const { requester, deadline } = manifest
-      if (isPartial) this.#components.partialFiles?.add(partial, { consent, requester, campaign, deadline })
-      await this.#eraseIfEnded(permit)
-    }
-  }
-
-  async #pace(
-    permit: Permit,
-    from: NodeId,
-    bytes: number,
-    signal: AbortSignal,
-  ): Promise<(received: number) => void> {
-    const { bandwidth, isPaused } = this.#components
-    await bandwidth.takePiece(permit.consent, bytes, { signal }).catch((error: unknown) => {
-      // A task that may only finish would wait for its data until the rules change, so it is handed back.
-      if (errorCode(error) !== 'mesh/paused' || !isPaused?.()) throw error
-      throw new AskeeError(WORKER_PAUSED_CODE, errorText(error))
-    })
-    const onArrival =
-      permit.throttle && from === permit.manifest.requester ? await permit.throttle(signal) : undefined
-    // The consent may have ended during the wait.
-    this.check(permit)
-    return (received) => {
-      onArrival?.()
-      bandwidth.correct(permit.consent, bytes, received)
-    }
+    return this.#downloads.download(permit, digest, options)
   }
 
   /**
@@ -293,7 +78,7 @@ export class ConsentCheckedOperations {
   ): Promise<(() => void) | undefined> {
     this.check(permit)
     const { blocks, storage, consents } = this.#components
-    if (!((await blocks.has(digest)) && this.#owns(permit, digest))) {
+    if (!((await blocks.has(digest)) && this.#downloads.owns(permit, digest))) {
       if (source === undefined) return undefined
       await this.fetch(permit, digest, { ...source, maxBytes: bytes })
     }
@@ -301,11 +86,11 @@ export class ConsentCheckedOperations {
     let unpin = (): void => {}
     const release = (): void => {
       unpin()
-      void this.#release(reservation)
+      void this.#guard.release(reservation)
     }
     try {
       if (!consents.hasEnded(permit.consent)) unpin = blocks.pin(digest)
-      await this.#eraseIfEnded(permit)
+      await this.#guard.eraseIfEnded(permit)
       if (await blocks.has(digest)) return release
       // This throws if the disk is the cause.
       await blocks.makeDiskSpace?.(blocks.diskBytes(bytes))
@@ -314,24 +99,6 @@ export class ConsentCheckedOperations {
       release()
       throw error
     }
-  }
-
-  /**
-   * Whether a stored block came from this requester or from one of its tasks. Digests are public, so naming a digest
-   * must not give a requester access to another requester's data.
-   */
-  #owns({ manifest: { requester } }: Permit, digest: Digest): boolean {
-    const { holdings, consents } = this.#components
-    if (this.#unproven.has(`${requester}/${digest}`)) return false
-    const unverified = holdings.holdersOf(unverifiedMarkOf(digest))
-    return holdings
-      .holdersOf(digest)
-      .some((token) => !unverified.includes(token) && consents.limitsOf(token)?.requester === requester)
-  }
-
-  #unmark(consent: string, digest: Digest): void {
-    // On a full disk the mark stays, which costs another download.
-    orUndefined(() => this.#components.holdings.drop([consent], unverifiedMarkOf(digest)))
   }
 
   /** Reads a byte range of a pinned block. Returns undefined if the block is damaged. */
@@ -362,7 +129,7 @@ export class ConsentCheckedOperations {
     let unpin = (): void => {}
     const release = (): void => {
       unpin()
-      void this.#release(reservation)
+      void this.#guard.release(reservation)
     }
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
@@ -373,7 +140,7 @@ export class ConsentCheckedOperations {
       throw error
     }
     if (consents.hasEnded(permit.consent)) release()
-    await this.#eraseIfEnded(permit)
+    await this.#guard.eraseIfEnded(permit)
     return release
   }
 
@@ -422,11 +189,11 @@ export class ConsentCheckedOperations {
       runs.publish({ consent, act: 'begun', request: run })
       const execution = await executor.execute({ ...request, ...engine, limits, compiled, ...series })
       void execution.outcome.then(({ kind }) => runs.publish({ consent, act: kind, request: run }))
-      const over = () => this.#release(reservation)
+      const over = () => this.#guard.release(reservation)
       void execution.outcome.then(over, over)
       return execution
     } catch (error) {
-      await this.#release(reservation)
+      await this.#guard.release(reservation)
       throw error
     }
   }
@@ -454,27 +221,5 @@ export class ConsentCheckedOperations {
   /** Stops the idle processes that are kept for reuse under a consent. */
   ended(consent: string): void {
     this.#components.executor.endSeries?.(consent)
-  }
-
-  #shouldCompress(permit: Permit): boolean {
-    const isSupported = requiredFeatures(permit.manifest).some((name) => COMPRESSING_FEATURES.includes(name))
-    return isSupported && this.check(permit).resources.bandwidthMbpsMax <= MAX_COMPRESSED_MBPS
-  }
-
-  /** Releases a disk reservation. Never rejects: an I/O error must not lose finished work or crash the agent. */
-  async #release(reservation: DiskReservation | undefined): Promise<void> {
-    try {
-      await reservation?.release()
-    } catch (error) {
-      this.#components.logger.warn({ error: errorText(error) }, 'disk usage could not be counted')
-    }
-  }
-
-  /** Throws if the consent has ended, after erasing any data that a write in progress stored under it. */
-  async #eraseIfEnded({ consent }: Permit): Promise<void> {
-    const { blocks, holdings, executor, consents } = this.#components
-    if (!consents.hasEnded(consent)) return
-    await holdings.erase([consent], blocks, async (digest) => executor.forget?.(digest))
-    throw new AskeeError('consent/revoked', 'the consent ended meanwhile')
   }
 }

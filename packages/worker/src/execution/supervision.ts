@@ -11,7 +11,7 @@ import {
   SUSPEND_TIMEOUT,
   SUSPEND_TIMEOUT_PER_GIB,
 } from '../timing.ts'
-import type { Permit } from './gated-work.ts'
+import type { Permit } from './consent-guard.ts'
 import type { Run } from './run.ts'
 
 export interface SupervisionContext extends WorkerContext {

@@ -23,7 +23,8 @@ import type { ModuleCache } from '../data/module-cache.ts'
 import type { InstrumentedModule } from '../data/stored-modules.ts'
 import type { DiskWriteBudget } from '../limits/disk-write-budget.ts'
 import { MAX_PACED_PERIOD, MAX_PROGRESS_PERIOD, TASK_POLL_PERIOD } from '../timing.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
+import type { Permit } from './consent-guard.ts'
+import type { ConsentCheckedOperations } from './gated-work.ts'
 import type { Run } from './run.ts'
 import {
   canSave,

@@ -4,7 +4,7 @@ import { reservedOutputBytes } from '@askee/compute-protocol/task-limits'
 import type { CoveringConsent } from '@askee/consent'
 import { errorCode, type LeaseId } from '@askee/core'
 import type { WorkerContext } from '../context.ts'
-import { toWorkRequest } from '../execution/gated-work.ts'
+import { toWorkRequest } from '../execution/consent-guard.ts'
 import type { WorkerLease } from '../leases/state.ts'
 
 /** Finds a live consent that covers the campaign and has disk space for one task (CON-1). */

@@ -38,7 +38,7 @@ import {
 } from '@askee/core'
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import type { WorkerContext } from '../context.ts'
-import { toWorkRequest } from '../execution/gated-work.ts'
+import { toWorkRequest } from '../execution/consent-guard.ts'
 import { countUsableSlots } from '../execution/scheduler.ts'
 import { hasWorkBuffer } from '../init.ts'
 import { isAllowed } from '../limits/clauses.ts'
