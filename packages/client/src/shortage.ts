@@ -15,7 +15,8 @@ export const SHORTAGE_PEERS = 50
 
 /**
  * Returns the number of connected computers if they are too few for f+1 equal answers, and otherwise undefined. A volunteer is
- * known only from its first offer on, so every other peer counts too, except this node's relays.
+ * known only from its first offer on, so every other peer counts too, except this node's relays. This is an estimate for a job
+ * that does not exist yet. Once it does, the scheduler's wait reasons apply.
  * @param trustsOwn whether one of the researcher's own machines decides a task alone
  */
 export function findVolunteerShortage(

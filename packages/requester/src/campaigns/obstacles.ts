@@ -2,7 +2,6 @@ import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 import type { QueueEntry } from '../api.ts'
 import type { RequesterContext } from '../context.ts'
 import { countNodes } from '../coordinator/leases/pool.ts'
-import type { Surroundings } from '../coordinator/waits/reasons.ts'
 import { findVolunteerStall, type VolunteerStall } from '../coordinator/waits/stall.ts'
 import { toStorageProblem } from '../transfers/outputs.ts'
 import type { Campaign } from './campaign.ts'
@@ -14,15 +13,6 @@ export type Obstacles = Pick<QueueEntry, 'stalled' | 'stranded' | 'problems'>
 /** How long a campaign's wait reasons are reused, for each of its nodes and started tasks, and at most. */
 const MAX_AGE_PER_ITEM: Milliseconds = 1
 const MAX_AGE: Milliseconds = 10_000
-
-/** A stall depends neither on which job occupies a machine nor on the referee's queue. */
-const NO_OTHER_JOBS: Omit<Surroundings, 'turnedAway'> = {
-  hasStorageProblem: false,
-  transferring: new Set(),
-  inOtherJobs: new Set(),
-  inThisJob: new Set(),
-  refereeWaitOf: () => 'referee',
-}
 
 /** Summarizes the wait reasons of running campaigns, for lists. Use one instance for one list. */
 export class ObstacleFinder {
@@ -62,7 +52,7 @@ export class ObstacleFinder {
     const cached = ObstacleFinder.#cache.get(campaign)
     if (cached !== undefined && now < cached.until) return cached.stall
     const event = createPreviewEvent(this.#ctx, campaign)
-    const stall = findVolunteerStall(state, event, { ...NO_OTHER_JOBS, turnedAway }, MAX_TESTS)
+    const stall = findVolunteerStall(state, event, turnedAway, MAX_TESTS)
     const items = countNodes(state) + Object.keys(state.active).length
     ObstacleFinder.#cache.set(campaign, { until: now + Math.min(MAX_AGE, items * MAX_AGE_PER_ITEM), stall })
     return stall

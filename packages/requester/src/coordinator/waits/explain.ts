@@ -38,7 +38,7 @@ const REASON_OF_REFUSAL = {
 } as const
 
 /** Surroundings only refine the reasons of tasks and of busy nodes. */
-const NO_SURROUNDINGS: Surroundings = {
+export const NO_SURROUNDINGS: Surroundings = {
   hasStorageProblem: false,
   turnedAway: new Map(),
   transferring: new Set(),

@@ -4,7 +4,7 @@ import type { Milliseconds } from '@askee/core'
 import type { EventOf } from '../state/events.ts'
 import type { CoordinatorState } from '../state/state.ts'
 import type { OpenTask } from '../state/task.ts'
-import { explainCampaign } from './explain.ts'
+import { explainCampaign, NO_SURROUNDINGS } from './explain.ts'
 import type { MachineReason, Surroundings, TaskReason } from './reasons.ts'
 
 export interface VolunteerStall {
@@ -35,12 +35,13 @@ const UNUSABLE: readonly MachineReason[] = [
 export function findVolunteerStall(
   state: CoordinatorState,
   event: EventOf<'assign'>,
-  outside: Surroundings,
+  turnedAway: Surroundings['turnedAway'],
   maxTests: number,
 ): VolunteerStall {
   const [tasks, machines] = [new Set<TaskReason>(), new Set<MachineReason>()]
   let stranded = 0
-  explainCampaign(state, event, outside, maxTests, {
+  // A stall depends neither on which job occupies a machine nor on the referee's queue.
+  explainCampaign(state, event, { ...NO_SURROUNDINGS, turnedAway }, maxTests, {
     onTasks(first, count, { reason }) {
       tasks.add(reason)
       const { stuckSince } = first < state.nextFresh ? (state.tasks[first] as OpenTask) : state
