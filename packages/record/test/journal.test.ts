@@ -3,16 +3,21 @@ import { createReadStream } from 'node:fs'
 import type { Requester } from '@askee/compute'
 import { type CampaignId, digestOf } from '@askee/core'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec } from '../../compute/test/support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from '../../compute/test/support/cluster.ts'
 import {
   createCheatingTask,
   createFunctionExecutor,
   honestTask,
   neverEndingTask,
 } from '../../compute/test/support/function-executor.ts'
+import {
+  STEP_CPU_TIME_MS,
+  STEP_FUEL,
+  SteppingExecutor,
+} from '../../compute/test/support/stepping-executor.ts'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
-import { Bench, type Files, linesOf, PORTS, unpack } from './support.ts'
+import { Bench, type Files, linesOf, PORTS, reseal, unpack, withLines } from './support.ts'
 
 let cluster: Cluster
 let bench: Bench
@@ -53,14 +58,8 @@ function write(
   return cluster.time.hold(writeRecord(components, job).then(unpack))
 }
 
-const verify = (files: Files) =>
-  cluster.time.hold(
-    bench
-      .pack(files)
-      .then((path) =>
-        verifyRecord(path, { sample: 'all' }, { executor: createFunctionExecutor(honestTask) }),
-      ),
-  )
+const verify = (files: Files, executor = createFunctionExecutor(honestTask)) =>
+  cluster.time.hold(bench.pack(files).then((path) => verifyRecord(path, { sample: 'all' }, { executor })))
 
 /** All text of a record, with its signed documents decoded. */
 function textOf(files: Files): string {
@@ -133,6 +132,44 @@ it("CMP-24 says when the researcher's computer or one volunteer alone decided", 
   expect(await tableOf(0)).toContain('one volunteer alone')
   await cluster.volunteer(createCheatingTask(1))
   expect(await tableOf(1)).toContain("the researcher's computer")
+})
+
+it("CMP-24 replays a task that continued from another's checkpoint, and its signer cannot hide that", async () => {
+  const STEPS = 20
+  const requester = await cluster.requester()
+  const volunteer = (allowed: number) =>
+    cluster.volunteer(undefined, {
+      executor: new SteppingExecutor(STEPS, { allowed }),
+      init: { checkpointFuel: 10n * STEP_FUEL },
+      permissions: {
+        ...TEST_PERMISSIONS,
+        resources: { ...TEST_PERMISSIONS.resources, bandwidthMbpsMax: 100_000 },
+      },
+    })
+  const first = await volunteer(11)
+  const spec = createCampaignSpec(1, { ...SPEC, f: 0 })
+  const id = await requester.submit({
+    ...spec,
+    resources: { ...spec.resources, wallTime: 100 * STEP_CPU_TIME_MS },
+  })
+  await cluster.eventually(() => requester.task(id, 0).progress?.checkpoint).toBeTruthy()
+  await first.mesh.stop()
+  await first.worker.stop()
+  await volunteer(STEPS)
+  await requester.wait(id)
+  const files = await write(requester, id)
+  expect(String(files.get('results.csv'))).toContain('partly from a shared checkpoint')
+  expect(await verify(files, new SteppingExecutor(STEPS))).toMatchObject({
+    verdict: 'verified',
+    receipts: { verified: 1 },
+    replays: { equal: 1 },
+  })
+  const lines = linesOf(files).map((line) =>
+    line.type === 'task' ? { ...line, result: { ...line.result, isResumed: undefined } } : line,
+  )
+  expect((await verify(reseal(withLines(files, lines), cluster.requesterIdentity))).differences).toEqual([
+    { task: '0', problem: expect.stringContaining("another's checkpoint") },
+  ])
 })
 
 it('CMP-24 names by digest the inputs that a released version deleted, and does not call such a job verified', async () => {

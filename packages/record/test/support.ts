@@ -171,12 +171,14 @@ export async function recordOf(
     thanked = null,
     labels,
     decidedBy = 'volunteers',
+    assurance = 'audited',
     ...options
   }: RecordOptions & {
     title?: string
     thanked?: string | null
     labels?: Labels
     decidedBy?: TaskEvidence['decidedBy']
+    assurance?: CampaignEvidence['assurance']
   } = {},
 ): Promise<Files> {
   const blocks = new Map(
@@ -186,7 +188,7 @@ export async function recordOf(
   blocks.set(signed.manifest.inputs, Buffer.from(tasks.map(({ input }) => digestOf(input)).join(''), 'hex'))
   const evidence: CampaignEvidence = {
     manifest: signed.bytes,
-    assurance: 'audited',
+    assurance,
     loweredF: undefined,
     task(index) {
       const { result } = tasks[index] as Task

@@ -1,5 +1,6 @@
 /** `ro-crate-preview.html`: a page without scripts, which loads nothing. */
 import { TABLE_PATH, visible } from './paths.ts'
+import { ANSWER_FILE } from './python.ts'
 import type { About } from './schema.ts'
 import {
   type NamedFile,
@@ -9,7 +10,7 @@ import {
   type Summary,
   VERIFICATIONS,
 } from './summary.ts'
-import { counted, dataSize, duration, number, toUrl } from './text.ts'
+import { binarySize, counted, dataSize, duration, number, roughly, toUrl } from './text.ts'
 
 const STYLE = `:root{color-scheme:light dark;--soft:#59636e;--line:#d1d9e0;--shade:#f4f6f8;--link:#0b57b8;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--soft:#a3adb8;--line:#3d444d;--shade:#1d2229;--link:#7ab7ff;--bad:#ff9a91}}
@@ -19,7 +20,8 @@ p{max-width:46rem}a{color:var(--link)}.soft,dt,th{color:var(--soft)}.bad{color:v
 code,pre{font:.875rem/1.5 ui-monospace,monospace}pre,blockquote{background:var(--shade);border-radius:6px;margin:.6rem 0;padding:.8rem 1rem;white-space:pre-wrap}
 dl{display:grid;grid-template-columns:8rem 1fr;gap:.4rem 1rem}dd{margin:0;min-width:0}dd p{margin:0}
 table{border-collapse:collapse;width:100%;font-size:.925rem}th{font-weight:500;text-align:left}
-td,th{border-bottom:1px solid var(--line);padding:.45rem 1rem .45rem 0;vertical-align:top;min-width:4.5rem}`
+td,th{border-bottom:1px solid var(--line);padding:.45rem 1rem .45rem 0;vertical-align:top;min-width:4.5rem}
+td code{display:block;padding-left:1.5em;text-indent:-1.5em}td:first-child{min-width:9rem}td span code{display:inline;padding:0}`
 
 /** Markup that is safe to insert. Everything else that {@link html} receives is text. */
 class Markup {
@@ -77,7 +79,15 @@ function sizedLink(file: NamedFile): Markup {
 }
 
 function describeLimits({ wallTime, memoryBytes, outputBytes, fuel }: Settings): string {
-  return `${duration(wallTime)} of CPU time, ${dataSize(memoryBytes)} of memory, ${dataSize(outputBytes)} of output, ${number(fuel)} units of fuel`
+  return `${duration(wallTime)} of CPU time, ${binarySize(memoryBytes)} of memory, ${binarySize(outputBytes)} of output, and about ${roughly(fuel)} instructions`
+}
+
+function describeAssurance({ assurance, f }: Settings): string {
+  if (assurance === 'checked') return "The researcher's checker judges each result."
+  const setting = `(mode ${assurance}, f = ${f})`
+  if (f === 0) return `A single volunteer is trusted ${setting}.`
+  const exception = assurance === 'adaptive' ? ', but one that has proven reliable may work alone' : ''
+  return `Set to tolerate ${counted(f, 'dishonest volunteer')} in each task${exception} ${setting}.`
 }
 
 /** Keeps the line breaks and the indentation, which {@link html} would escape. */
@@ -100,16 +110,17 @@ function renderPython({ program }: About, { isFunction, file, sources }: PythonP
 function renderCommand({ command, python }: Summary): Insert {
   if (python === undefined)
     return command !== '' && html`<dt>First command</dt><dd><code>${command}</code></dd>`
-  return html`<dt>First command</dt><dd>${!python.isFunction && html`<code>${python.command}</code>`}<details><summary class="soft">With the code that starts the ${python.isFunction ? 'function' : 'script'}</summary>${renderCode(command)}</details></dd>`
+  return html`<dt>First command</dt><dd>${!python.isFunction && html`<code>${python.command}</code>`}<details><summary class="soft">Show the code that starts the ${python.isFunction ? 'function' : 'script'}</summary>${renderCode(command)}</details></dd>`
 }
 
-function renderShared({ shared, hasMoreShared, hasSupportFiles }: Summary): Insert {
+function renderShared({ shared, hasMoreShared, hasSupportFiles, licenses }: Summary): Insert {
   const items = [
     ...[...shared.values()].map(sizedLink),
     ...(hasMoreShared ? [html`<span class="soft">Further files are in data/.</span>`] : []),
     ...(hasSupportFiles
-      ? [html`<span class="soft">Python's library and Askee's own code are in data/.</span>`]
+      ? [html`<span class="soft">Python's libraries and Askee's own code are in data/.</span>`]
       : []),
+    ...(licenses ? [fileLink({ ...licenses, name: 'Licenses of Python and its libraries' })] : []),
   ]
   return items.length > 0 && html`<dt>Shared files</dt><dd>${lines(items)}</dd>`
 }
@@ -132,23 +143,27 @@ ${python !== undefined && renderPython(about, python)}
 ${renderCommand(summary)}
 ${renderShared(summary)}
 <dt>Limits of a task</dt><dd>${distinct(describeLimits)}</dd>
-<dt>Verification</dt><dd>${distinct(({ assurance, f }) => `${assurance}, with f = ${f} dishonest volunteers tolerated for each task`)}</dd>
+<dt>Verification</dt><dd>${distinct(describeAssurance)}</dd>
 </dl>`
 }
 
-function renderRow({ name, status, preview, verification, inputs, outputs }: Row): Markup {
+function renderRow(
+  { name, status, preview, verification, inputs, outputs }: Row,
+  hasInputs: boolean,
+): Markup {
   const output = [
-    ...preview.map((text) => html`<code>${text}</code>`),
+    preview.map((text) => html`<code>${text}</code>`),
     outputs.map((file) => html`${fileLink(file)} `),
   ]
-  return html`<tr><td>${name}</td><td>${lines(inputs.map(fileLink))}</td><td${status !== 'ok' && html` class="bad"`}>${status}</td><td>${lines(output)}</td><td>${verification}</td></tr>
+  return html`<tr><td>${name}</td>${hasInputs && html`<td>${lines(inputs.map(fileLink))}</td>`}<td${status !== 'ok' && html` class="bad"`}>${status}</td><td>${output}</td><td>${verification}</td></tr>
 `
 }
 
+const BATCHES = html`<p>A task runs a batch of calls, and is usually named after the position of its first item, counted from 0. Its output shows the start of each call's answer. All answers are in its file ${ANSWER_FILE}, in Askee's binary encoding.</p>
+`
+
 function renderResults({ unsent }: About, { counts, rows, python }: Summary): Markup {
   const notes = [
-    python?.isFunction === true &&
-      "A task runs a batch of calls, and each line of its output is the start of one call's answer. All answers are in its file .askee-answer, in Askee's binary encoding. ",
     rows.length < counts.tasks && `These are the first ${rows.length} tasks. `,
     counts.replaced > 0 &&
       `The job sent ${counted(counts.replaced, 'further task')} that it later replaced. `,
@@ -156,21 +171,22 @@ function renderResults({ unsent }: About, { counts, rows, python }: Summary): Ma
     counts.lost > 0 &&
       "Some data was no longer on the researcher's computer, and is named only by its digest. ",
   ]
+  const hasInputs = rows.some(({ inputs }) => inputs.length > 0)
   return html`<h2>Results</h2>
-<table>
-<tr><th>Task</th><th>Input</th><th>Status</th><th>Output</th><th>Verified by</th></tr>
-${rows.map(renderRow)}</table>
+${python?.isFunction === true && BATCHES}<table>
+<tr><th>Task</th>${hasInputs && html`<th>Input</th>`}<th>Status</th><th>Output</th><th>Verified by</th></tr>
+${rows.map((row) => renderRow(row, hasInputs))}</table>
 <p class="soft">${notes}<a href="${TABLE_PATH}">${TABLE_PATH}</a> lists every task with its command. Unpack the record to follow the links.</p>`
 }
 
 function renderVerification({ signer }: About, { verifications, receipts, counts }: Summary): Markup {
   const ways = [...verifications].map(
-    ([kind, count]) => html`<li>${counted(count, 'result')}: ${VERIFICATIONS[kind]}</li>`,
+    ([kind, count]) => html`<li>${counted(count, 'task')}: ${VERIFICATIONS[kind]}</li>`,
   )
   return html`<h2>How the results were verified</h2>
 <ul>${ways}</ul>
 <p>${counts.resumed > 0 && `In ${counted(counts.resumed, 'task')}, a volunteer continued from another's checkpoint. `}Volunteers sign a receipt for each result. The record has ${number(receipts.signed)} of ${counted(receipts.returned, 'receipt')}.${receipts.signed < receipts.returned && " The others are withheld to protect their volunteers' privacy."}</p>
-<p>You need not take this page's word. With Askee installed, this command checks every digest and signature, and computes a random sample of the tasks again in a sandbox. It needs no network. Add <code>--all</code> for every task.</p>
+<p>To check this record yourself, install Askee and run the command below. It checks every digest and signature, and computes a random sample of the tasks again in a sandbox, without a network. Add <code>--all</code> for every task.</p>
 <pre>askee verify RECORD.zip</pre>
 <p>Anybody can make a record under a new key. Check that the command prints the key that the authors have published. This record names <code>${signer}</code>.</p>`
 }

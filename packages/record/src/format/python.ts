@@ -4,6 +4,9 @@ import { orUndefined } from '@askee/core'
 /** These match the Python package and `python-launcher.ts` of @askee/jobs when version 1 was defined. */
 export const FUNCTION_SCRIPT = '.askee/main.py'
 export const ANSWER_FILE = '.askee-answer'
+/** The exit code of a task in which a call has raised an exception. */
+export const CALL_RAISED = 70
+export const LICENSES_FILE = 'usr/local/lib/LICENSES/python-licenses.txt'
 const LAUNCHER_END = '\nexec(compile(open(__file__, "rb").read(), __file__, "exec"))'
 /** The interpreter's library and Askee's own code. */
 export const SUPPORT_FILE =

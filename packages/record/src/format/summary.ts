@@ -5,10 +5,12 @@ import type { Layout } from './layout.ts'
 import { visible } from './paths.ts'
 import {
   ANSWER_FILE,
+  CALL_RAISED,
   FUNCTION_SCRIPT,
   findScriptArgs,
   findSources,
   formatAnswers,
+  LICENSES_FILE,
   PYTHON_READ_BYTES,
   SUPPORT_FILE,
 } from './python.ts'
@@ -19,6 +21,7 @@ import { counted } from './text.ts'
 export const MAX_ROWS = 200
 const MAX_LISTED = 30
 const PREVIEW_BYTES = 240
+const MAX_PREVIEW_LINES = 5
 const MAX_COMMAND_LENGTH = 2000
 
 export const TABLE_HEADER =
@@ -100,6 +103,8 @@ export class Summary {
   readonly receipts = { returned: 0, signed: 0 }
   hasLeftOutFiles = false
   hasSupportFiles = false
+  /** The license texts of the Python runtime. */
+  licenses: NamedFile | undefined
   readonly verifications = new Map<VerificationKind, number>()
   readonly settings = new Map<string, Settings>()
   readonly programs = new Map<string, NamedFile | undefined>()
@@ -131,6 +136,7 @@ export class Summary {
       this.hasMoreShared ||= !this.shared.has(file.sha256)
     }
     this.hasSupportFiles ||= this.#partShared.some(({ name }) => SUPPORT_FILE.test(name))
+    this.licenses ??= this.#partShared.find(({ name }) => name === LICENSES_FILE)
   }
 
   /** @returns the task's line in the table */
@@ -139,18 +145,20 @@ export class Summary {
     const { env = [], args = [] } = input.layout?.command ?? {}
     const command = formatCommand([...env, ...args])
     const [inputs, outputs] = [this.#filesOf(input), output ? this.#filesOf(output) : []]
+    if (this.command === '') this.python = await describePython(input, inputs, this.#partShared)
+    this.command ||= command
     const status = this.#count(line, output?.layout)
     const verification = result ? this.#verificationOf(result) : ''
     const preview = previewOf(await readStart(output, 'stdout', PREVIEW_BYTES))
-    if (this.command === '') this.python = await describePython(input, inputs, this.#partShared)
-    this.command ||= command
     if (this.rows.length < MAX_ROWS)
       this.rows.push({
         name,
         status,
         preview: this.python?.isFunction
           ? formatAnswers(await readStart(output, ANSWER_FILE, PYTHON_READ_BYTES))
-          : [preview].filter(Boolean),
+          : preview.length > MAX_PREVIEW_LINES
+            ? [...preview.slice(0, MAX_PREVIEW_LINES), '…']
+            : preview,
         verification,
         inputs: inputs.slice(0, 4),
         outputs: outputs.slice(0, 4),
@@ -160,12 +168,13 @@ export class Summary {
       name,
       status,
       output?.layout?.exitCode,
-      preview,
+      preview.join(' '),
       verification,
       result?.volunteers,
       result?.receipts,
     ]
-    const places = [output?.content.stored?.files[0]?.path, inputs[0]?.path]
+    const answers = this.python?.isFunction ? outputs.find(({ name }) => name === ANSWER_FILE) : undefined
+    const places = [(answers ?? output?.content.stored?.files[0])?.path, inputs[0]?.path]
     return `${[...cells, seconds, result?.fuel, ...places, command].map(csvCell).join(',')}\n`
   }
 
@@ -179,7 +188,8 @@ export class Summary {
     receipts.returned += result.volunteers
     receipts.signed += result.receipts
     if (layout === undefined) return 'output lost'
-    const ending = result.trap ?? `exit code ${layout.exitCode}`
+    const hasRaised = this.python?.isFunction && layout.exitCode === CALL_RAISED
+    const ending = result.trap ?? (hasRaised ? 'a call raised an exception' : `exit code ${layout.exitCode}`)
     // No volunteer signs `okExit`, so it cannot make a task "ok".
     const [count, status] = isSuccess(result.trap, layout, [])
       ? (['succeeded', 'ok'] as const)
@@ -263,13 +273,14 @@ function quoted(word: string): string {
   return /^[\w%+,./:=@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }
 
-/** The first lines of a text on one line. Empty for binary data. */
-function previewOf(start: Uint8Array): string {
+/** The first lines of a text, without blank ones. None for binary data. */
+function previewOf(start: Uint8Array): string[] {
   const isCut = start.byteLength === PREVIEW_BYTES
   const text = Buffer.from(start).toString()
   const whole = isCut ? text.replace(/\ufffd$/, '') : text
-  if (whole.includes('\0') || whole.includes('\ufffd')) return ''
-  return whole.replace(/[\t\n\r ]+/g, ' ').replace(/^ | $/g, '') + (isCut ? '…' : '')
+  if (whole.includes('\0') || whole.includes('\ufffd')) return []
+  const lines = (isCut ? `${whole}…` : whole).split('\n')
+  return lines.map((line) => line.replace(/[\t\r ]+/g, ' ').replace(/^ | $/g, '')).filter(Boolean)
 }
 
 /** A spreadsheet would evaluate a cell that begins like a formula, unless it is a number. */

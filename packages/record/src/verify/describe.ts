@@ -44,9 +44,9 @@ function describeSuccess(found: Verification): string[] {
     ...bullets([
       `The record of ${count(tasks, 'task')} is unchanged since that key signed it, and its page and table show what it holds.`,
       receipts.verified > 0 &&
-        `${count(receipts.verified, 'receipt')}, signed by ${count(receipts.keys, 'key')}, ${receipts.verified === 1 ? 'is' : 'are'} valid and state these results.`,
+        `${count(receipts.verified, 'receipt')}, signed by ${count(receipts.keys, 'key')}, ${receipts.verified === 1 ? 'is valid and states its result' : 'are valid and state these results'}.`,
       replays.equal > 0 &&
-        `The program gives ${others === 0 ? `all ${count(results, 'result')}` : `${replays.equal} of the ${results} results`} bit for bit, in a replay on this computer.`,
+        `The program gives ${others === 0 ? (results === 1 ? 'the result' : `all ${count(results, 'result')}`) : `${replays.equal} of the ${results} results`} bit for bit, in a replay on this computer.`,
     ]),
     '',
     'It does not prove:',

@@ -24,7 +24,7 @@ interface Part {
   readonly signed: SignedManifest
   readonly inputs: Hash
   readonly signers: VolunteerTally
-  /** Counts the receipts of each task, and those of each task and claim. */
+  /** Counts the receipts of each task, those of each task and claim, and those of resumed runs. */
   readonly claims: HashTable
   /** The index of the next task. */
   next: number
@@ -155,6 +155,7 @@ export class IntegrityCheck {
     for (const receipt of batch.receipts) {
       claims.add(`${receipt.task}`)
       claims.add(`${receipt.task}/${claimOf(receipt)}`)
+      if (batch.v === 2) claims.add(`${receipt.task}/resumed`)
       signers.add(receipt.task, batch.node)
     }
   }
@@ -171,6 +172,10 @@ export class IntegrityCheck {
       const claim = claimOf({ ...result, input: line.input.sha256, output: result.output.sha256 })
       if (claims.get(`${index}`) !== claims.get(`${index}/${claim}`))
         throw new Difference('a volunteer signed another input or result')
+      if (claims.get(`${index}/resumed`) > 0 && !result.isResumed)
+        throw new Difference(
+          "a volunteer continued from another's checkpoint, which the record does not state",
+        )
       if (signers.of(index) !== result.receipts || result.volunteers < result.receipts)
         throw new Difference(
           `${result.receipts} valid receipts are stated, but the record has ${signers.of(index)}`,

@@ -11,7 +11,7 @@ import { ZipWriter } from '../zip/writer.ts'
 /** A larger frame gets a file. */
 const MAX_INLINE_FRAME_BYTES = 4096
 /** Askee's Python runtime and its own code, which a reader could not supply. */
-const RUNTIME_FILE = /^(?:usr\/local\/lib|\.askee)\//
+const RUNTIME_FILE = /^(?:usr\/local\/lib|usr\/share\/askee|\.askee)\//
 
 /** Yields the bytes of the archive, and returns what the index says about them. */
 export type Writing<Result> = AsyncGenerator<Uint8Array, Result>

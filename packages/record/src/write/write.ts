@@ -262,7 +262,10 @@ class RecordWriter {
     const { result, decidedBy, cpuTimeMs, failure } = evidence.task(index)
     const open = async (kind: ContentKind, sha256: Digest): Promise<Split | undefined> => {
       const stored = await evidence.open(sha256)
-      return stored && split(kind, stored, labels.format !== 'task')
+      if (stored === undefined) return undefined
+      const data = await split(kind, stored, labels.format !== 'task')
+      // A WASI program exits or traps. So these bytes, of a job that states no format, only resemble a program's output.
+      return data.layout.exitCode === null && result?.trap === null ? split(kind, stored, false) : data
     }
     const input = yield* this.#files.content('input', digest, await open('input', digest))
     const line: TaskLine = { type: 'task', name, input: input.content, failure: failure ?? undefined }
