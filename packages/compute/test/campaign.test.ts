@@ -77,12 +77,13 @@ describe('a campaign over the mesh', () => {
     await cluster.volunteers(3)
     const lost = await cluster.volunteer(neverEndingTask)
     const spec = createCampaignSpec(6)
-    const seen: string[] = []
+    const nodesWithLosses = new Set<string>()
     requester.onEvent((event) => {
       if (event.type === 'assigned' && event.node === lost.id) cluster.network.partition([lost.id])
-      if (event.type === 'lease-lost') seen.push(event.reason)
+      if (event.type === 'lease-lost') nodesWithLosses.add(event.node)
     })
     expectRight(await requester.wait(await requester.submit(spec)), spec.inputs)
+    expect(nodesWithLosses).toEqual(new Set([lost.id]))
   })
 
   it('CMP-4 ends at its deadline when there are no volunteers', async () => {
