@@ -21,13 +21,15 @@ describe('adaptive replication over thousands of tasks', () => {
     }
   })
 
-  it('CMP-5 accepts fewer than 16 wrong results on average from a node that cheats occasionally', () => {
-    const seeds = Array.from({ length: chooseCaseCount(6, 20) }, (_, seed) => seed)
-    const lost = seeds.map((seed) => {
-      const setting = { seed, f: 1, campaigns: [600], provisional: 1000, lies: 0.1 }
-      return simulateCrowd({ ...setting, nodes: createTwentyNodeBehaviors('sneak') }).wrong
-    })
-    expect(lost.reduce((a, b) => a + b, 0) / seeds.length).toBeLessThan(16)
+  it('CMP-5 accepts fewer than 4 wrong results on average from a node that cheats occasionally', () => {
+    // In a larger pool, the cheater would get too few tasks to reach the limit. Here it would lie about 30 times if it were never checked.
+    const nodes: CrowdNodeBehavior[] = ['sneak', 'honest', 'honest', 'honest']
+    const lost = Array.from(
+      { length: chooseCaseCount(6, 20) },
+      (_, seed) =>
+        simulateCrowd({ seed, f: 1, campaigns: [500], provisional: 1000, lies: 0.25, nodes }).wrong,
+    )
+    expect(lost.reduce((a, b) => a + b, 0) / lost.length).toBeLessThan(4)
   })
 
   it('CMP-5 stops accepting unreplicated results from a node that disappears whenever it is spot-checked', () => {
