@@ -404,3 +404,26 @@ describe('a node that is not admitted', () => {
     expect(Buffer.concat(sent).includes(SECRET)).toBe(false)
   })
 })
+
+it('PER-7 a volunteer presents its personality before it offers to work', async () => {
+  const requester = await cluster.requester()
+  const steps: string[] = []
+  const wrapMesh = (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      async request(to, protocol, ...rest) {
+        if (protocol.includes('/offer')) steps.push('offering')
+        const response = await mesh.request(to, protocol, ...rest)
+        if (protocol === COMPUTE_PROTOCOL_IDS.applyForStanding) steps.push('applied')
+        return response
+      },
+    })
+  // Without jitter, the offer is due before the first regular application.
+  await cluster.volunteer(honestTask, {
+    init: { offerJitter: 0 },
+    asksForCampaigns: true,
+    credentials: () => ({ personality: utf8('personality') }),
+    wrapMesh,
+  })
+  await expectFinished(requester, await submit(requester))
+  expect(steps.slice(0, 2)).toEqual(['applied', 'offering'])
+})

@@ -9,6 +9,7 @@ import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
 import type { EventOf } from '../src/coordinator/state/events.ts'
 import type { LeaseRecord } from '../src/coordinator/state/state.ts'
 import { AdversarialCampaign, REFEREED, repeat } from './support/adversary.ts'
+import { BufferedDriver } from './support/buffered-driver.ts'
 import type { CoordinatorDriver, Lease } from './support/coordinator-driver.ts'
 import { createCommittedEvent, createRevealedEvent } from './support/lease-events.ts'
 import {
@@ -161,6 +162,55 @@ describe('failing tasks', () => {
       failureOf: (task) => (task >= 4 ? 'fault/wall-time' : undefined),
     })
     expect([campaign.run(DAY).state.phase, campaign.reasons.length]).toEqual(['finished', 4])
+  })
+
+  it.for([
+    ['two newcomers', 'ab', undefined],
+    ['one node with a record', 'a', 5],
+  ] as const)(
+    'CMP-19 go to the referee if they failed on %s, and only a starved node runs them',
+    ([, fast, verified]) => {
+      const driver = new BufferedDriver('a', { ...REFEREED, count: 1, wallTime: HOUR })
+      Object.assign(driver.state.nodes['a' as NodeId] ?? {}, { verified })
+      for (const next of [...fast.slice(1), 'starved']) {
+        const [lease] = driver.round() as [Lease]
+        driver.now += HOUR
+        driver.arrive(next)
+        driver.lose(lease, 'fault/wall-time')
+      }
+      driver.advance(driver.round(MINUTE)[0] as Lease, 1000)
+      driver.sweep(MINUTE)
+      expect(driver.state.referee.running).toBeUndefined()
+      driver.sweep(10 * MINUTE)
+      expect(driver.state.referee.running).toEqual({ task: 0 })
+    },
+  )
+
+  it('CMP-19 go to the referee beyond its budget if they failed on a node with credit, and the other node has left', () => {
+    const driver = new BufferedDriver('a', { ...REFEREED, count: 2, wallTime: HOUR })
+    const [working, failing] = driver.round() as [Lease, Lease]
+    driver.arrive('tab', ['long-tasks'])
+    driver.disconnect('tab')
+    Object.assign(driver.state.referee, { computed: 5, cpuTime: DAY })
+    driver.now += HOUR
+    driver.finish([working])
+    driver.lose(failing, 'fault/wall-time')
+    driver.sweep(1000)
+    expect(driver.state.referee.running).toEqual({ task: failing.task })
+  })
+
+  it('CMP-19 go to the referee if one node hands them back for ever, although another has committed to an answer', () => {
+    const driver = new BufferedDriver('abc', { f: 1, referee: REFEREED.referee, count: 1, wallTime: HOUR })
+    driver.round(MINUTE)
+    driver.commit(driver.held('a')[0] as Lease, 'invented')
+    driver.now += HOUR
+    driver.lose(driver.held('b')[0] as Lease, 'fault/wall-time')
+    for (let round = 0; round < 20; round++) {
+      for (const lease of driver.held('c')) driver.lose(lease, 'compute/busy')
+      driver.round(MINUTE)
+    }
+    expect(driver.state.leases.ofNode('a' as NodeId)).toMatchObject([{ stage: 'committed' }])
+    expect(driver.state.referee.running).toEqual({ task: 0 })
   })
 
   it('CMP-19 do not wait for an absent volunteer if no node has a record, because every task fails', () => {

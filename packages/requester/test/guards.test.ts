@@ -105,6 +105,23 @@ describe('the coordinator', () => {
     expect(driver.assign()).toEqual([])
   })
 
+  it('PER-7 accuses a successor that joined before its predecessor was caught', () => {
+    const { driver, lease } = startTask()
+    driver.commit(lease, 'right')
+    const { id, ...terms } = driver.state.nodes[lease.node]!
+    const successor = 'b' as NodeId
+    driver.feed({
+      ...terms,
+      engine: 'v8',
+      replaces: null,
+      type: 'offered',
+      node: successor,
+      predecessors: [id],
+    })
+    driver.reveal(lease, 'wrong')
+    expect([driver.state.nodes[successor]?.accused, driver.assign()]).toEqual([true, []])
+  })
+
   it('CMP-19 reports a task whose record has become inconsistent', () => {
     const { driver, lease } = startTask()
     Object.assign(driver.task(), { leases: [lease.lease, lease.lease] })

@@ -3,80 +3,22 @@ import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { observationForLostLease } from '../src/coordinator/state/blame.ts'
-import type { CoordinatorEffect } from '../src/coordinator/state/events.ts'
-import type { CoordinatorConfig } from '../src/coordinator/state/state.ts'
-import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
-import { finishRefereeRun, revealAll } from './support/refereed.ts'
-
-/** Drives a campaign of long tasks on nodes with one slot and the feature `work-buffer`. */
-class Driver extends CoordinatorDriver {
-  #rounds = 0
-
-  constructor(names: Iterable<string>, config: Partial<CoordinatorConfig>) {
-    super({ f: 0, wallTime: 8 * HOUR, deadline: 90 * DAY, stallTimeout: 7 * DAY, ...config })
-    for (const name of names) this.arrive(name)
-  }
-
-  arrive(
-    name: string,
-    features: ('long-tasks' | 'work-buffer')[] = ['long-tasks', 'work-buffer'],
-    consentExpires = 90 * DAY,
-    slots = 1,
-  ): void {
-    const node = name as NodeId
-    const terms = { consent: 'c', consentExpires, reputation: 1, slots, queue: 256 }
-    this.feed({ type: 'offered', node, operator: node, ...terms, features, replaces: null })
-  }
-
-  /** Advances time and rebalances. Returns the new leases. */
-  round(after = 0, { obeysRecalls = true } = {}): Lease[] {
-    const effects = [
-      ...this.sweep(after),
-      ...this.feed({ type: 'assign', entropy: `r${this.#rounds++}`, rebalances: true }),
-    ]
-    for (const effect of effects)
-      if (effect.type === 'recall' && obeysRecalls) this.lose(effect, 'compute/queued')
-    return [...effects.filter((effect) => effect.type === 'assign'), ...this.assign()]
-  }
-
-  /** Assigns tasks, reports a few seconds of progress for the running ones, and fills the buffers. */
-  start(): this {
-    for (const lease of this.round())
-      if (!this.state.leases.get(lease.lease)?.isWaiting) this.advance(lease, 5000)
-    this.round(5000)
-    return this
-  }
-
-  held(name: string): Lease[] {
-    return this.state.leases.ofNode(name as NodeId).map(({ id, node, task }) => ({ lease: id, node, task }))
-  }
-
-  advance({ lease, node }: Lease, cpuTime: number): void {
-    this.feed({ type: 'advanced', lease, node, cpuTime, fuel: `${cpuTime}` })
-  }
-
-  finish(leases: readonly Lease[], cpuTime = HOUR, output = 'right'): void {
-    for (const lease of leases) {
-      this.advance(lease, cpuTime)
-      this.commit(lease, output)
-    }
-    revealAll(this, () => output)
-  }
-
-  lose({ lease, node }: Omit<Lease, 'task'>, reason: string): void {
-    this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
-  }
-
-  disconnect(name: string): readonly CoordinatorEffect[] {
-    return this.feed({ type: 'departed', node: name as NodeId, reason: 'disconnected' })
-  }
-}
+import { REFEREED } from './support/adversary.ts'
+import { BufferedDriver } from './support/buffered-driver.ts'
+import type { Lease } from './support/coordinator-driver.ts'
+import { finishRefereeRun } from './support/refereed.ts'
 
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`)
 
+/** Marks the first task as drawn for an audit by a volunteer. */
+function requireAudit(driver: BufferedDriver): void {
+  const task = driver.task()
+  Object.assign(task, { needsAuditor: true, review: { ...task.review, audit: 'volunteer' } })
+}
+
 describe("a volunteer's buffer", () => {
   it('CMP-13 holds 16 hours of work, unless the volunteer runs an older release', () => {
-    const driver = new Driver('a', { count: 100 })
+    const driver = new BufferedDriver('a', { count: 100 })
     driver.arrive('older', ['long-tasks'])
     driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 2))
@@ -85,7 +27,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-13 holds only the tasks that can finish before the consent expires, and grows with a renewal', () => {
-    const driver = new Driver('', { count: 100 })
+    const driver = new BufferedDriver('', { count: 100 })
     driver.arrive('a', undefined, 11.5 * HOUR)
     driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 2))
@@ -97,20 +39,20 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-13 is not filled beyond what the volunteer refused', () => {
-    const driver = new Driver('a', { count: 100 }).start()
+    const driver = new BufferedDriver('a', { count: 100 }).start()
     for (const lease of driver.held('a').slice(3)) driver.lose(lease, 'consent/storage')
     expect(driver.round(MINUTE)).toEqual([])
   })
 
   it('CMP-19 counts no replica for a lease that moves before it has started', () => {
-    const driver = new Driver('a', { count: 3 }).start()
+    const driver = new BufferedDriver('a', { count: 3 }).start()
     driver.arrive('b')
     expect(driver.round(MINUTE)).toMatchObject([{ node: 'b' }])
     expect(driver.state.tasks.map(({ replicas }) => replicas)).toEqual([1, 1, 1])
   })
 
   it('CMP-19 keeps its size when a proven volunteer’s long tasks fail', () => {
-    const driver = new Driver('', { count: 100, wallTime: HOUR })
+    const driver = new BufferedDriver('', { count: 100, wallTime: HOUR })
     driver.arrive('a', undefined, undefined, 4)
     driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 1))
@@ -122,7 +64,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-15 shrinks when a proven volunteer reports a failure at once', () => {
-    const driver = new Driver('a', { count: 100 })
+    const driver = new BufferedDriver('a', { count: 100 })
     driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 1))
     const [lease] = driver.round() as [Lease]
@@ -132,7 +74,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-19 is not recalled for a node whose own lease waits, whatever slots it claims', () => {
-    const driver = new Driver('a', { count: 8 }).start()
+    const driver = new BufferedDriver('a', { count: 8 }).start()
     driver.arrive('b', undefined, undefined, 4)
     const waiting = driver.round(MINUTE).map(({ lease }) => lease)
     for (const lease of driver.held('b').slice(1)) driver.lose(lease, 'undelivered')
@@ -145,7 +87,7 @@ describe("a volunteer's buffer", () => {
 
   it('CMP-14 is recalled at once for a crowd that arrives later', () => {
     const names = namesOf(1000)
-    const driver = new Driver(names.slice(0, 20), { count: 1000, wallTime: MINUTE }).start()
+    const driver = new BufferedDriver(names.slice(0, 20), { count: 1000, wallTime: MINUTE }).start()
     expect(driver.state.nextFresh).toBe(1000)
     for (const name of names.slice(20)) driver.arrive(name)
     driver.round(2000)
@@ -153,7 +95,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-14 is cut back to its fair share, although no slot is idle', () => {
-    const driver = new Driver('a', { count: 24 }).start()
+    const driver = new BufferedDriver('a', { count: 24 }).start()
     driver.now += HOUR
     driver.finish(driver.held('a').slice(0, 2))
     driver.round()
@@ -164,14 +106,14 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-14 is not recalled for 30 seconds if it is only a spare lease', () => {
-    const driver = new Driver('a', { count: 2 })
+    const driver = new BufferedDriver('a', { count: 2 })
     driver.round()
     driver.arrive('b')
     expect([driver.round(29_000).length, driver.round(1000).length]).toEqual([0, 1])
   })
 
   it('CMP-14 gets backup replicas if the volunteer ignores the recall', () => {
-    const driver = new Driver('a', { count: 3 }).start()
+    const driver = new BufferedDriver('a', { count: 3 }).start()
     driver.finish(driver.held('a').slice(0, 1), 5000)
     driver.arrive('b')
     expect(driver.round(MINUTE, { obeysRecalls: false })).toEqual([])
@@ -179,7 +121,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-13 stays with an absent volunteer, without blame, for three days while the others have work', () => {
-    const driver = new Driver('ab', { count: 100 }).start()
+    const driver = new BufferedDriver('ab', { count: 100 }).start()
     const losses = driver.disconnect('a').filter((effect) => effect.type === 'lease-lost')
     expect(new Set(losses.map(({ reason }) => observationForLostLease(reason)))).toEqual(new Set([undefined]))
     driver.restart()
@@ -190,7 +132,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-13 yields results that count even after an idle volunteer took over', () => {
-    const driver = new Driver('a', { count: 1 }).start()
+    const driver = new BufferedDriver('a', { count: 1 }).start()
     const leases = driver.held('a')
     driver.disconnect('a')
     driver.arrive('b')
@@ -202,7 +144,7 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-14 is recalled while the campaign is held, which does not expire it', () => {
-    const driver = new Driver('a', { count: 100 }).start()
+    const driver = new BufferedDriver('a', { count: 100 }).start()
     driver.feed({ type: 'scheduled', isHeld: true })
     driver.restart()
     expect(driver.round(8 * DAY)).toEqual([])
@@ -216,7 +158,7 @@ describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
   'a requester that has $type after eight days',
   (event) => {
     it('CMP-13 assigns nothing twice while its volunteers reconnect', () => {
-      const driver = new Driver('ab', { count: 10 }).start()
+      const driver = new BufferedDriver('ab', { count: 10 }).start()
       driver.now += 8 * DAY
       driver.feed(event)
       driver.disconnect('b')
@@ -227,7 +169,7 @@ describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
     })
 
     it('CMP-19 backs up a starved replica as soon as it reports again', () => {
-      const driver = new Driver('a', { count: 1 }).start()
+      const driver = new BufferedDriver('a', { count: 1 }).start()
       driver.arrive('b')
       driver.now += 8 * DAY
       driver.feed(event)
@@ -236,8 +178,26 @@ describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
       expect(driver.round()).toMatchObject([{ node: 'b' }])
     })
 
+    it.for([
+      ['at once if every volunteer is present', { taskTime: HOUR, isAbsent: false }, { task: 0 }],
+      ['at once if the tasks are short', { taskTime: 2000, isAbsent: true }, { task: 0 }],
+      ['no long task while a volunteer may reconnect', { taskTime: HOUR, isAbsent: true }, undefined],
+    ] as const)('CMP-19 lets the referee audit %s', ([, { taskTime, isAbsent }, run]) => {
+      const driver = new BufferedDriver('a', { ...REFEREED, count: 1 }).start()
+      if (isAbsent) {
+        driver.arrive('b')
+        driver.disconnect('b')
+      }
+      Object.assign(driver.state, { turnarounds: [taskTime] })
+      requireAudit(driver)
+      driver.now += 8 * DAY
+      driver.feed(event)
+      driver.finish(driver.held('a'))
+      expect([driver.task().status, driver.state.referee.running]).toEqual(['open', run])
+    })
+
     it('CMP-13 does not give up a task that was waiting for another volunteer', () => {
-      const driver = new Driver('ab', { count: 1 })
+      const driver = new BufferedDriver('ab', { count: 1 })
       driver.disconnect('b')
       driver.lose(driver.round()[0] as Lease, 'fault/wall-time')
       driver.sweep(MINUTE)
@@ -253,7 +213,7 @@ describe('the end of a campaign', () => {
   const audited = (share: number) => ({ f: 1, assurance: 'audited', referee: { secret: 's', share } })
 
   it('CMP-14 backs up a long task on a faster machine, from the agreed checkpoint', () => {
-    const driver = new Driver('ab', { ...audited(0), f: 0, count: 2 }).start()
+    const driver = new BufferedDriver('ab', { ...audited(0), f: 0, count: 2 }).start()
     const [slow] = driver.held('b') as [Lease]
     driver.now += HOUR
     driver.advance(slow, HOUR / 2)
@@ -269,7 +229,7 @@ describe('the end of a campaign', () => {
   })
 
   it('CMP-14 backs up the only task if it gets little CPU time', () => {
-    const driver = new Driver('abc', { count: 1 }).start()
+    const driver = new BufferedDriver('abc', { count: 1 }).start()
     expect([
       driver.round(9 * MINUTE).length,
       driver.round(MINUTE).length,
@@ -277,14 +237,18 @@ describe('the end of a campaign', () => {
     ]).toEqual([0, 1, 0])
   })
 
+  it("CMP-14 asks for a backup's answer without waiting for the replica that it replaced", () => {
+    const driver = new BufferedDriver('a', { count: 1 }).start()
+    driver.arrive('b')
+    const [backup] = driver.round(10 * MINUTE) as [Lease]
+    expect(driver.commit(backup, 'right')).toContainEqual({ type: 'reveal', node: 'b', lease: backup.lease })
+  })
+
   /** Finishes the only task on two nodes, and returns its audit, which waits for the slot of a third. */
-  function startAudit(): { driver: Driver; audit: Lease } {
-    const driver = new Driver('ab', { ...audited(0), count: 1 }).start()
+  function startAudit(): { driver: BufferedDriver; audit: Lease } {
+    const driver = new BufferedDriver('ab', { ...audited(0), count: 1 }).start()
     driver.arrive('busy')
-    Object.assign(driver.task(), {
-      needsAuditor: true,
-      review: { ...driver.task().review, audit: 'volunteer' },
-    })
+    requireAudit(driver)
     driver.finish([...driver.held('a'), ...driver.held('b')])
     const audit = driver.round()[0] as Lease
     driver.feed({
@@ -316,9 +280,9 @@ describe('the end of a campaign', () => {
   })
 
   /** Runs 100 tasks of an hour on enough idle nodes. The replicas return `output`; auditors are honest and finish first. */
-  function runOneWave(output: string): Driver {
+  function runOneWave(output: string): BufferedDriver {
     const names = namesOf(250)
-    const driver = new Driver(names, { ...audited(0.1), count: 100 }).start()
+    const driver = new BufferedDriver(names, { ...audited(0.1), count: 100 }).start()
     const all = names.flatMap((name) => driver.held(name))
     const auditors = all.filter(({ lease }) => driver.state.leases.get(lease)?.isAuditor)
     const replicas = all.filter((lease) => !auditors.includes(lease))
@@ -342,7 +306,7 @@ describe('the end of a campaign', () => {
   })
 
   it('CMP-3 waits for the last replica of a strict task that an early draw spared', () => {
-    const driver = new Driver('abcd', { f: 1, referee: { secret: 's', share: 0 }, count: 40 })
+    const driver = new BufferedDriver('abcd', { f: 1, referee: { secret: 's', share: 0 }, count: 40 })
     const last = (): Lease[] =>
       [...'abcd'].flatMap((name) => driver.held(name)).filter(({ task }) => task === 39)
     for (let round = 0; round < 100; round++) driver.finish(driver.round(1).filter(({ task }) => task !== 39))
@@ -357,7 +321,7 @@ describe('the end of a campaign', () => {
 
 describe('a task that failed on one node, and waits on another that is busy with other work', () => {
   it('CMP-15 stays open for four time limits, but not for the half day that an absent node gets', () => {
-    const driver = new Driver(['failing', 'busy'], { f: 1 })
+    const driver = new BufferedDriver(['failing', 'busy'], { f: 1 })
     driver.round(MINUTE)
     const waiting = driver.held('busy').map(({ lease }) => lease)
     driver.feed({ type: 'queue-changed', node: 'busy' as NodeId, started: [], waiting, isPaused: false })

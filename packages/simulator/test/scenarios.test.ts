@@ -41,6 +41,11 @@ describe('the real requester and workers on virtual time', () => {
     expect(new Set(hashes).size).toBe(seeds.length)
   })
 
+  it('SIM-3 count a finished run as exactly one computation, although its end is rounded up', async () => {
+    const { leases } = await run([{ slots: 1, speed: 0.7 }], [SECOND], { f: 0, maxWork: 1 })
+    expect(leases).toBe(1)
+  })
+
   it('CMP-14 start tasks on two fast volunteers while the third lags', async () => {
     await run([FAST, FAST, SLOW], Array(12).fill(2 * MINUTE), { tick: 20 * SECOND, deadline: 50 * MINUTE })
   })
