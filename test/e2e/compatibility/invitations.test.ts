@@ -1,10 +1,15 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { AgentMeshFixture, waitForCondition } from '../../fixtures/mesh.ts'
-import { buildReleasedVersion, RELEASES_TO_TRY, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import {
+  buildReleasedVersion,
+  isReleaseSince,
+  RELEASES_TO_TRY,
+  releasedVersionSkipReason,
+} from '../../fixtures/released.ts'
 
 it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
   "NET-9 %s and an agent with a STUN server accept each other's links and codes",
-  async ([, commit]) => {
+  async ([release, commit]) => {
     const released = buildReleasedVersion(commit)
     const mesh = new AgentMeshFixture()
     onTestFinished(() => mesh.stop())
@@ -26,6 +31,16 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
           (await client.status()).peers.includes(researcher.node),
         )
       }
+      if (!isReleaseSince(release, '0.5.0')) continue
+      const { code } = await researcher.client.startPairing({})
+      const port = researcher.addresses[0]?.split('/')[4]
+      const { link } = await client.redeemPairingCode({ code: `${code}@127.0.0.1:${port}` })
+      const { id } = await client.join(link)
+      await client.agree(id, (await client.review(id, {})).textDigest)
+      await waitForCondition(
+        'the pairing',
+        async () => (await researcher.client.pairing()).offer?.state === 'joined',
+      )
     }
   },
 )

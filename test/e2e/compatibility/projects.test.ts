@@ -18,8 +18,8 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
     const { main } = buildReleasedVersion(RECENT_RELEASES['0.5.0'])
     const released = await mesh.start('released', [], ['--unattended', '--executor', 'portable'], main)
     const current = await mesh.host('current', released.addresses, { executor: 'portable' })
-    const help = async (volunteer: InProcessAgent, project: InProcessAgent): Promise<void> => {
-      await grantTestConsent(volunteer, project)
+    const help = async (volunteer: InProcessAgent, project: InProcessAgent): Promise<string> => {
+      const consent = await grantTestConsent(volunteer, project)
       const { id } = await project.client.submit({
         purpose: TEST_CONSENT_PURPOSE,
         kind: 'scientific-compute',
@@ -34,10 +34,16 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
       await expect
         .poll(() => volunteer.client.refreshProjects(), { interval: 1000, timeout: 120_000 })
         .toMatchObject([{ jobs: [{ progress: { state: 'finished', done: 1 } }] }])
+      return consent
     }
-    await Promise.all([help(released, current), help(current, released)])
+    const [, consent] = await Promise.all([help(released, current), help(current, released)])
     await expect
       .poll(() => current.client.projects(), { timeout: 120_000 })
       .toMatchObject([{ rating: 'unsupported', lastVote: { index: 0, verdict: 'accepted', others: null } }])
+    // 0.5.0 cannot thank anybody by name, and the volunteer learns that.
+    expect(await current.client.setCreditName(consent, { name: 'Ada' })).toEqual({
+      name: 'Ada',
+      isDelivered: false,
+    })
   },
 )

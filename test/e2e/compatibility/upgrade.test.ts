@@ -2,7 +2,7 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
 import { expect, it, onTestFinished } from 'vitest'
-import { ASKEE_BIN_PATH, startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
+import { ASKEE_BIN_PATH, askee, startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -10,7 +10,12 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion, RELEASES_TO_TRY, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import {
+  buildReleasedVersion,
+  isReleaseSince,
+  RELEASES_TO_TRY,
+  releasedVersionSkipReason,
+} from '../../fixtures/released.ts'
 
 const WORK = { purpose: TEST_CONSENT_PURPOSE, kind: 'scientific-compute', f: 1 } as const
 const INPUTS = Array.from({ length: 20 }, (_, i) => btoa(`input ${i}`))
@@ -62,6 +67,7 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
     }
 
     const old = await mesh.start('requester', [], [], released.main)
+    const invitation = await old.client.createInvitation({ purpose: WORK.purpose, kinds: [WORK.kind] })
     const startVolunteer = (name: string) => mesh.start(name, old.addresses, [], released.main)
     const [a, b] = await Promise.all([startVolunteer('a'), startVolunteer('b')])
     await Promise.all([grantTestConsent(a, old), grantTestConsent(b, old)])
@@ -86,11 +92,25 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
     const oldStatus = await old.client.status(undefined, 0)
     const consents = await a.client.consents()
     const { rules } = await a.client.setRules({ text: 'away: full\nbattery: 37 %' })
+    const recovery = isReleaseSince(release, '0.5.0') ? await a.client.recoveryCode() : undefined
+    if (recovery !== undefined)
+      await waitForCondition('the fragment', async () =>
+        (await a.client.lastingFragment()).holders.includes(old.node),
+      )
     interrupted.kill('SIGKILL')
     await Promise.all([old.stop(), a.kill()])
 
     // The requester and one volunteer are upgraded.
-    const { client, addresses, node } = await mesh.host('requester')
+    const { client, addresses, node, stop } = await mesh.host('requester')
+    expect(await client.invitations()).toMatchObject([{ id: invitation.id }])
+    if (recovery !== undefined) {
+      // Only the project is online, so the fragment comes from its converted data.
+      const spare = await mesh.host('spare', addresses)
+      await expect
+        .poll(() => spare.client.checkRecovery({ code: recovery.code }), { interval: 1000, timeout: 120_000 })
+        .toMatchObject({ fragment: { hasRules: true } })
+      await spare.stop()
+    }
     const [upgraded] = await Promise.all([
       mesh.host('a', addresses),
       mesh.start('b', addresses, [], released.main),
@@ -120,5 +140,25 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
       release !== 'the third release',
       true,
     ])
+
+    // The record of a job that the release began verifies, without the receipts that the earlier terms withhold.
+    const record = path('job.crate.zip')
+    const [campaign = ''] = (await client.job(job)).campaigns
+    await askee(['record', campaign, '--data', path('requester'), '--output', record])
+    expect(JSON.parse((await askee(['verify', record, '--json'])).stdout)).toMatchObject({
+      verdict: 'verified',
+      receipts: { verified: 0 },
+    })
+
+    if (release !== '0.5.0') return
+    // The release refuses the converted data, and leaves it intact.
+    await stop()
+    const isolated = ['--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns']
+    const refused = startAskee(['agent', '--data', path('requester'), '--json', ...isolated], released.main)
+    onTestFinished(() => void refused.kill('SIGKILL'))
+    expect((await waitForCommandExit(refused)).stdout).toContain('store/newer-schema')
+    const again = await mesh.host('requester')
+    expect((await again.client.state()).damage).toBeUndefined()
+    expect(await again.client.campaigns()).toHaveLength(7)
   },
 )
