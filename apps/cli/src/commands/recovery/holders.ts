@@ -70,7 +70,7 @@ export function listCodeWarnings({ dependsOn, oldCode, names }: LastingFragmentV
     dependsOn &&
       `The recovery code depends on one machine: ${listNodes([dependsOn.node], names)} at ${escapeTerminalText(dependsOn.host)}. It finds your projects and rules only while that project or relay is online.`,
     projects.length > 0 &&
-      `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online, runs a version after 0.5.0, and has your consent.`,
+      `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online, runs 0.6.0 or later, and has your consent.`,
     validIn.length > 0 &&
       `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. Your standing there has been on several computers, so the project cannot tell which is yours. To shut out a thief: askee help operators/recovery#my-recovery-code-was-stolen`,
     holders.length > 0 &&
