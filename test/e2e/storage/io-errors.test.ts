@@ -111,4 +111,19 @@ describe('a command that hits an I/O error', () => {
       )
     },
   )
+
+  it.skipIf(!mayBeNobody)('OPS-9 an agent in root’s terminal keeps the login of its proxy', () => {
+    const data = join(folder, 'volume')
+    mkdirSync(data, { mode: 0o700 })
+    chownSync(data, NOBODY, NOBODY)
+    chmodSync(folder, 0o755)
+    const owner = new URL('../../../apps/cli/src/background/owner.ts', import.meta.url)
+    const script = `
+      await (await import(${JSON.stringify(owner)})).runAsOwner(${JSON.stringify(data)}, {})
+      console.log(process.getuid(), process.env.HTTPS_PROXY, process.env.TOKEN)`
+    const env = { ...process.env, TOKEN: 'secret', HTTPS_PROXY: 'http://root:secret@127.0.0.1:9' }
+    const args = ['--input-type=module', '--eval', script]
+    const { stdout } = spawnSync(process.execPath, args, { env, encoding: 'utf8' })
+    expect(stdout).toBe(`${NOBODY} ${env.HTTPS_PROXY} undefined\n`)
+  })
 })

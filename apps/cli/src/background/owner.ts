@@ -17,6 +17,7 @@ import { printNote } from '../terminal/output.ts'
 
 /** The variables that configure an agent's proxy and trusted certificates. */
 export const NETWORK_VARIABLES = /^(?:HTTPS_PROXY|NO_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|SSL_CERT_DIR)$/i
+const PROXY = /^https_proxy$/i
 /** The folders whose entries are checked too. The others may hold very many. */
 const SMALL_FOLDERS = ['keys', 'keys/secrets', 'remembered', 'server']
 /** An agent works even if it cannot open these. */
@@ -46,6 +47,14 @@ export async function actAsOwner(data: string, options: object = {}): Promise<vo
   if (obstacle !== undefined)
     assertNotRootForOtherUser(data, `Root cannot act as that user, because ${obstacle}.`)
   await assertNotLockedOut(data)
+}
+
+/** Like {@link actAsOwner}, but keeps a proxy's login, because the owner cannot read the environment of a process that was root's. */
+export async function runAsOwner(data: string, options: object): Promise<void> {
+  const proxies = Object.entries(process.env).filter(([name]) => PROXY.test(name))
+  for (const [name] of proxies) delete process.env[name]
+  await actAsOwner(data, options)
+  Object.assign(process.env, Object.fromEntries(proxies))
 }
 
 /** Like {@link actAsOwner}, for a command that root may also run as itself. Returns why root has remained root. */
@@ -84,7 +93,7 @@ export function tryToActAsOwner(data: string, options: object = {}): string | un
 /** Removes root's variables, because the owner can read the environment of an agent that this process starts. */
 function replaceEnvironment(user: string, home: string): void {
   for (const [name, value = ''] of Object.entries(process.env)) {
-    const hasLogin = /^https_proxy$/i.test(name) && value.includes('@')
+    const hasLogin = PROXY.test(name) && value.includes('@')
     if (hasLogin) printNote(`warning: ${name} is not used, because that user could read its password`)
     if (hasLogin || !KEPT_VARIABLES.some((pattern) => pattern.test(name))) delete process.env[name]
   }

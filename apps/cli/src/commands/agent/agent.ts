@@ -9,7 +9,7 @@ import { AskeeError, stunServerSchema } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { detectInstallation, findTufRoot } from '@askee/updates/install'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { actAsOwner } from '../../background/owner.ts'
+import { runAsOwner } from '../../background/owner.ts'
 import { announcePresence, writesAgentLog } from '../../background/presence.ts'
 import {
   applySavedOptions,
@@ -69,7 +69,7 @@ export function createAgentCommand(): Command {
   return addAgentOptions(new Command('agent'))
     .description('run Askee in this terminal; it computes for nobody until you grant a consent')
     .action(async (options: AgentCommandOptions, command: Command) => {
-      await actAsOwner(options.data, options)
+      await runAsOwner(options.data, options)
       const words = addSavedOptions(command, readSavedOptions(options.data))
       await runAgent(command.opts(), words)
     })
