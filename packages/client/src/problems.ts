@@ -21,7 +21,8 @@ const CAUSES = {
   proofs: /^proofs\//,
   outdated: /^compute\/(needs|claims)$/,
   clock: /^(compute\/future|consent\/not-yet-valid|(envelope|session)\/(future|stale))$/,
-  rejected: /^compute\/(reputation|excluded|enough-nodes)$/,
+  /** `compute/journal`: the project's disk is full or fails, which no volunteer can mend. */
+  rejected: /^compute\/(reputation|excluded|enough-nodes|journal)$/,
   network: /^(mesh|session|envelope)\//,
 } as const
 

@@ -150,6 +150,14 @@ it('CON-2 CON-5 a partial file counts against its consent, and is erased with it
   expect(blocks.size()).toBe(0)
 })
 
+it.for(['revocation', 'block'])('CMP-22 a %s ends the transfer that the requester shows', async (cause) => {
+  const { requester, volunteer } = await untilHalf('input')
+  if (cause === 'block') requester.admission.change(volunteer.id, { decision: 'blocked' })
+  else volunteer.registry.revoke(volunteer.consent, 'a test')
+  await cluster.time.sleep(10 * SECOND)
+  expect(requester.transfers()).toEqual([])
+})
+
 it('GOV-10 the partial file of a cancelled job is deleted, although another job runs', async () => {
   const { requester, id, blocks } = await untilHalf('input')
   const { resources, ...other } = createJob(1)

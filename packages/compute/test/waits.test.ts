@@ -49,6 +49,31 @@ it('CMP-22 explains machines that the coordinator has never seen', async () => {
   expect(requester.waits(id).tasks[0]?.examples.map(({ index }) => index)).toEqual([0, 1, 2])
 })
 
+it('CMP-22 a machine that has reconnected is not offline, although it makes no offer', async () => {
+  const requester = await cluster.requester()
+  const { id: node, worker, mesh } = await cluster.volunteer()
+  const id = await submit(requester, 1, { f: 1 })
+  await cluster.eventually(() => reasonsOf(requester, id)[0]).toBe('1 another-machine')
+  cluster.network.partition([node])
+  await cluster.eventually(() => reasonsOf(requester, id)[1]).toBe('1 offline')
+  await worker.stop()
+  cluster.network.heal()
+  await cluster.eventually(() => mesh.isConnected(requester.mesh.self)).toBe(true)
+  expect(reasonsOf(requester, id)[1]).toBe('1 no-offer')
+})
+
+it('CMP-22 no machine is about to get a task while the requester’s disk is full', async () => {
+  const requester = await cluster.requester('journal')
+  const { id: node } = await cluster.volunteer(() => Promise.reject(new Error('a fault')))
+  const id = await submit(requester, 2, { f: 0 })
+  await cluster.eventually(() => reasonsOf(requester, id)[1]).toBe('1 backing-off')
+  cluster.disk.isFull = true
+  await cluster.eventually(() => reasonsOf(requester, id), 120_000).toEqual(['2 storage', '1 no-task'])
+  cluster.network.partition([node])
+  await cluster.eventually(() => reasonsOf(requester, id)[1]).toBe('1 offline')
+  cluster.disk.isFull = false
+})
+
 it('CMP-22 an answered task waits for a referee that other jobs occupy', async () => {
   const requester = await cluster.requester(':memory:', {
     checkExecutor: createFunctionExecutor(neverEndingTask),

@@ -102,7 +102,7 @@ export class Cluster {
   readonly #trusted = new Set<NodeId>()
   readonly #stops: (() => Promise<void>)[] = []
 
-  readonly #disk = new SimulatedDisk()
+  readonly disk = new SimulatedDisk()
   readonly #timeout: Milliseconds
 
   constructor({ blocks = createMemoryBlockStore(), start, timeout = 2 * HOUR }: ClusterInit = {}) {
@@ -118,7 +118,7 @@ export class Cluster {
   readonly openDatabase: typeof openDatabase = (path, migrations) =>
     path === ':memory:' || isAbsolute(path)
       ? openDatabase(path, migrations)
-      : this.#disk.openDatabase(path, migrations)
+      : this.disk.openDatabase(path, migrations)
 
   openLedger(path: string): Ledger {
     return openLedger(path, undefined, this.openDatabase)
@@ -294,7 +294,7 @@ export class Cluster {
   async stop(): Promise<void> {
     for (const stop of this.#stops.splice(0).reverse()) await stop()
     this.time.stop()
-    this.#disk.erase()
+    this.disk.erase()
   }
 
   async #timeOut(): Promise<never> {

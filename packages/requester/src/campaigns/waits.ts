@@ -127,7 +127,7 @@ export function listProblems({ mesh, admission }: RequesterContext, campaign: Ca
 }
 
 function explainMember(
-  { admission, mesh, clock }: RequesterContext,
+  { admission, mesh, clock, loop }: RequesterContext,
   campaign: Campaign,
   { node, standing }: Member,
   inJob: Explanation<MachineReason> | undefined,
@@ -135,10 +135,14 @@ function explainMember(
 ): Explanation<MachineReason> {
   if (EXCLUDED.has(standing.status)) return { reason: 'excluded' }
   if (!isAdmitted(admission, campaign, node)) return { reason: 'not-admitted' }
-  if (inJob !== undefined) return inJob
+  // Without its journal, the coordinator neither assigns tasks nor learns that a node has left.
+  if (loop.writeError !== undefined && inJob?.reason === 'next-step')
+    return { reason: mesh.isConnected(node) ? 'no-task' : 'offline' }
+  // The coordinator counts a node as offline from its departure until its next offer, even if it has reconnected.
+  if (inJob !== undefined && !(inJob.rule === 'offline' && inJob.reason === 'offline')) return inJob
   if (consentEnds && consentEnds <= clock.now()) return { reason: 'consent-ended' }
   // A volunteer sends nothing for a job that its consent does not cover.
-  return { reason: mesh.isConnected(node) ? 'no-offer' : 'offline' }
+  return mesh.isConnected(node) ? { reason: 'no-offer' } : (inJob ?? { reason: 'offline' })
 }
 
 function findComputingNodes(campaigns: readonly Campaign[]): Set<NodeId> {

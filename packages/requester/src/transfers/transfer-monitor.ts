@@ -60,8 +60,11 @@ export class TransferMonitor {
     const isActive = ({ campaign: id, peer }: TransferSubject): boolean => {
       const campaign = find(id)
       if (campaign?.state.phase !== 'running') return false
+      const node = campaign.state.nodes[peer]
+      if (node?.unconsented || node?.isExpelled) return false
       // A volunteer that has given up its tasks no longer downloads their data.
-      return !campaign.problems.has(peer) || campaign.state.leases.ofNode(peer).length > 0
+      const hasGivenUp = campaign.problems.has(peer) || (node?.present === false && !node.paused)
+      return !hasGivenUp || campaign.state.leases.ofNode(peer).length > 0
     }
     return this.#tracker
       .list((subject, { idleTime }) => idleTime > PAUSED_AFTER && isPaused(subject))

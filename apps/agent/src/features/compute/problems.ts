@@ -82,10 +82,11 @@ export class WorkProblems {
     if (code !== undefined && classifyProblem(code) !== 'network') this.#record('offer', job, code, error)
   }
 
-  /** A completed task ends the problems of its job, and those of other jobs that no longer recur. */
-  onCompleted({ campaign }: WorkerJob): void {
+  /** A completed task ends the problems of its job, its project's failed transfers, and other problems that no longer recur. */
+  onCompleted({ requester, campaign }: WorkerJob): void {
     const now = this.#components.clock.now()
     this.#delete((entry) => entry.campaign === campaign || now - entry.at >= RECURRENCE)
+    this.#delete((entry) => entry.requester === requester && entry.cause === 'network')
   }
 
   /** Returns why the sandbox does not start, or null if it does. */

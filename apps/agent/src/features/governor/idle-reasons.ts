@@ -72,6 +72,17 @@ export function addStandings(
   ]
 }
 
+interface ProblemContext {
+  readonly entries: readonly ConsentEntry[]
+  readonly leases: WorkerStatus['leases']
+  readonly standingWith: (requester: NodeId) => Standing | undefined
+  readonly now: Timestamp
+}
+
+function isRefusal(standing: Standing | undefined): boolean {
+  return standing !== undefined && standing.status !== 'admitted' && standing.status !== 'probation'
+}
+
 /**
  * Adds the latest cause of refused or failed tasks, in every state. While it recurs, it precedes the other reasons for having no
  * task, and replaces `work/none`.
@@ -79,17 +90,15 @@ export function addStandings(
 export function addProblem(
   reasons: readonly StateReasonView[],
   problems: readonly WorkProblem[],
-  {
-    entries,
-    leases,
-    now,
-  }: { entries: readonly ConsentEntry[]; leases: WorkerStatus['leases']; now: Timestamp },
+  { entries, leases, standingWith, now }: ProblemContext,
 ): StateReasonView[] {
   const live = entries.filter(({ live }) => live)
   const hasStanding = reasons.some(({ code }) => code.startsWith('admission/'))
   const isCurrent = ({ requester, campaign, cause, at }: WorkProblem): boolean => {
     // The standing says more, and also when the exclusion has ended.
     if (cause === 'rejected' && hasStanding) return false
+    // A project that stops admitting a machine also cuts its transfers short.
+    if (cause === 'network' && requester !== undefined && isRefusal(standingWith(requester))) return false
     const own = live.filter(({ manifest }) => requester === undefined || manifest.requester === requester)
     if (own.length === 0 || (cause.startsWith('consent') && own.some(({ changed }) => changed > at)))
       return false

@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
 import type { NodeStatusView, WorkStateView } from '@askee/client'
 import { isBlockedPath } from '@askee/client'
-import { calculateSlotLimits } from '@askee/compute'
-import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
+import { calculateSlotLimits, type Standing } from '@askee/compute'
+import type { Mesh, Milliseconds, NodeId, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
@@ -217,8 +217,9 @@ export function createGovernorService(
     governor.report('work', [isTransferring ? createIdleReason('work/transferring') : idleReason])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
-    const explained = addStandings(reasons, entries, (requester) => worker.restrictionBy(requester)).map(
-      (reason) => addUncoveredCause(reason, entries, (requester) => worker.uncoveredWork(requester)),
+    const standingWith = (requester: NodeId): Standing | undefined => worker.restrictionBy(requester)
+    const explained = addStandings(reasons, entries, standingWith).map((reason) =>
+      addUncoveredCause(reason, entries, (requester) => worker.uncoveredWork(requester)),
     )
     return {
       ...verdict,
@@ -228,7 +229,12 @@ export function createGovernorService(
         next === null || explained[0]?.code.startsWith('admission/')
           ? null
           : rulesService.nextAllowedTime(next),
-      reasons: addProblem(explained, workProblems.list(), { entries, leases, now: clock.now() }),
+      reasons: addProblem(explained, workProblems.list(), {
+        entries,
+        leases,
+        standingWith,
+        now: clock.now(),
+      }),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
         const entry = entries.find(({ tokens }) => tokens.includes(consent))
         const name = entry?.manifest.name ?? null

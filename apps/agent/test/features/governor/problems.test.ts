@@ -1,4 +1,5 @@
 import type { ReasonCode, StateReasonView } from '@askee/client'
+import type { Standing } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import { AskeeError, type CampaignId, type NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
@@ -21,7 +22,9 @@ function createFixture() {
     const manifest = { requester: job.requester, name: 'Lab' }
     const entries = [{ live: true, manifest, changed: machine.consentChanged }] as ConsentEntry[]
     const idle = { ...createIdleReason(code), source: 'work', since: 0 } as const
-    return addProblem([idle], problems.list(), { entries, leases: [], now: machine.now })
+    const standingWith = () =>
+      code === 'admission/blocked' ? ({ status: 'blocked' } as Standing) : undefined
+    return addProblem([idle], problems.list(), { entries, leases: [], standingWith, now: machine.now })
   }
   return { machine, problems, reasons, codes: (idle?: ReasonCode) => reasons(idle).map(({ code }) => code) }
 }
@@ -63,6 +66,20 @@ it('GOV-10 an exclusion is not repeated beside the standing, and ends when any j
   expect([codes(), codes('admission/probation')]).toEqual([['task/rejected'], ['admission/probation']])
   problems.onOffer({ ...job, campaign: 'b' as CampaignId })
   expect(codes()).toEqual(['work/none'])
+})
+
+it('GOV-10 a failed transfer is not named beside a refusal, or after any task of its project has completed', () => {
+  const { problems, codes } = createFixture()
+  problems.onTaskError(job, 'mesh/not-found')
+  expect([codes(), codes('admission/blocked')]).toEqual([['task/network'], ['admission/blocked']])
+  problems.onCompleted({ ...job, campaign: 'b' as CampaignId })
+  expect(codes()).toEqual(['work/none'])
+})
+
+it('GOV-10 a project’s full disk is not given as a failure of this machine', () => {
+  const { problems, codes } = createFixture()
+  problems.onOffer(job, new AskeeError('mesh/refused', 'refused', { code: 'compute/journal' }))
+  expect(codes()).toEqual(['task/rejected'])
 })
 
 it('GOV-10 a refused offer is named until one is accepted', () => {
