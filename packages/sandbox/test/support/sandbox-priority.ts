@@ -28,13 +28,10 @@ export function raiseSandboxPriority(root = process.pid): () => void {
 }
 
 /** Like {@link raiseSandboxPriority}, for the sandboxes of all agents and commands that this process has started. */
-export function raiseNestedSandboxPriority(): () => void {
+export function raiseNestedSandboxPriority(interval = NESTED_POLL_INTERVAL): () => void {
   const descendantsOf = (pid: number): number[] =>
     childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)])
-  const timer = setInterval(
-    () => descendantsOf(process.pid).filter(isIdle).forEach(raisePriority),
-    NESTED_POLL_INTERVAL,
-  )
+  const timer = setInterval(() => descendantsOf(process.pid).filter(isIdle).forEach(raisePriority), interval)
   return () => clearInterval(timer)
 }
 
