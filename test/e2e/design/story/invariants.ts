@@ -189,7 +189,8 @@ function describeVolunteer(story: Story, one: Volunteer): Truths<VolunteerState 
     // The project learns nothing of a lost consent, or of a pause between jobs.
     'no-offer': consent !== 'live' || one.isPaused || isRefused || isCaught(story, one) || one.isDiskFull,
     'no-task': !isRefused && !isCaught(story, one),
-    'has-replica': isAble,
+    // An answer stays when its volunteer pauses.
+    'has-replica': !isRefused && !isCaught(story, one),
     'no-partner': isAble,
     backoff: one.isDiskFull,
     'backing-off': one.isDiskFull,
@@ -248,6 +249,9 @@ async function checkProjectExplanations(story: Story): Promise<string[]> {
     ...ofMachines,
     ...[...new Set(causes)].filter((cause) => !possible[cause]).map((cause) => `the job waits for ${cause}`),
     ...violations({
+      'jobs why gives has-replica, but no task has a replica':
+        claims.some(({ claim }) => claim === 'has-replica') &&
+        waits.tasks.every(({ reason }) => reason === 'no-machine'),
       'jobs why gives no reason': campaigns.running.length > 0 && waits.tasks.length === 0,
       'status shows an audit alarm': audit.alarms.length > 0,
     }),

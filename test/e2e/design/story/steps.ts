@@ -239,6 +239,9 @@ const REMEDIES: readonly Kind[] = [
   'join',
 ]
 
+/** The steps that make others possible again, after a restore has undone them. */
+const ENABLERS: Partial<Record<Kind, Kind>> = { resume: 'pause', approve: 'block' }
+
 export function updateModel(model: Model, step: Step): void {
   step.update()
   updateBackups(model)
@@ -257,7 +260,10 @@ export function* drawSteps(model: Model, kinds: readonly Kind[], random: Random)
   while (left.length > 0 || !canAdvance(model)) {
     left = shuffled(left, random)
     const at = left.findIndex(isPossible)
-    const kind = at < 0 ? REMEDIES.find(isPossible) : left.splice(at, 1)[0]
+    const kind =
+      at < 0
+        ? [...left.flatMap((kind) => ENABLERS[kind] ?? []), ...REMEDIES].find(isPossible)
+        : left.splice(at, 1)[0]
     if (kind === undefined) return
     const steps = STEPS[kind](model)
     yield [kind, steps[random.below(steps.length)] as Step]
