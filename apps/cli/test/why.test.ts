@@ -11,7 +11,7 @@ describe('askee why and askee pause', () => {
     const later = { ...known, code: 'rules/cpu-busy', source: 'rules', measured: 31, threshold: 20 } as const
     expect(formatWorkState({ ...state, reasons: [later, known] }).slice(1)).toEqual([
       'The reason is “rules/cpu-busy”, which a newer version of Askee can explain. 31; 20 is needed.',
-      'No project that you allowed has work now.',
+      'No project has work for this computer now.',
     ])
     const evening = new Date(2026, 0, 5, 22).getTime()
     const hours = { ...later, code: 'rules/hours', measured: null, threshold: null, until: evening }

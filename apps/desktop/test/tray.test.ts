@@ -141,7 +141,7 @@ describe('the tray', () => {
       'You paused Askee until 21:09.\nNothing runs. Your hours allow work again at 22:09.',
     ],
     [answers({ state: 'paused' }), 'paused', `${messages.now.pausedOpen}\n${messages.now.pausedOpenWhy}`],
-    [answers({}), 'waiting', 'Your computer waits for work.\nNo project that you allowed has work now.'],
+    [answers({}), 'waiting', 'Your computer waits for work.\nNo project has work for this computer now.'],
     [
       answers({ reasons: [inUse] }),
       'waiting',

@@ -136,7 +136,7 @@ async function expectSuccess(submitted?: string): Promise<void> {
   expect(report.tasks.map(({ result }) => result?.output.byteLength)).toEqual(report.tasks.map(() => 0))
   for (const volunteer of volunteers()) {
     expect(report.credit.has(volunteer.node)).toBe(true)
-    await expect.poll(() => why(volunteer)).toBe('No project that you allowed has work now.')
+    await expect.poll(() => why(volunteer)).toBe('No project has work for this computer now.')
     await expect.poll(async () => (await row(volunteer))?.state).toBe('no-task')
     expect(await standingOf(volunteer)).toBe('it is admitted')
   }
@@ -254,7 +254,7 @@ describe('a project and two volunteers over two years', () => {
     await start(home)
     const { client, node } = get(home)
     await client.restorePersonality(shares.slice(0, 3))
-    expect(await why(get(home))).toMatch(/^You have not agreed to any request/)
+    expect(await why(get(home))).toMatch(/^No project has your consent/)
     await agree(get(home), await invite())
     await expect
       .poll(() => row(get(home)))
@@ -279,7 +279,7 @@ describe('a project and two volunteers over two years', () => {
     const { client } = get('lab')
     const [live] = (await client.status()).consents.live
     await client.revoke(live?.id ?? '', 'enough')
-    expect(await why(get('lab'))).toMatch(/^You have not agreed to any request/)
+    expect(await why(get('lab'))).toMatch(/^No project has your consent/)
     expect(await client.expiringConsents()).toEqual([])
     await expect.poll(async () => (await row(get('lab')))?.state).toBe('consent-ended')
   })

@@ -23,14 +23,18 @@ export function createConsentCreditCommand(): Command {
       const client = createClient(options)
       const isChange = name !== null || withdraw
       const credit = await (isChange ? client.setCreditName(id, { name }) : client.creditName(id))
-      printResult(options, credit, formatCreditName)
+      printResult(options, credit, () => formatCreditName(credit, isChange))
     })
 }
 
-function formatCreditName({ name, isDelivered }: CreditNameView): string {
+function formatCreditName({ name, isDelivered }: CreditNameView, isChange: boolean): string {
+  // A restored computer does not know what its predecessor chose.
+  const unnamed = isChange
+    ? 'The project may not thank you by name.'
+    : 'This computer gives the project no name. One that you gave on an earlier computer stays until you use --withdraw.'
   return [
     name === null
-      ? 'The project may not thank you by name.'
+      ? unnamed
       : `The project may thank you as "${escapeTerminalText(name)}" in the records of its jobs.`,
     'A record that is already published cannot be recalled.',
     ...(isDelivered
