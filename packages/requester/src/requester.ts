@@ -34,7 +34,7 @@ import { type Campaign, createCampaign, untilFinished } from './campaigns/campai
 import { toCampaignEvent } from './campaigns/campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
-import { deleteCampaigns } from './campaigns/deletion.ts'
+import { deleteCampaigns, listOwnBlocks } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
 import { openEvidence } from './campaigns/evidence.ts'
 import { assertOneNamePerTask, inheritFromJob } from './campaigns/jobs.ts'
@@ -227,6 +227,11 @@ class JournalingRequester implements Requester {
 
   exitCodes(id: CampaignId): ReadonlyMap<Digest, number> {
     return this.#started().journal.catalog.exitCodes(this.find(id))
+  }
+
+  listBlocks(): AsyncIterable<Digest> {
+    const { ctx, journal } = this.#started()
+    return listOwnBlocks(ctx, journal.manifests(), () => true)
   }
 
   async delete(ids: readonly CampaignId[], force = false): Promise<void> {

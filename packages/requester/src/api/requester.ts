@@ -85,6 +85,8 @@ export interface Requester extends Startable {
    * @throws AskeeError `compute/unknown-campaign`, `compute/running` or `compute/unfetched`, before anything is deleted
    */
   delete(ids: readonly CampaignId[], force?: boolean): Promise<void>
+  /** The modules, inputs and shared data of all campaigns. Those of an ended campaign may be missing from the block store. */
+  listBlocks(): AsyncIterable<Digest>
   /** The disk space of all campaigns' results and records. */
   storedBytes(): number
   /**

@@ -19,13 +19,13 @@ export async function deleteCampaigns(
     if (!force && !fetched && accepted !== 0)
       throw new AskeeError('compute/unfetched', `job ${id} has results that were not fetched`)
   }
-  const signed = journal.manifests()
+  const [signed, deleted] = [journal.manifests(), new Set(ids)]
   journal.delete(ids)
   for (const id of ids) campaigns.delete(id)
   // Files go first, because deleting rows needs some free space.
   await outputs.tidy()
   // A block that a running campaign needs is pinned, and stays.
-  for await (const digest of listOwnBlocks(ctx, signed, new Set(ids)))
+  for await (const digest of listOwnBlocks(ctx, signed, (id) => deleted.has(id)))
     if (await blocks.has(digest)) await blocks.remove(digest)
   await run(journal.purge(ids))
 }
@@ -42,23 +42,23 @@ async function untilSettled({ find, clock, timers, init }: JobQueueContext, id: 
   }
 }
 
-/** Lists the blocks of the deleted campaigns, except the modules, input lists and shared data that another campaign has too. */
-async function* listOwnBlocks(
+/** Lists the blocks of the selected campaigns, except the modules, input lists and shared data that another campaign has too. */
+export async function* listOwnBlocks(
   ctx: JobQueueContext,
   all: readonly Uint8Array[],
-  ids: ReadonlySet<CampaignId>,
+  isSelected: (id: CampaignId) => boolean,
 ): AsyncGenerator<Digest> {
   const { blocks } = ctx
   const turn = new CooperativeYield(ctx)
-  const deleted: Manifest[] = []
+  const selected: Manifest[] = []
   const kept = new Set<Digest | undefined>()
   for (const bytes of all) {
     const { id, manifest } = verifyManifest(bytes)
-    if (ids.has(id)) deleted.push(manifest)
+    if (isSelected(id)) selected.push(manifest)
     else kept.add(manifest.module).add(manifest.inputs).add(sharedImageOf(manifest)?.digest)
     await turn.pause()
   }
-  for (const manifest of deleted) {
+  for (const manifest of selected) {
     const { module, inputs } = manifest
     const image = sharedImageOf(manifest)
     if (!kept.has(module)) yield module

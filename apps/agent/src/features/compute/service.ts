@@ -190,7 +190,15 @@ export function createComputeService(
   )
   worker.onCompleted((task) => workProblems.onCompleted(task))
   if (allocation !== undefined) worker.setSlots(slots, allocation.memoryBytes)
-  const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
+  const consentService = createConsentService({
+    ...ports,
+    consents,
+    holdings,
+    requester,
+    worker,
+    blocks,
+    executor,
+  })
   return {
     requester,
     worker,

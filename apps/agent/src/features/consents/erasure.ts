@@ -1,5 +1,6 @@
+import type { Requester } from '@askee/compute'
 import type { ConsentInventory, ConsentRegistry, ErasureResult } from '@askee/consent'
-import { AskeeError, type BlockStore, errorText, type Logger } from '@askee/core'
+import { AskeeError, type BlockStore, type Digest, errorText, type Logger } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 
 export interface ConsentDataEraserComponents {
@@ -7,6 +8,7 @@ export interface ConsentDataEraserComponents {
   readonly holdings: ConsentInventory
   readonly blocks: BlockStore
   readonly executor: Pick<Executor, 'forget'>
+  readonly requester: Pick<Requester, 'listBlocks'>
   readonly logger: Logger
 }
 
@@ -66,11 +68,13 @@ export class ConsentDataEraser {
 
   /**
    * Erases the blocks that belong to no known consent. Such blocks can exist after the consents database was restored from an
-   * older copy. Blocks of this node's own campaigns are kept.
+   * older copy. Blocks of this node's own campaigns are kept, because even ended ones need them for their records.
    */
   async #eraseOrphans(): Promise<void> {
-    const { holdings, blocks, consents } = this.#components
-    const erased = await blocks.removeAllBut(() => holdings.digests())
+    const { holdings, blocks, consents, requester } = this.#components
+    const own: Digest[] = []
+    for await (const digest of requester.listBlocks()) own.push(digest)
+    const erased = await blocks.removeAllBut(() => [...own, ...holdings.digests()])
     const reason = 'the restored consents have no record of these blocks'
     if (erased > 0) consents.history.write('erased', 'all', 'done', { blocks: erased, shared: 0, reason })
     holdings.complete()

@@ -19,7 +19,7 @@ const node = createIdentity(systemRandom)
 const requester = createIdentity(systemRandom)
 
 /** Sets up the state after a crash: a consent is revoked, but its data is not erased yet. */
-async function setUpCrash() {
+async function setUpCrash(own: Digest[] = []) {
   const folder = mkdtempSync(join(tmpdir(), 'askee-erasure-'))
   const time = new VirtualTime()
   const database = openDatabase(join(folder, 'consents.db'), CONSENT_MIGRATIONS)
@@ -39,6 +39,11 @@ async function setUpCrash() {
   const upkeep = createConsentService({
     consents: registry,
     holdings,
+    requester: {
+      async *listBlocks() {
+        yield* own
+      },
+    },
     blocks: { ...blocks, remove },
     executor: {},
     worker: {
@@ -77,6 +82,18 @@ describe('leftover data of an ended consent', () => {
     await expect.poll(acts).toContain('erased')
     expect(holdings.tokens()).not.toContain(id)
     await upkeep.stop()
+  })
+
+  it('CON-5 is erased after a repair has lost its inventory, but the data of ended jobs stays', async () => {
+    const own: Digest[] = []
+    const { blocks, holdings, upkeep, repair } = await setUpCrash(own)
+    repair()
+    own.push(await blocks.put(new Uint8Array(7)))
+    await blocks.put(new Uint8Array(50))
+    holdings.areComplete = () => false
+    await upkeep.start()
+    await upkeep.stop()
+    expect(blocks.size()).toBe(7)
   })
 
   it('CON-5 is erased at start-up even when the disk is too full to record the erasure', async () => {

@@ -30,6 +30,7 @@ async function setUp() {
   const upkeep = createConsentService({
     consents: registry,
     holdings,
+    requester: { async *listBlocks() {} },
     blocks,
     executor: { forget: async (digest) => void forgotten.push(digest) },
     worker: {
