@@ -1,4 +1,4 @@
-import type { CampaignId } from '@askee/core'
+import type { AskeeError, CampaignId, Mesh } from '@askee/core'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Requester } from '../src/index.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -68,9 +68,41 @@ it('CMP-22 no machine is about to get a task while the requester’s disk is ful
   const id = await submit(requester, 2, { f: 0 })
   await cluster.eventually(() => reasonsOf(requester, id)[1]).toBe('1 backing-off')
   cluster.disk.isFull = true
-  await cluster.eventually(() => reasonsOf(requester, id), 120_000).toEqual(['2 storage', '1 no-task'])
+  await cluster.eventually(() => reasonsOf(requester, id), 120_000).toEqual(['2 storage', ''])
   cluster.network.partition([node])
   await cluster.eventually(() => reasonsOf(requester, id)[1]).toBe('1 offline')
+  cluster.disk.isFull = false
+})
+
+it('CMP-22 a finished task is not computing while the requester’s disk is full', async () => {
+  const requester = await cluster.requester('journal')
+  const done = Promise.withResolvers<void>()
+  await cluster.volunteer((...task) => done.promise.then(() => honestTask(...task)))
+  const id = await submit(requester, 1, { f: 0 })
+  await cluster.eventually(() => reasonsOf(requester, id)).toEqual(['1 computing', '1 computing'])
+  cluster.disk.isFull = true
+  done.resolve()
+  await cluster.eventually(() => reasonsOf(requester, id)).toEqual(['1 storage', ''])
+  cluster.disk.isFull = false
+})
+
+it('CMP-22 a new volunteer learns that the requester cannot store its offer', async () => {
+  const requester = await cluster.requester('journal')
+  const id = await submit(requester, 1, { f: 0 })
+  cluster.disk.isFull = true
+  const codes = new Set<unknown>()
+  const wrapMesh = (mesh: Mesh): Mesh => {
+    const send = mesh.request.bind(mesh)
+    mesh.request = (peer, protocol, ...rest) =>
+      send(peer, protocol, ...rest).catch((error: AskeeError) => {
+        if (protocol.includes('offer')) codes.add((error.details as { code?: string }).code)
+        throw error
+      })
+    return mesh
+  }
+  await cluster.volunteer(honestTask, { wrapMesh })
+  await cluster.eventually(() => [...codes]).toEqual(['compute/journal'])
+  expect(requester.waits(id).problems).toBeUndefined()
   cluster.disk.isFull = false
 })
 

@@ -35,7 +35,10 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
   ],
   frozen: ['a machine that its owner is using'],
   paused: ['a paused machine'],
-  offline: ['a machine that is offline', 'If it stays away, another machine takes over.'],
+  offline: [
+    'a machine that is offline, or no longer offers to work',
+    'If it stays away, another machine takes over.',
+  ],
   'other-jobs': [
     'CPUs that your other jobs use',
     'Give this job a higher priority than theirs',

@@ -56,6 +56,8 @@ export function explainJob(
   const busy = { inThisJob: findComputingNodes(parts), inOtherJobs: findComputingNodes(others) }
   const isShared = others.some(({ state }) => state.referee.running || state.referee.parallel?.length)
   const queuedBehind = isShared ? 'referee-busy' : 'referee-queue'
+  // Without its journal, a coordinator neither assigns tasks nor learns what has become of them.
+  const isOutdated = loop.writeError !== undefined
   for (const part of parts) {
     const campaign = part.signed.id
     const outside: Surroundings = {
@@ -67,7 +69,12 @@ export function explainJob(
     }
     explainCampaign(part.state, createPreviewEvent(ctx, part), outside, MAX_TESTS / parts.length, {
       onTasks: (index, count, explanation) =>
-        addToGroup(tasks, explanation, count, (i) => ({ campaign, index: index + i })),
+        addToGroup(
+          tasks,
+          isOutdated && explanation.reason !== 'held' ? { reason: 'storage' } : explanation,
+          count,
+          (i) => ({ campaign, index: index + i }),
+        ),
       onMachine(node, explanation) {
         const { reason } = getOrInsert(reasons, node, () => explanation)
         if (MACHINE_REASONS.indexOf(explanation.reason) > MACHINE_REASONS.indexOf(reason))
@@ -88,7 +95,7 @@ export function explainJob(
     if (site !== undefined && !ctx.mesh.isConnected(node)) continue
     if (name) names.set(node, name)
     const explanation = explainMember(ctx, first, member, reasons.get(node), known.get(node))
-    addToGroup(machines, explanation, 1, () => toExample(node))
+    if (explanation !== undefined) addToGroup(machines, explanation, 1, () => toExample(node))
   }
   const problems = groupProblems(codes).map(({ nodes, ...problem }) => ({
     ...problem,
@@ -126,18 +133,17 @@ export function listProblems({ mesh, admission }: RequesterContext, campaign: Ca
   )
 }
 
+/** Undefined if it is unknown what the node does. */
 function explainMember(
   { admission, mesh, clock, loop }: RequesterContext,
   campaign: Campaign,
   { node, standing }: Member,
   inJob: Explanation<MachineReason> | undefined,
   consentEnds: number | null | undefined,
-): Explanation<MachineReason> {
+): Explanation<MachineReason> | undefined {
   if (EXCLUDED.has(standing.status)) return { reason: 'excluded' }
   if (!isAdmitted(admission, campaign, node)) return { reason: 'not-admitted' }
-  // Without its journal, the coordinator neither assigns tasks nor learns that a node has left.
-  if (loop.writeError !== undefined && inJob?.reason === 'next-step')
-    return { reason: mesh.isConnected(node) ? 'no-task' : 'offline' }
+  if (loop.writeError !== undefined) return mesh.isConnected(node) ? undefined : { reason: 'offline' }
   // The coordinator counts a node as offline from its departure until its next offer, even if it has reconnected.
   if (inJob !== undefined && !(inJob.rule === 'offline' && inJob.reason === 'offline')) return inJob
   if (consentEnds && consentEnds <= clock.now()) return { reason: 'consent-ended' }

@@ -28,6 +28,7 @@ import {
   digestOf,
   encode,
   errorCode,
+  isDiskFull,
   type LeaseId,
   type NodeId,
 } from '@askee/core'
@@ -96,6 +97,9 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     await acceptOffer(ctx, campaign, from, offer)
     campaign.problems.resolve(from, 'offer')
   } catch (error) {
+    // Any other code would be taken for a fault of the volunteer.
+    if (isDiskFull(error))
+      throw new AskeeError('compute/journal', 'the offer could not be stored', {}, { cause: error })
     const code = errorCode(error)
     if (code !== undefined && !EXPLAINED_REFUSALS.includes(code))
       campaign.problems.record(from, 'offer', code)
