@@ -22,7 +22,7 @@ it('SIM-7 each story of the soak run has every kind of step, and lets its job fi
   for (const seed of SOAK_SEEDS) {
     const { model, steps } = drawStory(seed)
     const missing = new Set(KINDS)
-    for (const step of listOpeningSteps(model)) updateModel(model, step)
+    for (const step of listOpeningSteps(model).flat()) updateModel(model, step)
     if (model.isUpgradedFirst) missing.delete('upgrade the project')
     for (const [kind, step] of steps) {
       missing.delete(kind)

@@ -233,6 +233,7 @@ async function checkProjectExplanations(story: Story): Promise<string[]> {
       (one) => mayWork(model, one) && !one.isDiskFull && !isCaught(story, one),
     ),
     'few-volunteers': true,
+    offline: model.volunteers.some((one) => one.isRestored || !mayWork(model, one)),
     paused: isAnyPaused,
     'volunteers-paused': isAnyPaused,
     retry: isAnyFull,

@@ -27,6 +27,8 @@ export interface Volunteer extends Computer {
   /** The researcher's decision. */
   decision: 'none' | 'approved' | 'blocked'
   isOwn: boolean
+  /** Whether an earlier computer of this person is lost. */
+  isRestored: boolean
 }
 
 export interface Model {
@@ -35,6 +37,7 @@ export interface Model {
   readonly volunteers: readonly Volunteer[]
   /** Whether the lab upgrades before its job begins. */
   readonly isUpgradedFirst: boolean
+  hasJobBegun: boolean
 }
 
 /** What every volunteer allows, which is less than the invitations ask for. The low rate makes the job last without using CPU time. */
@@ -54,12 +57,14 @@ export function createModel(isPrivate: boolean, isUpgradedFirst: boolean): Model
       trafficGb: TRAFFIC_GB,
       decision: 'none',
       isOwn: false,
+      isRestored: false,
     }),
   )
   return {
     lab: { name: 'lab', isOld: true, isDiskFull: false, isPrivate, isClosed: false },
     volunteers,
     isUpgradedFirst,
+    hasJobBegun: false,
   }
 }
 
@@ -81,8 +86,10 @@ export function mayWork(model: Model, volunteer: Volunteer): boolean {
 
 /** Whether the volunteer can update its backup. Behind routers, only its projects are sure to be reachable. */
 export function canPublish(model: Model, volunteer: Volunteer): boolean {
+  // A project holds nothing new for a volunteer in quarantine.
+  const isSuspect = volunteer.name === 'liar' && model.hasJobBegun
   const isHolder = (project: ProjectName): boolean =>
-    project === 'server' || (isAdmitted(model, volunteer) && !model.lab.isDiskFull)
+    project === 'server' || (isAdmitted(model, volunteer) && !isSuspect && !model.lab.isDiskFull)
   return !volunteer.isDiskFull && listProjects(volunteer, 'live').some(isHolder)
 }
 

@@ -61,7 +61,7 @@ function restore(one: Volunteer, ownTrafficGb?: number): Step {
       one.consents.clear()
       for (const project of one.saved) one.consents.set(project, 'offered')
       const trafficGb = ownTrafficGb ?? TRAFFIC_GB
-      Object.assign(one, { isDiskFull: false, isPaused: false, trafficGb })
+      Object.assign(one, { isDiskFull: false, isPaused: false, isRestored: true, trafficGb })
     },
     perform: (world) => world.restore(one.name, ownTrafficGb),
   }
@@ -247,10 +247,15 @@ export function updateModel(model: Model, step: Step): void {
   updateBackups(model)
 }
 
-/** The first volunteers join before the job begins. */
-export function listOpeningSteps(model: Model): Step[] {
+/** The steps in which the first volunteers join, and those that follow once their backups are stored. */
+export function listOpeningSteps(model: Model): [Step[], Step[]] {
   const joins = model.volunteers.filter(({ name }) => name !== 'desk').map((one) => join(model, one, 'lab'))
-  return model.isUpgradedFirst ? [...joins, upgrade(model.lab)] : joins
+  const begin: Step = {
+    text: 'the job begins',
+    update: () => Object.assign(model, { hasJobBegun: true }),
+    perform: async () => {},
+  }
+  return [joins, model.isUpgradedFirst ? [upgrade(model.lab), begin] : [begin]]
 }
 
 /** Yields a step of each kind, in random order. The caller updates the model before it takes the next one. */

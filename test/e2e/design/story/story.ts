@@ -54,22 +54,23 @@ function assertNone(invariant: string, violations: readonly string[]): void {
     throw new Error(`${invariant}:\n${violations.map((text) => `  ${text}`).join('\n')}`)
 }
 
+async function assertEventually(story: Story, invariant: string, check: typeof checkBackups): Promise<void> {
+  const deadline = Date.now() + PATIENCE_MS
+  for (let pause = 500; ; pause = Math.min(3000, 1.5 * pause)) {
+    await noticeQuarantine(story)
+    const violations = await check(story)
+    if (violations.length === 0 || Date.now() > deadline) return assertNone(invariant, violations)
+    await sleep(pause)
+  }
+}
+
 async function checkInvariants(story: Story): Promise<void> {
   const assertRights = async (): Promise<void> => assertNone('A right has widened', await checkRights(story))
-  async function assertEventually(invariant: string, check: typeof checkBackups): Promise<void> {
-    const deadline = Date.now() + PATIENCE_MS
-    for (let pause = 500; ; pause = Math.min(3000, 1.5 * pause)) {
-      await noticeQuarantine(story)
-      const violations = await check(story)
-      if (violations.length === 0 || Date.now() > deadline) return assertNone(invariant, violations)
-      await sleep(pause)
-    }
-  }
   const barred = listBarredNodes(story)
   for (const batch of story.job.batches) batch.barred = batch.barred.filter((node) => barred.includes(node))
   await assertRights()
-  await assertEventually('An explanation is untrue', checkExplanations)
-  await assertEventually('A backup has shrunk', checkBackups)
+  await assertEventually(story, 'An explanation is untrue', checkExplanations)
+  await assertEventually(story, 'A backup has shrunk', checkBackups)
   await assertRights()
   // Nobody can work on these batches any more.
   if (await story.job.isFinished()) for (const batch of story.job.batches) batch.barred = []
@@ -103,8 +104,10 @@ export async function runStory(seed: number, { echo, onStep, ...programs }: Stor
   }
   try {
     await world.start()
-    for (const step of listOpeningSteps(model)) await take(step)
-    note(model.lab.isOld ? 'the job begins, and the liar is caught' : 'the job begins')
+    const [joins, preparations] = listOpeningSteps(model)
+    for (const step of joins) await take(step)
+    await assertEventually(story, 'A backup is missing', checkBackups)
+    for (const step of preparations) await take(step)
     // A quarantine by 0.5.0 must outlast the upgrade. The present version meets the liar among the other steps.
     while (model.lab.isOld && !story.isLiarCaught) {
       if (story.job.batches.length === MAX_FIRST_BATCHES) throw new Error('The liar was not caught.')
