@@ -86,25 +86,34 @@ it('CMP-22 a finished task is not computing while the requester’s disk is full
   cluster.disk.isFull = false
 })
 
-it('CMP-22 a new volunteer learns that the requester cannot store its offer', async () => {
-  const requester = await cluster.requester('journal')
-  const id = await submit(requester, 1, { f: 0 })
-  cluster.disk.isFull = true
-  const codes = new Set<unknown>()
-  const wrapMesh = (mesh: Mesh): Mesh => {
-    const send = mesh.request.bind(mesh)
-    mesh.request = (peer, protocol, ...rest) =>
-      send(peer, protocol, ...rest).catch((error: AskeeError) => {
-        if (protocol.includes('offer')) codes.add((error.details as { code?: string }).code)
-        throw error
-      })
-    return mesh
-  }
-  await cluster.volunteer(honestTask, { wrapMesh })
-  await cluster.eventually(() => [...codes]).toEqual(['compute/journal'])
-  expect(requester.waits(id).problems).toBeUndefined()
-  cluster.disk.isFull = false
-})
+it.for(['offer', 'campaigns'])(
+  'CMP-22 a new volunteer learns that the requester’s disk is full: %s',
+  async (request) => {
+    const requester = await cluster.requester('journal')
+    const id = await submit(requester, 1, { f: 0 })
+    const codes = new Set<unknown>()
+    const wrapMesh = (mesh: Mesh): Mesh => {
+      // The application of a known volunteer stores its name.
+      requester.admission.change(mesh.self, { decision: 'approved' })
+      cluster.disk.isFull = true
+      const send = mesh.request.bind(mesh)
+      mesh.request = (peer, protocol, ...rest) =>
+        send(peer, protocol, ...rest).catch((error: AskeeError) => {
+          if (protocol.includes(request)) codes.add((error.details as { code?: string }).code)
+          throw error
+        })
+      return mesh
+    }
+    await cluster.volunteer(honestTask, {
+      wrapMesh,
+      asksForCampaigns: request === 'campaigns',
+      credentials: () => ({ name: 'Ada' }),
+    })
+    await cluster.eventually(() => [...codes]).toEqual(['compute/journal'])
+    expect(requester.waits(id).problems).toBeUndefined()
+    cluster.disk.isFull = false
+  },
+)
 
 it('CMP-22 an answered task waits for a referee that other jobs occupy', async () => {
   const requester = await cluster.requester(':memory:', {

@@ -1,5 +1,13 @@
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
-import { AskeeError, type CampaignId, decode, encode, type LeaseId, type NodeId } from '@askee/core'
+import {
+  AskeeError,
+  type CampaignId,
+  decode,
+  encode,
+  isDiskFull,
+  type LeaseId,
+  type NodeId,
+} from '@askee/core'
 import type { z } from 'zod'
 import type { AdmissionRegistry } from './admission/registry.ts'
 import type { Campaign } from './campaigns/campaign.ts'
@@ -42,6 +50,12 @@ export function handleForRegistered<Schema extends z.ZodType>(
       throw new AskeeError('compute/not-registered', 'the node has not offered itself for any job')
     return encode(respond(from, decode(body, schema, limits.maxRequestBytes)))
   })
+}
+
+/** Returns the error with which to refuse a request. A full disk gets a code that no volunteer takes for its own fault. */
+export function toRefusal(error: unknown): unknown {
+  if (!isDiskFull(error)) return error
+  return new AskeeError('compute/journal', 'the request could not be stored', {}, { cause: error })
 }
 
 /** Returns the lease that a message names. Throws `compute/no-lease` unless the sender holds it. */

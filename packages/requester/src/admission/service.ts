@@ -8,7 +8,7 @@ import { decode, encode, errorText, type NodeId, type Timestamp } from '@askee/c
 import { MINUTE } from '@askee/core/units'
 import type { Campaign } from '../campaigns/campaign.ts'
 import type { CampaignRegistry } from '../campaigns/campaigns.ts'
-import type { RequesterContext } from '../context.ts'
+import { type RequesterContext, toRefusal } from '../context.ts'
 import { heartbeatInterval } from '../coordinator/liveness.ts'
 import { NOT_ADMITTED } from '../coordinator/state/blame.ts'
 import { retryDelayOf } from '../init.ts'
@@ -49,6 +49,13 @@ export class AdmissionService {
       const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, node))
       return listing(open.map(bytesOf))
     }
+    const apply: typeof admission.apply = (node, application) => {
+      try {
+        return admission.apply(node, application)
+      } catch (error) {
+        throw toRefusal(error)
+      }
+    }
     const { applyForStanding: limits } = PROTOCOL_LIMITS
     const closers = [
       // Any peer may ask, because these manifests are also published by gossip.
@@ -60,15 +67,12 @@ export class AdmissionService {
         return encode(listing(manifests))
       }),
       mesh.handle(COMPUTE_PROTOCOL_IDS.apply, PROTOCOL_LIMITS.apply, async ({ from, body }) => {
-        const status = admission.apply(
-          from,
-          decode(body, applicationSchema, PROTOCOL_LIMITS.apply.maxRequestBytes),
-        )
+        const status = apply(from, decode(body, applicationSchema, PROTOCOL_LIMITS.apply.maxRequestBytes))
         return encode({ ...listingFor(from), status })
       }),
       mesh.handle(COMPUTE_PROTOCOL_IDS.applyForStanding, limits, async ({ from, body }) => {
         const application = decode(body, standingApplicationSchema, limits.maxRequestBytes)
-        const status = admission.apply(from, application)
+        const status = apply(from, application)
         const standing = admission.standingOf(from, undefined, application.isStopped)
         const { inherited = null } = admission.lineageOf(from)
         return encode({ ...listingFor(from), status, standing, inherited })

@@ -125,7 +125,12 @@ export function findTransferringNodes({ transfers, find }: RequesterContext): Ma
 }
 
 /** The error code of each volunteer that has a problem with the campaign, and could otherwise work for it. */
-export function listProblems({ mesh, admission }: RequesterContext, campaign: Campaign): [NodeId, string][] {
+export function listProblems(
+  { mesh, admission, loop }: RequesterContext,
+  campaign: Campaign,
+): [NodeId, string][] {
+  // Without its journal, the requester sends no task that could show whether a problem has gone.
+  if (loop.writeError !== undefined) return []
   const hasRecovered = (node: NodeId): boolean =>
     campaign.state.leases.ofNode(node).some(({ stage, progress }) => stage === 'live' && progress)
   return [...campaign.problems.codes()].filter(

@@ -28,13 +28,12 @@ import {
   digestOf,
   encode,
   errorCode,
-  isDiskFull,
   type LeaseId,
   type NodeId,
 } from '@askee/core'
 import { assertAdmitted } from '../admission/campaign-access.ts'
 import type { Campaign } from '../campaigns/campaign.ts'
-import type { RequesterContext } from '../context.ts'
+import { type RequesterContext, toRefusal } from '../context.ts'
 import { manifestForPeer } from '../coordinator/leases/older-peers.ts'
 import { canEvictNode, countNodes } from '../coordinator/leases/pool.ts'
 import type { OfferRefusal } from '../coordinator/leases/volunteers.ts'
@@ -96,10 +95,8 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   try {
     await acceptOffer(ctx, campaign, from, offer)
     campaign.problems.resolve(from, 'offer')
-  } catch (error) {
-    // Any other code would be taken for a fault of the volunteer.
-    if (isDiskFull(error))
-      throw new AskeeError('compute/journal', 'the offer could not be stored', {}, { cause: error })
+  } catch (cause) {
+    const error = toRefusal(cause)
     const code = errorCode(error)
     if (code !== undefined && !EXPLAINED_REFUSALS.includes(code))
       campaign.problems.record(from, 'offer', code)

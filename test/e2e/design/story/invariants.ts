@@ -162,7 +162,9 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
       .filter((code) => !codes.includes(code))
       .map((code) => `why omits ${code}, and gives ${codes}`),
     ...violations({
-      'why omits the project’s refusal': isRefused && !codes.some((code) => code.startsWith('admission/')),
+      // With a full disk, the project cannot store a newcomer's standing.
+      'why omits the project’s refusal':
+        isRefused && !codes.includes('task/rejected') && !codes.some((code) => code.startsWith('admission/')),
       [`status lists consents for [${shown}], not [${live}]`]: `${shown}` !== `${live}`,
       'status shows an audit alarm': status.audit.alarms.length > 0,
       'status shows other rules': one.trafficGb !== 'lost' && status.traffic?.capBytes !== one.trafficGb * GB,
