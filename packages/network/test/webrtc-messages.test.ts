@@ -31,8 +31,12 @@ it('NET-8 a WebRTC stream sends a request as one message', () => {
   expect(sent.map((bytes) => Buffer.from(bytes))).toEqual([Buffer.concat(separate)])
 })
 
+type Pair = Record<'victim' | 'attacker', PeerConnection>
+type Description = Parameters<PeerConnection['setRemoteDescription']>
+type Candidate = Parameters<PeerConnection['addRemoteCandidate']>
+
 /** Connects a peer connection of the transport to a bare one on loopback. */
-async function connectPair(): Promise<{ victim: PeerConnection; attacker: PeerConnection }> {
+async function connectPair(): Promise<Pair> {
   const create = await webRTCTransport(() => [], new WebRTCTrafficCounter(), {
     logger: silentLogger,
     timers: systemTimers,
@@ -45,45 +49,53 @@ async function connectPair(): Promise<{ victim: PeerConnection; attacker: PeerCo
   onTestFinished(() => {
     for (const end of [victim, attacker]) end.close()
   })
-  victim.onLocalDescription((sdp, type) => attacker.setRemoteDescription(sdp, type))
-  attacker.onLocalDescription((sdp, type) => victim.setRemoteDescription(sdp, type))
-  // The transport's own method would drop a candidate on loopback.
-  attacker.onLocalCandidate((...found) => PeerConnection.prototype.addRemoteCandidate.apply(victim, found))
+  const offer = new Promise<Description>((resolve) => attacker.onLocalDescription((...sdp) => resolve(sdp)))
+  const answer = new Promise<Description>((resolve) => victim.onLocalDescription((...sdp) => resolve(sdp)))
+  const candidate = new Promise<Candidate>((resolve) => attacker.onLocalCandidate((...one) => resolve(one)))
   const first = attacker.createDataChannel('init')
   // The reference also keeps the garbage collector from closing the channel.
   onTestFinished(() => first.close())
-  await new Promise<void>((resolve) => first.onOpen(resolve))
+  victim.setRemoteDescription(...(await offer))
+  attacker.setRemoteDescription(...(await answer))
+  // The candidate comes last, because libdatachannel fails a DTLS handshake that overtakes `setRemoteDescription`.
+  // The transport's own method would drop a candidate on loopback.
+  PeerConnection.prototype.addRemoteCandidate.apply(victim, await candidate)
+  await waitUntilOpen(first)
   return { victim, attacker }
 }
 
-/** Opens a data channel, and returns its end at `from` and its end at `to`. */
-async function openChannel(
-  from: PeerConnection,
-  to: PeerConnection,
-  id: number,
-): Promise<[DataChannel, DataChannel]> {
-  const accepted = new Promise<DataChannel>((resolve) =>
-    to.onDataChannel((channel) => channel.getLabel() === 'test' && resolve(channel)),
-  )
-  const opened = from.createDataChannel('test', { id })
-  await new Promise<void>((resolve) => opened.onOpen(resolve))
-  return [opened, await accepted]
+function waitUntilOpen(channel: DataChannel): Promise<DataChannel> {
+  return new Promise((resolve, reject) => {
+    channel.onOpen(() => resolve(channel))
+    channel.onClosed(() => reject(new Error('the data channel closed before it opened')))
+  })
+}
+
+/** Opens a data channel, and returns the victim's end and the attacker's. */
+function openChannel({ victim, attacker }: Pair, direction: string, id: number) {
+  // Right after connecting, libdatachannel may announce a channel twice, which closes it. A negotiated one is not announced.
+  const negotiated = direction === 'outbound'
+  const create = (end: PeerConnection) => waitUntilOpen(end.createDataChannel('test', { id, negotiated }))
+  const local = negotiated
+    ? create(victim)
+    : new Promise<DataChannel>((resolve) =>
+        victim.onDataChannel((channel) => channel.getLabel() === 'test' && resolve(channel)),
+      )
+  return Promise.all([local, create(attacker)])
 }
 
 it.for(['inbound', 'outbound'])('NET-5 an %s WebRTC stream survives any message', async (direction) => {
-  const { victim, attacker } = await connectPair()
+  const pair = await connectPair()
   const frames = mutationsOf(
     Uint8Array.of(3, 18, 1, 7),
     ...[0, 1, 2, 3].map((flag) => Uint8Array.of(2, 8, flag)),
   )
   const texts = fc.oneof(fc.string(), fc.integer({ min: -9, max: 9 }).map(String))
-  const isInbound = direction === 'inbound'
   // The offerer's ids are odd. None is used twice, because the other end may still be closing it.
-  let id = isInbound ? 1 : 0
+  let id = 1
   await expectToSurvive(fc.oneof(frames, texts), chooseCaseCount(40, 400), async (message) => {
     id += 2
-    const ends = await (isInbound ? openChannel(attacker, victim, id) : openChannel(victim, attacker, id))
-    const [remote, local] = (isInbound ? ends : ends.toReversed()) as typeof ends
+    const [local, remote] = await openChannel(pair, direction, id)
     const channel = new RTCDataChannel(local)
     const stream: Stream = createStream({ channel, direction, log: quietLogger().forComponent('test') })
     const isText = typeof message === 'string'
