@@ -42,14 +42,14 @@ it.for([
   expect((await requester.overview(id)).stalled).toBe(stalled)
 })
 
-it('GOV-10 the requester shows why a volunteer fails, until that volunteer has computed a task', async () => {
+it('GOV-10 the requester shows why a volunteer fails, until that volunteer pauses or has computed a task', async () => {
   const cluster = new Cluster()
   onTestFinished(() => cluster.stop())
   const requester = await cluster.requester()
   const executor = createFunctionExecutor(honestTask)
   let isFull = true
   const full = new AskeeError('blocks/full', 'no space in /home/anna', { disk: true })
-  const { id: node } = await cluster.volunteer(honestTask, {
+  const { id: node, worker } = await cluster.volunteer(honestTask, {
     executor: {
       ...executor,
       execute: (request) => (isFull ? Promise.reject(full) : executor.execute(request)),
@@ -59,7 +59,11 @@ it('GOV-10 the requester shows why a volunteer fails, until that volunteer has c
   const problem = { code: 'blocks/disk-full', count: 1 }
   await cluster.eventually(() => requester.list()[0]?.problems).toEqual([problem])
   expect(requester.waits(id).problems).toEqual([{ ...problem, examples: [{ node }] }])
+  worker.admit('nothing')
+  await cluster.eventually(() => requester.waits(id).machines[0]?.reason).toBe('paused')
+  expect(requester.waits(id).problems).toBeUndefined()
   isFull = false
+  worker.admit('all')
   await cluster.eventually(() => requester.list()[0]?.answered).toBe(1)
   expect(requester.list()[0]?.problems).toBeUndefined()
 })

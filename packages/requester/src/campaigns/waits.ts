@@ -133,8 +133,14 @@ export function listProblems(
   if (loop.writeError !== undefined) return []
   const hasRecovered = (node: NodeId): boolean =>
     campaign.state.leases.ofNode(node).some(({ stage, progress }) => stage === 'live' && progress)
+  const isPaused = (node: NodeId): boolean =>
+    campaign.state.nodes[node]?.paused === true || campaign.turnedAway.get(node) === 'paused'
   return [...campaign.problems.codes()].filter(
-    ([node]) => mesh.isConnected(node) && isAdmitted(admission, campaign, node) && !hasRecovered(node),
+    ([node]) =>
+      mesh.isConnected(node) &&
+      isAdmitted(admission, campaign, node) &&
+      !isPaused(node) &&
+      !hasRecovered(node),
   )
 }
 

@@ -42,6 +42,8 @@ export const RECURRENCE: Milliseconds = 5 * MINUTE
 /** How long a problem is shown after its last occurrence, if nothing shows that it has gone. */
 const RETENTION: Milliseconds = DAY
 const SHORT_RETENTION: Milliseconds = 15 * MINUTE
+/** A project with a full disk refuses each retry. Once the refusals end, its disk has been freed or the job has ended. */
+const PROJECT_DISK_RETENTION: Milliseconds = 2 * MINUTE
 /** These causes leave with their job, and so get the short retention. */
 const CAUSES_OF_JOBS: readonly ProblemCause[] = ['time', 'memory', 'program', 'network']
 /** If this much space was freed, the disk no longer counts as full, unless another task fails. */
@@ -114,11 +116,11 @@ export class WorkProblems {
   /** The problems that have not gone, the latest first. A sandbox that does not start precedes all others. */
   list(): WorkProblem[] {
     const now = this.#components.clock.now()
-    this.#delete(({ stage, cause, at, freeBytes }) => {
-      const isShort = stage === 'offer' || CAUSES_OF_JOBS.includes(cause)
-      if (now - at >= (isShort ? SHORT_RETENTION : RETENTION)) return true
-      return freeBytes !== undefined && this.#components.freeDiskBytes() - freeBytes >= FREED_BYTES
-    })
+    this.#delete((entry) => now - entry.at >= getRetention(entry))
+    this.#delete(
+      ({ freeBytes }) =>
+        freeBytes !== undefined && this.#components.freeDiskBytes() - freeBytes >= FREED_BYTES,
+    )
     const entries = [...this.#entries.values()].reverse()
     if (this.#sandbox === undefined) return entries
     this.#checkSandboxIfDue()
@@ -154,6 +156,11 @@ export class WorkProblems {
   #delete(hasGone: (entry: Entry) => boolean): void {
     for (const [key, entry] of this.#entries) if (hasGone(entry)) this.#entries.delete(key)
   }
+}
+
+function getRetention({ stage, cause, code, campaign }: Entry): Milliseconds {
+  if (code === 'compute/journal' && campaign !== undefined) return PROJECT_DISK_RETENTION
+  return stage === 'offer' || CAUSES_OF_JOBS.includes(cause) ? SHORT_RETENTION : RETENTION
 }
 
 function keyOf(stage: Entry['stage'], { requester, campaign }: WorkerJob): string {

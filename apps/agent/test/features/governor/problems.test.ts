@@ -76,10 +76,13 @@ it('GOV-10 a failed transfer is not named beside a refusal, or after any task of
   expect(codes()).toEqual(['work/none'])
 })
 
-it('GOV-10 a project’s full disk is not given as a failure of this machine', () => {
-  const { problems, codes } = createFixture()
+it('GOV-10 a project’s full disk is not given as a failure of this machine, and only while it recurs', () => {
+  const { machine, problems, codes } = createFixture()
   problems.onOffer(job, new AskeeError('mesh/refused', 'refused', { code: 'compute/journal' }))
+  machine.now += MINUTE
   expect(codes()).toEqual(['task/rejected'])
+  machine.now += MINUTE
+  expect(codes()).toEqual(['work/none'])
 })
 
 it('GOV-10 a refused offer is named until one is accepted', () => {
