@@ -4,14 +4,21 @@ import { toProjectPath } from './durations.ts'
 /** The only reasons for which CI lets a test skip itself, as in `skip(isLinux, 'only for Windows')`. */
 const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)(?: and (?:macOS|Windows))?|the kernel lacks .+)$/
 const MAX_REPEATED_FAILURES = 10
+const MAX_ERROR_LENGTH = 4000
 
-/** Shows progress, lists the skipped tests and counts all. In CI, a skipped test without an exemption fails the run. */
+/** Shows progress and errors, lists the skipped tests and counts all. In CI, a skipped test without an exemption fails the run. */
 export default class SummaryReporter implements Reporter {
   #files = 0
   #finished = 0
 
   onTestRunStart(files: readonly TestSpecification[]): void {
     this.#files = files.length
+  }
+
+  /** Vitest shows errors only at the end, which may be hours away. */
+  onTestCaseResult(test: TestCase): void {
+    for (const { stack, message } of test.result().errors ?? [])
+      print(`${nameOf(test)}\n${(stack ?? message).slice(0, MAX_ERROR_LENGTH)}`)
   }
 
   onTestModuleEnd(): void {
