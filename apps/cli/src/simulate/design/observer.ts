@@ -20,7 +20,10 @@ export function observeMesh(bed: Testbed, emit: (event: SimulationEventView) => 
   const observe = async (): Promise<void> => {
     const { fragmentOwner } = bed
     const machines = [...bed.machines]
-    const projects = machines.filter(({ role }) => role === 'project')
+    // The machines are in the order in which they became ready.
+    const projects = machines
+      .filter(({ role }) => role === 'project')
+      .sort((a, b) => a.label.localeCompare(b.label))
     const [latest, activities] = await Promise.all([
       Promise.all(projects.map(async (project) => ({ project, records: await project.client.trust() }))),
       Promise.all(machines.map(readActivity)),
