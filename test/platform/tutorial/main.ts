@@ -56,8 +56,9 @@ try {
   process.stdout.write(
     `\nBytes received by the honest volunteers: ${first.join(', ')}; then ${later.join(', ')}\n`,
   )
+  // A busy machine seems to be a slow line, on which pieces are compressed, at best to two bits a base.
   for (const bytes of first)
-    assert.ok(bytes > REFERENCE_BYTES && bytes < 1.1 * REFERENCE_BYTES, 'one copy each')
+    assert.ok(bytes > REFERENCE_BYTES / 4 && bytes < 1.1 * REFERENCE_BYTES, 'one copy each')
   // The reads of the second campaign have 2 MB.
   for (const bytes of later) assert.ok(Math.abs(bytes) < 0.02 * REFERENCE_BYTES, 'no second copy')
   const stored = [...screen.matchAll(/^storage +([\d.]+) of/gm)].map(([, megabytes]) => Number(megabytes))
