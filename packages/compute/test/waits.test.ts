@@ -83,6 +83,7 @@ it('CMP-22 a finished task is not computing while the requester’s disk is full
   cluster.disk.isFull = true
   done.resolve()
   await cluster.eventually(() => reasonsOf(requester, id)).toEqual(['1 storage', ''])
+  expect([...requester.volunteerActivities()]).toEqual([])
   cluster.disk.isFull = false
 })
 

@@ -334,6 +334,7 @@ class JournalingRequester implements Requester {
   }
 
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]> {
+    if (this.#services?.loop.writeError !== undefined) return []
     return listActivities(this.#campaigns.currents(), this.#components.clock.now())
   }
 

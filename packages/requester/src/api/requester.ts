@@ -121,7 +121,7 @@ export interface Requester extends Startable {
   onEvent(listener: (event: CampaignEvent) => void): () => void
   /** Calls the listener whenever a volunteer's offer or number of tasks may have changed, and for each one at a restart. */
   onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void
-  /** What the volunteers do now, with one entry for each volunteer of each running campaign. */
+  /** What the volunteers do now, with one entry for each volunteer of each running campaign. Unknown while the journal cannot be written. */
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]>
   /**
    * Explains what the open tasks of a campaign's whole job wait for, and why each idle machine gets none.

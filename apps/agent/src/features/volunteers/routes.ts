@@ -102,7 +102,10 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
     if (['no-task', 'no-offer', 'backoff'].includes(states.get(node) ?? 'no-offer'))
       states.set(node, own.every(({ limit }) => limit === 'paused') ? 'paused' : 'working')
   }
-  const hasWork = states.size > 0 || requester.list().some(({ state }) => state === 'running')
+  // A requester that cannot write to its disk takes no offers.
+  const hasWork =
+    states.size > 0 ||
+    requester.list().some(({ state, stalled }) => state === 'running' && !stalled?.startsWith('disk-'))
   const records = new Map(roster.list().map((record) => [record.node, record]))
   // Nodes that were paused or refused from their first contact have no record.
   const unrecorded = states.keys().filter((node) => mesh.isConnected(node))

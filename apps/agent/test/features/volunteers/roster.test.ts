@@ -1,5 +1,5 @@
 import { type VolunteerQuery, volunteerRoutes } from '@askee/client'
-import type { Member, VolunteerActivity, VolunteerLoad } from '@askee/compute'
+import type { CampaignSummary, Member, VolunteerActivity, VolunteerLoad } from '@askee/compute'
 import type { RevokedToken } from '@askee/consent'
 import { type CampaignId, ListenerSet, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
@@ -28,6 +28,7 @@ async function createFixture(capacity?: number) {
   const revoked = new ListenerSet<[{ tokens: readonly RevokedToken[] }]>(rethrow)
   const connected = new Set<string>()
   const activities: [string, VolunteerActivity][] = []
+  const campaigns: Partial<CampaignSummary>[] = []
   /** The nodes of each write. */
   const writes: string[][] = []
   const table: VolunteerTable = {
@@ -41,7 +42,7 @@ async function createFixture(capacity?: number) {
   const requester = {
     onVolunteerLoad: loads.add.bind(loads),
     volunteerActivities: () => activities as [NodeId, VolunteerActivity][],
-    list: () => [],
+    list: () => campaigns as CampaignSummary[],
     transfers: () => [],
     admission: {
       members: (nodes: Iterable<NodeId> = []) =>
@@ -64,7 +65,7 @@ async function createFixture(capacity?: number) {
   const get = (query: object) =>
     server.inject(`/v1/volunteers?${new URLSearchParams(query as Record<string, string>)}`)
   return {
-    ...{ time, roster, trust, table, writes, activities, connected, report, get },
+    ...{ time, roster, trust, table, writes, activities, campaigns, connected, report, get },
     offer(node: string, load: Partial<VolunteerLoad> = {}): void {
       connected.add(node)
       report(node, load)
@@ -183,6 +184,19 @@ describe('GET /v1/volunteers', () => {
     offer('revoked', { consent: 'second' })
     expect((await page({ state: 'consent-ended' }))?.matches).toBe(0)
   })
+
+  it.for([
+    [undefined, 'no-offer'],
+    ['disk-full', 'no-task'],
+  ] as const)(
+    'NET-7 if a job is stalled by %s, a volunteer without an offer is %s',
+    async ([stalled, state]) => {
+      const { campaigns, offer, page } = await createFixture()
+      offer('a')
+      campaigns.push({ state: 'running', ...(stalled && { stalled }) })
+      expect((await page())?.totals.states).toEqual({ [state]: 1 })
+    },
+  )
 
   it('NET-7 searches, filters, sorts and pages, with totals of all volunteers', async () => {
     const { offer, disconnect, page } = await createFixture()
