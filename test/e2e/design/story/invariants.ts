@@ -184,7 +184,8 @@ function describeVolunteer(story: Story, one: Volunteer): Truths<VolunteerState 
   return {
     blocked: one.decision === 'blocked',
     waiting: isRefused && one.decision === 'none',
-    'not-admitted': isRefused,
+    // A private project admits a new computer only once it has stored its invitation.
+    'not-admitted': isRefused || (one.isRestored && model.lab.isPrivate && model.lab.isDiskFull),
     excluded: isCaught(story, one) || one.decision === 'blocked',
     'consent-ended': consent !== 'live',
     paused: one.isPaused,
