@@ -405,10 +405,9 @@ describe('a node that is not admitted', () => {
   })
 })
 
-it('PER-7 a volunteer presents its personality before it offers to work', async () => {
-  const requester = await cluster.requester()
-  const steps: string[] = []
-  const wrapMesh = (mesh: Mesh): Mesh =>
+/** Records in `steps` when a volunteer makes an offer, and when its application has succeeded. */
+function recordSteps(steps: string[]): (mesh: Mesh) => Mesh {
+  return (mesh) =>
     overrideMethods(mesh, {
       async request(to, protocol, ...rest) {
         if (protocol.includes('/offer')) steps.push('offering')
@@ -417,13 +416,48 @@ it('PER-7 a volunteer presents its personality before it offers to work', async 
         return response
       },
     })
+}
+
+it('PER-7 a volunteer presents its personality before it offers to work', async () => {
+  const requester = await cluster.requester()
+  const steps: string[] = []
   // Without jitter, the offer is due before the first regular application.
   await cluster.volunteer(honestTask, {
     init: { offerJitter: 0 },
     asksForCampaigns: true,
     credentials: () => ({ personality: utf8('personality') }),
-    wrapMesh,
+    wrapMesh: recordSteps(steps),
   })
   await expectFinished(requester, await submit(requester))
   expect(steps.slice(0, 2)).toEqual(['applied', 'offering'])
+})
+
+describe('an application that the requester cannot store', () => {
+  const applyToFullDisk = async (wrapMesh?: (mesh: Mesh) => Mesh) => {
+    const requester = await invitingRequester({}, 'journal')
+    cluster.disk.isFull = true
+    const volunteer = await join(
+      { secrets: [SECRET], personality: utf8('personality') },
+      honestTask,
+      wrapMesh,
+    )
+    await cluster.time.sleep(30 * MINUTE)
+    cluster.disk.isFull = false
+    return { requester, volunteer }
+  }
+
+  it('CMP-16 lists no volunteer, and is repeated every minute', async () => {
+    const { requester, volunteer } = await applyToFullDisk()
+    expect(requester.admission.members()).toEqual([])
+    await cluster.time.sleep(1.5 * MINUTE)
+    expect(volunteer.worker.admissionOf(cluster.requesterIdentity.id)).toBe('admitted')
+  })
+
+  it('PER-7 is repeated before an offer to work', async () => {
+    const steps: string[] = []
+    const { requester } = await applyToFullDisk(recordSteps(steps))
+    requester.admission.setPolicy({ mode: 'anyone' })
+    await expectFinished(requester, await submit(requester))
+    expect(steps.slice(0, 2)).toEqual(['applied', 'offering'])
+  })
 })

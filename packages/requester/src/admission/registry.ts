@@ -203,6 +203,17 @@ export class AdmissionRegistry implements Admission {
 
   /** Checks a volunteer's credentials, stores those that are valid, and returns whether it is admitted. */
   apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
+    const wasListed = this.#applicants.has(node)
+    try {
+      return this.#apply(node, application)
+    } catch (error) {
+      // Without its stored credentials, the node would be listed with a newcomer's standing.
+      if (!wasListed) this.#applicants.delete(node)
+      throw error
+    }
+  }
+
+  #apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
     const { name, invitations, certificate } = application
     const store = this.#opened()
     const seen = this.#components.clock.now()

@@ -22,6 +22,7 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import type { z } from 'zod'
 import type { WorkerCredentials } from '../components.ts'
 import type { WorkerContext } from '../context.ts'
@@ -64,6 +65,14 @@ const VERSIONS = [
   { protocol: 'campaigns', schema: campaignListSchema, body: () => ({ v: 1 }) },
 ] as const
 
+/** When to repeat a failed request, on the monotonic clock, and the delay that led to that time. */
+interface Retry {
+  at: Milliseconds
+  readonly delay: Milliseconds
+  /** Whether the requester could not store the application, as with a full disk. */
+  readonly isUnstored: boolean
+}
+
 /**
  * Presents this node's credentials to each connected requester that holds a consent, and asks for the campaigns that admit it.
  * A volunteer thus gets work without an announcement to all the others, and private work, which is never announced.
@@ -86,8 +95,7 @@ export class CampaignFinder {
   readonly #capable = new Set<NodeId>()
   /** The index in `VERSIONS` that each connected requester answered. It penalizes requests for unsupported protocols. */
   readonly #versions = new Map<NodeId, number>()
-  /** When to repeat each failed request, on the monotonic clock, and the delay that led to that time. */
-  readonly #retries = new Map<NodeId, { at: Milliseconds; readonly delay: Milliseconds }>()
+  readonly #retries = new Map<NodeId, Retry>()
   #credentialsCheckedAt = Number.NEGATIVE_INFINITY
 
   constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
@@ -132,11 +140,12 @@ export class CampaignFinder {
    * take an earlier offer of a restored machine for a newcomer's. Never rejects.
    */
   async introduce(requester: NodeId): Promise<void> {
-    if (this.#capable.has(requester) || this.#retries.has(requester)) return
+    const retry = this.#retries.get(requester)
+    if (this.#capable.has(requester) || retry?.isUnstored === false) return
     const { credentials, hasLiveConsent } = this.#context
     if (!hasLiveConsent?.(requester) || !credentials?.(requester).personality) return
     if (this.#asking.has(requester)) await this.#asking.get(requester)
-    else if (this.#unasked.has(requester)) await this.#ask(requester)
+    else if (retry || this.#unasked.has(requester)) await this.#ask(requester)
   }
 
   spreadOf(requester: NodeId): Milliseconds {
@@ -222,8 +231,9 @@ export class CampaignFinder {
         const mayBeOld = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
         const last =
           this.#retries.get(peer)?.delay ?? (mayBeOld ? OLD_REQUESTER_RETRY_DELAY : init.retryDelay)
-        const delay = Math.min(MAX_LISTING_REFRESH, 2 * last)
-        this.#retries.set(peer, { at: clock.monotonic() + delay, delay })
+        const isUnstored = refusalCodeOf(error) === 'compute/journal'
+        const delay = Math.min(isUnstored ? MINUTE : MAX_LISTING_REFRESH, 2 * last)
+        this.#retries.set(peer, { at: clock.monotonic() + delay, delay, isUnstored })
       }
       logger.debug({ peer, error: errorText(error) }, 'the jobs of a requester were not listed')
     } finally {

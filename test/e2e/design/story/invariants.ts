@@ -152,6 +152,8 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
     'work/transferring': helpsLab && model.lab.isDiskFull,
   }
   const codes = reasons.map(({ code }) => code)
+  // With a full disk, the project cannot store a new computer's standing.
+  const isUnheard = one.isRestored && codes.includes('task/rejected')
   const shown = status.consents.live.map(({ requester }) => world.nameOf(requester)).sort()
   const made = world.codes.get(one.name)
   return [
@@ -159,10 +161,9 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
       .filter(({ code }) => !possible[code])
       .map(({ code, error }) => `why gives ${code}${error ? ` (${error.code})` : ''}`),
     ...violations(required)
-      .filter((code) => !codes.includes(code))
+      .filter((code) => !codes.includes(code) && !(isUnheard && code.startsWith('admission/')))
       .map((code) => `why omits ${code}, and gives ${codes}`),
     ...violations({
-      // With a full disk, the project cannot store a newcomer's standing.
       'why omits the project’s refusal':
         isRefused && !codes.includes('task/rejected') && !codes.some((code) => code.startsWith('admission/')),
       [`status lists consents for [${shown}], not [${live}]`]: `${shown}` !== `${live}`,
@@ -184,8 +185,7 @@ function describeVolunteer(story: Story, one: Volunteer): Truths<VolunteerState 
   return {
     blocked: one.decision === 'blocked',
     waiting: isRefused && one.decision === 'none',
-    // A private project admits a new computer only once it has stored its invitation.
-    'not-admitted': isRefused || (one.isRestored && model.lab.isPrivate && model.lab.isDiskFull),
+    'not-admitted': isRefused,
     excluded: isCaught(story, one) || one.decision === 'blocked',
     'consent-ended': consent !== 'live',
     paused: one.isPaused,

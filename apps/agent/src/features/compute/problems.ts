@@ -158,8 +158,8 @@ export class WorkProblems {
   }
 }
 
-function getRetention({ stage, cause, code, campaign }: Entry): Milliseconds {
-  if (code === 'compute/journal' && campaign !== undefined) return PROJECT_DISK_RETENTION
+function getRetention({ stage, cause, code }: Entry): Milliseconds {
+  if (code === 'compute/journal') return PROJECT_DISK_RETENTION
   return stage === 'offer' || CAUSES_OF_JOBS.includes(cause) ? SHORT_RETENTION : RETENTION
 }
 
