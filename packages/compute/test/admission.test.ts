@@ -448,7 +448,7 @@ describe('an application that the requester cannot store', () => {
 
   it('CMP-16 lists no volunteer, and is repeated every minute', async () => {
     const { requester, volunteer } = await applyToFullDisk()
-    expect(requester.admission.members()).toEqual([])
+    expect(requester.admission.members([volunteer.id])).toEqual([])
     await cluster.time.sleep(1.5 * MINUTE)
     expect(volunteer.worker.admissionOf(cluster.requesterIdentity.id)).toBe('admitted')
   })

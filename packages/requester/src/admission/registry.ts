@@ -71,6 +71,8 @@ export class AdmissionRegistry implements Admission {
   readonly #components: Components
   readonly #runningModes: () => readonly AdmissionMode[]
   readonly #applicants = new BoundedMap<NodeId, Applicant>(MAX_APPLICANTS)
+  /** The nodes whose last application could not be stored. Without a record, they would be listed with a newcomer's standing. */
+  readonly #unstored = new BoundedMap<NodeId, true>(MAX_APPLICANTS)
   readonly #listeners = new ListenerSet<[NodeId | undefined]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of admission changes failed'),
   )
@@ -203,14 +205,10 @@ export class AdmissionRegistry implements Admission {
 
   /** Checks a volunteer's credentials, stores those that are valid, and returns whether it is admitted. */
   apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
-    const wasListed = this.#applicants.has(node)
-    try {
-      return this.#apply(node, application)
-    } catch (error) {
-      // Without its stored credentials, the node would be listed with a newcomer's standing.
-      if (!wasListed) this.#applicants.delete(node)
-      throw error
-    }
+    this.#unstored.set(node, true)
+    const status = this.#apply(node, application)
+    this.#unstored.delete(node)
+    return status
   }
 
   #apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
@@ -296,6 +294,7 @@ export class AdmissionRegistry implements Admission {
     const { members } = this.#opened()
     const modes = this.#modes()
     return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
+      if (this.#unstored.has(node) && !members.has(node)) return []
       const { name, label, decision, invitation, created, isForgotten, successor, site } =
         this.#recordOf(node)
       if (successor !== undefined || (isForgotten && !includesForgotten && !this.#applicants.has(node)))
