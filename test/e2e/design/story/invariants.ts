@@ -185,7 +185,8 @@ function describeVolunteer(story: Story, one: Volunteer): Truths<VolunteerState 
   return {
     blocked: one.decision === 'blocked',
     waiting: isRefused && one.decision === 'none',
-    'not-admitted': isRefused,
+    // A restored computer presents its invitation only while it has a consent.
+    'not-admitted': isRefused || (model.lab.isPrivate && one.isRestored && consent !== 'live'),
     excluded: isCaught(story, one) || one.decision === 'blocked',
     'consent-ended': consent !== 'live',
     paused: one.isPaused,
