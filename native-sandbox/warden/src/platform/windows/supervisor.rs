@@ -27,7 +27,8 @@ pub struct Supervisor {
     is_frozen: bool,
     /// The CPU time, in microseconds, of the compilers that have exited.
     exited_cpu_us: u64,
-    exited_peak_bytes: u64,
+    /// The highest peak so far. The counters of a process that has exited may read as zero.
+    peak_bytes: u64,
 }
 
 impl Supervisor {
@@ -41,7 +42,7 @@ impl Supervisor {
             next_tick: None,
             is_frozen: false,
             exited_cpu_us: 0,
-            exited_peak_bytes: 0,
+            peak_bytes: 0,
         })
     }
 
@@ -93,7 +94,7 @@ impl Containment for Supervisor {
     fn stop_compiler(&mut self) {
         if let Some(child) = self.compiler.take() {
             self.exited_cpu_us += child.job.cpu_time() / UNITS_PER_MICROSECOND;
-            self.exited_peak_bytes = self.exited_peak_bytes.max(child.resident_bytes().1);
+            self.peak_bytes = self.peak_bytes.max(child.resident_bytes().1);
         }
     }
 
@@ -140,10 +141,11 @@ impl Containment for Supervisor {
         let processor: u64 = processes().map(|child| child.job.cpu_time()).sum();
         let resident = processes().map(|child| child.resident_bytes().0).sum();
         let peak = processes().map(|child| child.resident_bytes().1).max().unwrap_or(0);
+        self.peak_bytes = self.peak_bytes.max(peak);
         Usage {
             cpu_us: processor / UNITS_PER_MICROSECOND + self.exited_cpu_us,
             resident_bytes: resident,
-            peak_bytes: peak.max(self.exited_peak_bytes),
+            peak_bytes: self.peak_bytes,
             // The kernel does not report how often it throttled the job.
             throttled: 0,
         }
