@@ -148,7 +148,9 @@ fn serve_compiler(
             let how = match child.reap(0) {
                 Some(ExitStatus::Exited(code)) => format!("exit code {code}"),
                 // A failed allocation calls abort, whose system calls the seccomp filter forbids.
-                Some(ExitStatus::Signalled(SIGSYS)) => "wasmtime's compiler ran out of memory or crashed".to_owned(),
+                Some(ExitStatus::Signalled(SIGSYS)) => {
+                    "wasmtime's compiler ran out of memory or crashed".to_owned()
+                }
                 Some(ExitStatus::Signalled(signal)) => format!("signal {signal}"),
                 None => "unknown".to_owned(),
             };
