@@ -17,8 +17,8 @@ function createFolder(files: Record<string, string>): string {
 }
 
 describe('a skipped test', () => {
-  const run = (test: string, CI: string) => {
-    const cwd = createFolder({ 'a.test.js': `it('a', () => {}); ${test}` })
+  const run = (test: string, CI: string, other = "it('a', () => {})") => {
+    const cwd = createFolder({ 'a.test.js': `${other}; ${test}` })
     const args = ['run', '--globals', `--reporter=${join(ROOT, 'test/runner/summary.reporter.ts')}`]
     const options = { cwd, env: { ...process.env, CI }, encoding: 'utf8' } as const
     return spawnSync(process.execPath, [VITEST, ...args], options)
@@ -33,6 +33,13 @@ describe('a skipped test', () => {
     expect(run(test, 'true')).toMatchObject({
       status: 1,
       stdout: expect.stringContaining('CI must run every test'),
+    })
+  })
+
+  it('OPS-7 fails any run in which no other test ran', () => {
+    expect(run("it('b', ({ skip }) => skip('no compiler here'))", '', '')).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining('No test ran'),
     })
   })
 

@@ -6,7 +6,10 @@ const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)(?: and (?:macOS|Windows))?|
 const MAX_REPEATED_FAILURES = 10
 const MAX_ERROR_LENGTH = 4000
 
-/** Shows progress and errors, lists the skipped tests and counts all. In CI, a skipped test without an exemption fails the run. */
+/**
+ * Shows progress and errors, lists the skipped tests and counts all.
+ * A skipped test without an exemption fails the run in CI, or if no test ran.
+ */
 export default class SummaryReporter implements Reporter {
   #files = 0
   #finished = 0
@@ -44,6 +47,9 @@ export default class SummaryReporter implements Reporter {
     if (process.env.CI === 'true' && unexplained.length > 0) {
       const files = new Set(unexplained.map((test) => toProjectPath(test.module.moduleId)))
       print(`CI must run every test, but these files skipped some: ${[...files].join(', ')}`)
+      process.exitCode = 1
+    } else if (passed.length + failed.length === 0 && unexplained.length > 0) {
+      print('No test ran, because all were skipped.')
       process.exitCode = 1
     }
     print(`Tests: ${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
