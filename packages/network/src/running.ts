@@ -58,6 +58,7 @@ import {
   isLocalConnection,
   isPublicIPv4Listener,
   isPublished,
+  isRelayed,
   isWebRTC,
   preferRelaysInUse,
 } from './reach/addresses.ts'
@@ -253,7 +254,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         firstPeers,
         ping: (connection, timeout) => probeConnection(connection, parts, timeout),
         async discoverPeers() {
-          if (peers.relayCount === 0) await discoverPeers()
+          // `relayCount` follows libp2p's event, which comes a second after the reservation.
+          if (!node.getMultiaddrs().some(isRelayed)) await discoverPeers()
           settling.askedForPeers()
         },
         countRelays: () => peers.relayCount,

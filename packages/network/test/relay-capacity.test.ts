@@ -1,4 +1,4 @@
-import { type NodeId, utf8 } from '@askee/core'
+import { type NodeId, systemTimers, type Timers, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { noise } from '@chainsafe/libp2p-noise'
 import { identify } from '@libp2p/identify'
@@ -21,8 +21,8 @@ const LIMITS = {
   concurrency: 9,
 }
 
-async function started(init: Partial<Libp2pMeshInit>): Promise<Libp2pMesh> {
-  const node = createLoopbackNode(init)
+async function started(init: Partial<Libp2pMeshInit>, timers = systemTimers): Promise<Libp2pMesh> {
+  const node = createLoopbackNode(init, { timers })
   await node.start()
   onTestFinished(() => node.stop())
   return node
@@ -100,11 +100,28 @@ it('NET-7 nodes that cannot connect directly open no circuit for spare peers or 
   const relay = await startRelay()
   const init = { listen: [], relayClient: 'on', keepingPeriod: 100, bootstrap: relay.addresses() } as const
   const nodes: Libp2pMesh[] = []
-  for (let i = 0; i < 6; i++) nodes.push(await started(init))
+  // A node looks its neighbors up until it has a reservation, so the short rounds begin after that.
+  let hasReservations = false
+  let ticks = 0
+  const timers: Timers = {
+    ...systemTimers,
+    every: (period, run) =>
+      systemTimers.every(period, () => {
+        if (!hasReservations) return
+        ticks++
+        run()
+      }),
+  }
+  for (let i = 0; i < 6; i++) nodes.push(await started(init, timers))
+  await eventually(() => nodes.every((node) => node.addresses().length > 0))
+  hasReservations = true
   const [asker] = nodes as [Libp2pMesh]
   for (const { self } of nodes) await eventually(async () => (await relay.addressesOf?.(self))?.length !== 0)
   await eventually(() => relay.closestKnown(utf8('key'), 20).length === nodes.length)
   for (const node of nodes) await node.getRecord({ namespace: 'test', owner: asker.self, name: 'a' })
+  // The nodes now know each other's addresses, and each has several rounds to dial them.
+  ticks = 0
+  await eventually(() => ticks > 30 * nodes.length)
   expect(relay.relayStats()?.circuitsOpened).toBe(0)
   await expect.poll(() => asker.closestPeers(utf8('key'), 20)).toHaveLength(nodes.length)
   expect(relay.relayStats()?.circuitsOpened).toBeGreaterThanOrEqual(nodes.length - 1)
