@@ -18,17 +18,23 @@ const locked: Record<string, LockedPackage> = JSON.parse(
 
 it('DSK-2 each npm package with native code has a notice for its present version', () => {
   const isForOneSystem = (name: string): boolean => locked[`node_modules/${name}`]?.os !== undefined
+  const notices = readdirSync(join(NOTICES_FOLDER, 'npm')).sort()
+  const nameOf = (path: string): string => path.replace(/^.*node_modules\//, '').replace('/', '+')
+  // Without a compiler, npm leaves out an optional addon. Only the version of its notice can then be checked.
+  const hasAddon = (path: string): boolean =>
+    existsSync(join(ROOT, path))
+      ? globSync(['binding.gyp', '{.,*,*/*}/*.node'], { cwd: join(ROOT, path) }).length > 0
+      : notices.some((notice) => notice.replace(/-\d.*/, '') === nameOf(path))
   const isNative = ([path, { dev, os, optionalDependencies = {} }]: [string, LockedPackage]): boolean =>
     path.includes('node_modules/') &&
     !dev &&
     os === undefined &&
     !path.includes('@askee/') &&
-    (Object.keys(optionalDependencies).some(isForOneSystem) ||
-      globSync(['binding.gyp', '{.,*,*/*}/*.node'], { cwd: join(ROOT, path) }).length > 0)
+    (Object.keys(optionalDependencies).some(isForOneSystem) || hasAddon(path))
   const expected = Object.entries(locked)
     .filter(isNative)
-    .map(([path, { version }]) => `${path.replace(/^.*node_modules\//, '').replace('/', '+')}-${version}.txt`)
-  expect(readdirSync(join(NOTICES_FOLDER, 'npm')).sort(), 'see installers/README.md').toEqual(expected.sort())
+    .map(([path, { version }]) => `${nameOf(path)}-${version}.txt`)
+  expect(notices, 'see installers/README.md').toEqual(expected.sort())
 })
 
 it('DSK-2 the copy of Node’s license is that of the pinned Node', ({ skip }) => {
