@@ -64,8 +64,9 @@ describe('askee agent', () => {
     ['SIGKILL', 'a Node that is too old', process.execPath, ['--import', OLD_NODE, BIN]],
   ] as const)(
     'STO-2 stops cleanly when %s ends its parent process, which is %s',
-    async (signal, which, command, start) => {
-      const data = join(folder, `by ${which}`)
+    async (signal, _which, command, start) => {
+      // A longer name leaves no room for the socket's on a Mac.
+      const data = mkdtempSync(join(folder, 'child '))
       const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
       const listen = ['--listen', '/ip4/127.0.0.1/tcp/0']
       const args = [...start, 'agent', '--data', data, ...listen, ...more]

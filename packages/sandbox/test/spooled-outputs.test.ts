@@ -1,4 +1,12 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -21,7 +29,7 @@ const module = await buildInstrumentedTask({
     (memory.fill (i32.const 0) (i32.const 7) (i32.const ${BYTES - 1}))
     (call $output_write (i32.const 0) (i32.const ${BYTES})))`,
 })
-const directory = mkdtempSync(join(tmpdir(), 'askee-spool-'))
+const directory = realpathSync(mkdtempSync(join(tmpdir(), 'askee-spool-')))
 const outputSpool = createOutputSpool(directory, systemRandom)
 afterAll(() => rmSync(directory, { recursive: true }))
 const policies = (['portable', 'v8', 'native'] as const).slice(0, 'missing' in locateNativeBinaries() ? 1 : 3)
