@@ -8,8 +8,8 @@ import { CheckpointTable } from '../src/own/checkpoint-table.ts'
 import { createSampleEvent, TestLogFolder } from './support/logs.ts'
 
 let logs = new TestLogFolder()
-afterEach(() => {
-  logs.close()
+afterEach(async () => {
+  await logs.close()
   logs = new TestLogFolder()
 })
 

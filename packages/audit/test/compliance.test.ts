@@ -23,8 +23,8 @@ const DAY = 86_400_000
 const profile = (id: string) => COMPLIANCE_PROFILES.get(id) as ComplianceProfile
 
 let logs = new TestLogFolder()
-afterEach(() => {
-  logs.close()
+afterEach(async () => {
+  await logs.close()
   logs = new TestLogFolder()
 })
 

@@ -11,8 +11,8 @@ import {
 import { SUBJECT_KEY, TestLogFolder } from './support/logs.ts'
 
 let logs = new TestLogFolder()
-afterEach(() => {
-  logs.close()
+afterEach(async () => {
+  await logs.close()
   logs = new TestLogFolder()
 })
 

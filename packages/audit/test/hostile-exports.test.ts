@@ -9,8 +9,8 @@ import { setupExporter } from './support/exports.ts'
 import { createSampleEvent, TestLogFolder } from './support/logs.ts'
 
 let logs = new TestLogFolder()
-afterEach(() => {
-  logs.close()
+afterEach(async () => {
+  await logs.close()
   logs = new TestLogFolder()
 })
 

@@ -7,8 +7,8 @@ import { createSubjectHasher } from '../src/subject.ts'
 import { createSampleEvent, SUBJECT_KEY, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
 
 let logs = new TestLogFolder()
-afterEach(() => {
-  logs.close()
+afterEach(async () => {
+  await logs.close()
   logs = new TestLogFolder()
 })
 

@@ -24,7 +24,7 @@ let logs = new TestLogFolder()
 let network = new TestNetwork()
 afterEach(async () => {
   await network.stop()
-  logs.close()
+  await logs.close()
   logs = new TestLogFolder()
   network = new TestNetwork()
 })

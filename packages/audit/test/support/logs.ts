@@ -9,7 +9,7 @@ import {
   systemTimers,
   type Timers,
 } from '@askee/core'
-import { createVault, type Database, openDatabase, type Vault } from '@askee/store'
+import { createVault, type Database, openDatabase, type Vault, whenSynced } from '@askee/store'
 import {
   AUDIT_MIGRATIONS,
   type AuditLog,
@@ -49,8 +49,9 @@ export class TestLogFolder {
     }
   }
 
-  close(): void {
-    for (const database of this.#open.splice(0)) database.close()
+  async close(): Promise<void> {
+    // A background sync keeps a file open, and Windows cannot remove its folder until then.
+    await Promise.all(this.#open.splice(0).map((database) => whenSynced(database.close())))
     rmSync(this.directory, { recursive: true, force: true })
   }
 }
