@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs'
+import { isAbsolute, relative } from 'node:path'
 import { createControlClient } from '@askee/client'
 import {
   DEFAULT_RUN_OPTIONS,
@@ -223,7 +224,7 @@ it.each([undefined, 'old'])(
   async (outputDir) => {
     const earlier = { 'sums/a.txt': '1', 'sums/b.txt': 'b', 'sums/b.txt.~1~': 'first', 'sums/c.txt': 'c' }
     const { send, sums, write } = await createOutsideFixture({ 'job/old/earlier.out': '', ...earlier })
-    expect(await send('1', outputDir)).toMatch(/kept as \S+b\.txt\.~2~/)
+    expect(await send('1', outputDir)).toMatch(/kept as [^"]+b\.txt\.~2~/)
     write('job/t.csv', 'out\n../sums/a\n../sums/b\n../sums/c\n')
     await send('1', outputDir)
     expect(sums()).toEqual({
@@ -249,7 +250,11 @@ it.each([
   ['{//}/sums/{/.}', 'sums/a'],
 ])('CMP-9 --results %s works with an absolute input', async (pattern, path) => {
   const { run, at } = await createResearcherFixture({ 'a.in': '1' })
-  await run(['a.in'], '--results', pattern)
+  const running = run(['a.in'], '--results', pattern)
+  // On Windows, no path that begins with `./` leads to another drive.
+  if (pattern.startsWith('./') && isAbsolute(relative('.', at(path))))
+    return expect(running).rejects.toThrow('is outside the folder')
+  await running
   expect(readFileSync(at(path), 'utf8')).toBe('1')
 })
 

@@ -13,7 +13,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { errorCode, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { createVault, openDatabase, whenSynced } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
   acceptRestoredData,
@@ -50,6 +50,8 @@ async function withConsents<T>(paths: AgentPaths, body: (registry: ConsentRegist
       return body(registry)
     } finally {
       await registry.history.settled()
+      // Under Wine, a running sync keeps the write-ahead log in place, and closing then records no generation.
+      await whenSynced(database)
       database.close()
     }
   } finally {
