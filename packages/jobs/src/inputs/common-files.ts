@@ -62,7 +62,7 @@ export class CommonFiles {
   readonly #paths = new Map<string, string>()
   /** Maps each path in a task to its absolute local path. */
   readonly #sources = new Map<string, string>()
-  /** Each absolute path or `../` path that the user typed, paired with the path at which a task sees the same file or folder. */
+  /** Each absolute path or `../` path that the user typed, with `/` as separator, paired with the path at which a task sees the same file or folder. */
   readonly #moved: (readonly [typed: string, path: string])[] = []
   readonly #hasFolders: boolean
 
@@ -101,7 +101,7 @@ export class CommonFiles {
       const [source, path] = [resolve(typed), toTaskPath(typed, root)]
       for (const one of new Set([typed, relative(root, source)]))
         if (isAbsolute(one) || one.startsWith('..'))
-          this.#moved.push([one.endsWith(sep) ? one.slice(0, -1) : one, path || '.'])
+          this.#moved.push([one.replaceAll(sep, '/').replace(/\/$/, ''), path || '.'])
       const isPipe = tryStat(source)?.isFIFO() === true
       if (isPipe && this.#add(path, source)) piped.push({ path, bytes: createInputReader(source)() })
       for (const file of isPipe ? [] : walkFiles(source, path, emit, this.skips))
@@ -181,9 +181,9 @@ export class CommonFiles {
   /** Rewrites an argument such as `/data/ref.fa` or `--db=../db/nt` to the path that it has in a task. */
   translate(word: string): string {
     const start = /^(?:--?[\w-]+=)?/.exec(word)?.[0] ?? ''
-    const rest = word.slice(start.length)
-    const [typed, path] = this.#moved.find(([one]) => rest === one || rest.startsWith(one + sep)) ?? []
-    return typed === undefined ? word : start + path + rest.slice(typed.length).replaceAll(sep, '/')
+    const rest = word.slice(start.length).replaceAll(sep, '/')
+    const [typed, path] = this.#moved.find(([one]) => rest === one || rest.startsWith(`${one}/`)) ?? []
+    return typed === undefined ? word : start + path + rest.slice(typed.length)
   }
 
   /**
