@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase, whenSynced } from '@askee/store'
+import { closeWhenSynced, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
@@ -442,21 +442,20 @@ describe('consent registry', () => {
     database
       .prepare("UPDATE lives SET state = replace(state, 'revoked', 'granted') WHERE id = ?")
       .run(revoked.id)
-    await whenSynced(database.close())
+    await closeWhenSynced(database)
     const again = setUp(file, clock)
     expect(again.registry.show(live.id)).toMatchObject({ phase: 'granted', live: true })
     expect(again.registry.show(damaged.id)).toMatchObject({ live: false, token: null })
     expect(thrownErrorCode(() => again.registry.check(damaged.id, question))).toBe('consent/unknown')
     expect(again.registry.show(revoked.id).phase).toBe('revoked')
-    // Windows cannot remove the folder while a background sync has a file open.
-    await whenSynced(again.database.close())
+    await closeWhenSynced(again.database)
   })
 
   it('CON-4 allows no work under a grant that the owner did not sign', async () => {
     const file = join(directory, 'consents.db')
     const { registry, database, clock } = setUp(file)
     const { id } = grantForTest(registry, requester.id, SAMPLE_CONSENT_TERMS)
-    await whenSynced(database.close())
+    await closeWhenSynced(database)
     const other = testRegistry(nodeIdentity.id, {
       clock,
       volunteer: unrelatedIdentity,
@@ -464,7 +463,7 @@ describe('consent registry', () => {
     })
     expect(other.registry.show(id).live).toBe(false)
     expect(other.registry.covering(question)).toBeUndefined()
-    await whenSynced(other.database.close())
+    await closeWhenSynced(other.database)
   })
 
   it('CON-7 records every event and use of a consent in the history, each with its position in the audit log', async () => {

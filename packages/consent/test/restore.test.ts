@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { type Database, openDatabase, whenSynced } from '@askee/store'
+import { closeWhenSynced, type Database, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
@@ -32,7 +32,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-put-back-'))
 const copies: Database[] = []
 afterAll(async () => {
   // Windows cannot delete an open file.
-  for (const database of copies) await whenSynced(database.close())
+  for (const database of copies) await closeWhenSynced(database)
   rmSync(folder, { recursive: true, force: true })
 })
 let files = 0
@@ -167,14 +167,14 @@ describe('a consent database restored from a backup', () => {
       expect(suspended.sort()).toEqual([...ids].sort())
       expect(registry.suspendAfterRestore(reason)).toEqual([])
       await registry.history.settled()
-      await whenSynced(database.close())
+      await closeWhenSynced(database)
 
       const old = openDatabase(path, CONSENT_MIGRATIONS)
       const again = testRegistry(nodeIdentity.id, { clock, volunteer, database: old }).registry
       expect(phases(again)).toEqual(new Set(['suspended']))
       expect(createConsentInventory(old).areComplete()).toBe(false)
       expect(grantForTest(again, requester.id).claims?.epoch).toBeGreaterThan(1000)
-      await whenSynced(old.close())
+      await closeWhenSynced(old)
     },
   )
 

@@ -31,6 +31,16 @@ export async function whenSynced(database: Database): Promise<void> {
   await rounds.get(database)?.synced
 }
 
+/**
+ * Closes a database after its running sync. That sync holds the write-ahead log open, which Windows may then not remove, so
+ * that the next start would take the database for crashed.
+ */
+export async function closeWhenSynced(database: Database): Promise<void> {
+  // Closing syncs too.
+  await whenSynced(database).catch(() => undefined)
+  database.close()
+}
+
 /** Like `whenSynced`, but blocks. */
 export function syncCommits(database: Database): void {
   if (rounds.has(database)) withDescriptor(openSync(`${database.name}-wal`, 'r+'), fsyncSync)

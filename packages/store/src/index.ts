@@ -6,7 +6,7 @@
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
 
-export { commitInBackground, syncCommits, whenSynced } from '#background-commits'
+export { closeWhenSynced, commitInBackground, syncCommits, whenSynced } from '#background-commits'
 export { openDatabase, pinCommits } from '#database'
 export * from '../compat/index.ts'
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'

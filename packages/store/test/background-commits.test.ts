@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { commitInBackground, openDatabase, whenSynced } from '../src/index.ts'
+import { closeWhenSynced, commitInBackground, openDatabase, whenSynced } from '../src/index.ts'
 import { createTestFolder } from './support/folder.ts'
 
 const folder = createTestFolder()
@@ -32,5 +32,12 @@ it('STO-3 commits without waiting for a slow disk, and shares one sync among the
   expect(done).not.toHaveBeenCalled()
   syncs[1]!()
   await synced
-  database.close()
+
+  commit()
+  const closed = closeWhenSynced(database)
+  await vi.waitUntil(() => syncs.length === 3, 30_000)
+  expect(database.open).toBe(true)
+  syncs[2]!()
+  await closed
+  expect(database.open).toBe(false)
 })

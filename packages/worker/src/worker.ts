@@ -238,6 +238,8 @@ class VolunteerWorker implements Worker {
     saved.clear()
     await storage.settled()
     cpuTimeTracker.stop()
+    // Closing syncs too, but a running sync would keep the write-ahead log open.
+    await this.#ledger?.synced().catch(() => undefined)
     this.#ledger?.close()
     this.#ledger = null
   }

@@ -10,6 +10,7 @@ import {
 } from '@askee/consent'
 import { type BlockStore, errorText } from '@askee/core'
 import {
+  closeWhenSynced,
   createBlockStore,
   createVault,
   type Database,
@@ -42,14 +43,14 @@ export async function openStores(
   const { clock, random, timers, logger, paths, opened, secrets, init } = base
   const { sealing, subjectKey, vaultKey } = secrets
   const auditDatabase = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
-  opened.push(auditDatabase)
+  opened.push({ close: () => closeWhenSynced(auditDatabase) })
   decorators?.auditDatabase?.(auditDatabase)
   const { wrapping, isOutdated } = vaultKey
   const vault = await createVault({ database: auditDatabase, deviceKey: wrapping, clock, random, timers })
   if (isOutdated()) await vault.rotate()
   const audit = createAuditLog({ database: auditDatabase, vault, clock, random }, { subjectKey })
   const consentsDatabase = openDatabase(paths.consents, CONSENT_MIGRATIONS, sealing)
-  opened.push(consentsDatabase)
+  opened.push({ close: () => closeWhenSynced(consentsDatabase) })
   const consents = createConsentRegistry(
     { database: consentsDatabase, clock, random, logger, volunteer: secrets.owner, audit },
     { subject: secrets.node.id },

@@ -9,7 +9,7 @@ import {
   systemTimers,
   type Timers,
 } from '@askee/core'
-import { createVault, type Database, openDatabase, type Vault, whenSynced } from '@askee/store'
+import { closeWhenSynced, createVault, type Database, openDatabase, type Vault } from '@askee/store'
 import {
   AUDIT_MIGRATIONS,
   type AuditLog,
@@ -50,8 +50,7 @@ export class TestLogFolder {
   }
 
   async close(): Promise<void> {
-    // A background sync keeps a file open, and Windows cannot remove its folder until then.
-    await Promise.all(this.#open.splice(0).map((database) => whenSynced(database.close())))
+    await Promise.all(this.#open.splice(0).map(closeWhenSynced))
     rmSync(this.directory, { recursive: true, force: true })
   }
 }

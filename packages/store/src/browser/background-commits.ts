@@ -5,4 +5,8 @@ export function commitInBackground<T>(_database: unknown, write: () => T): T {
 
 export async function whenSynced(_database: unknown): Promise<void> {}
 
+export async function closeWhenSynced(database: { close(): unknown }): Promise<void> {
+  database.close()
+}
+
 export function syncCommits(_database: unknown): void {}

@@ -8,7 +8,7 @@ import {
 } from '@askee/audit'
 import { errorText, type Mesh, type Timers } from '@askee/core'
 import { storeAuditLogName } from '@askee/recovery/node'
-import { type Database, openDatabase, type Vault } from '@askee/store'
+import { closeWhenSynced, type Database, openDatabase, type Vault } from '@askee/store'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { type AuditMonitor, createAuditMonitor } from './monitor.ts'
@@ -34,7 +34,7 @@ export async function openAuditService(
   const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = stores
   const { node: identity, owner, sealing, subjectKey } = secrets
   const witnessDatabase = openDatabase(paths.witness, WITNESS_MIGRATIONS, sealing)
-  opened.push(witnessDatabase)
+  opened.push({ close: () => closeWhenSynced(witnessDatabase) })
   const ports = { clock, timers, random, logger }
   const databases = { database, witnessDatabase, consentsDatabase }
   const onLog = (name: string): void => storeAuditLogName(base, name)

@@ -13,7 +13,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { encode, silentLogger, startAll, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { closeWhenSynced, createVault, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type AuditAlert, createAuditMonitor } from '../../../src/features/audit/monitor.ts'
 
@@ -45,7 +45,7 @@ async function nodeOn(network: ReturnType<typeof createMemoryMeshNetwork>) {
     openDatabase(join(folder, 'consents.db'), CONSENT_MIGRATIONS, sealing),
   ] as const
   cleanup.push(() => rmSync(folder, { recursive: true, force: true }))
-  for (const one of [database, witnessDatabase, consentsDatabase]) cleanup.push(() => one.close())
+  for (const one of [database, witnessDatabase, consentsDatabase]) cleanup.push(() => closeWhenSynced(one))
   const vault = await createVault({ ...parts, database, deviceKey: PLAIN })
   const log = createAuditLog({ ...parts, database, vault }, { subjectKey: new Uint8Array(32) })
   const identity = createIdentity(systemRandom)

@@ -6,13 +6,13 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { type Digest, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { openDatabase } from '@askee/store'
+import { closeWhenSynced, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import { createConsentService } from '../../../src/features/consents/service.ts'
 
 const cleanup: (() => unknown)[] = []
-afterEach(() => {
-  for (const clean of cleanup.splice(0).reverse()) clean()
+afterEach(async () => {
+  for (const clean of cleanup.splice(0).reverse()) await clean()
 })
 
 const node = createIdentity(systemRandom)
@@ -25,7 +25,7 @@ async function setUpCrash(own: Digest[] = []) {
   const database = openDatabase(join(folder, 'consents.db'), CONSENT_MIGRATIONS)
   cleanup.push(
     () => rmSync(folder, { recursive: true, force: true }),
-    () => database.close(),
+    () => closeWhenSynced(database),
   )
   const { registry } = testRegistry(node.id, { clock: time, database })
   const holdings = createConsentInventory(database)

@@ -7,7 +7,7 @@ import { grantForTest, TEST_TERMS } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemRandom, systemTimers, toHex } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase } from '@askee/store'
+import { closeWhenSynced, createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it } from 'vitest'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-history-'))
@@ -60,8 +60,8 @@ describe('the history of consents', () => {
       }
       expect(log.read(index).event).toEqual(event)
     }
-    database.close()
-    auditDatabase.close()
+    await closeWhenSynced(database)
+    await closeWhenSynced(auditDatabase)
     vault.close()
   })
 })

@@ -6,7 +6,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { type Digest, errorCode, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { type Database, openDatabase } from '@askee/store'
+import { closeWhenSynced, type Database, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createConsentService } from '../../../src/features/consents/service.ts'
 
@@ -21,7 +21,7 @@ let files = 0
 async function setUp() {
   const time = new VirtualTime()
   const database = openDatabase(join(folder, `${files++}.db`), CONSENT_MIGRATIONS)
-  onTestFinished(() => void database.close())
+  onTestFinished(() => closeWhenSynced(database))
   const { registry, volunteer } = testRegistry(node.id, { clock: time, database })
   const holdings = createConsentInventory(database)
   const blocks = createMemoryBlockStore()

@@ -13,7 +13,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { errorCode, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { type AgentPaths, agentPaths, openSecrets } from '@askee/data-directory'
 import { createIdentity } from '@askee/keys'
-import { createVault, openDatabase, whenSynced } from '@askee/store'
+import { closeWhenSynced, createVault, openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import {
   acceptRestoredData,
@@ -50,9 +50,7 @@ async function withConsents<T>(paths: AgentPaths, body: (registry: ConsentRegist
       return body(registry)
     } finally {
       await registry.history.settled()
-      // Under Wine, a running sync keeps the write-ahead log in place, and closing then records no generation.
-      await whenSynced(database)
-      database.close()
+      await closeWhenSynced(database)
     }
   } finally {
     audit.close()
