@@ -20,6 +20,8 @@ export interface ProgramJob {
   readonly resultFile?: string
   /** Arguments of an earlier run, whose output files this one reads. */
   readonly setup?: readonly string[]
+  /** The place where that run's files are known to differ from the native ones, as `--compare-with` names it. */
+  readonly setupDifference?: string
   /** The expected exit code. Default 0. */
   readonly exitCode?: number
   /** Matches the output lines that are left out of the comparison, because they contain timings or the program's path. */
@@ -145,6 +147,7 @@ const BWA: ThirdPartyProgram = {
     const { reference, reads } = generateLongDnaReads(500_000, Math.round(100 * scale))
     return {
       setup: ['index', 'reference.fasta'],
+      setupDifference: 'file reference.fasta.sa, byte 45',
       // Small batches make its reading and mapping threads wait for each other.
       args: ['mem', '-t', '2', '-K', '50000', 'reference.fasta', 'reads.fasta'],
       files: { 'reference.fasta': reference, 'reads.fasta': reads },

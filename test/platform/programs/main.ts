@@ -106,7 +106,8 @@ async function compare(program: BuiltProgram, differs: boolean): Promise<void> {
     runNative(program, setup, native)
     const { result, messages } = await runOnMesh(program, setup, task)
     // The check may be inconclusive here, because an index is binary. The run that reads it is compared.
-    if (messages.includes('differs from the native run')) throw new Error(messages)
+    const difference = /differs from the native run(?: \((.*)\))?/.exec(messages)
+    if ((difference?.[1] ?? difference?.[0]) !== job.setupDifference) throw new Error(messages)
     cpSync(`${result}.files`, task, { recursive: true })
   }
   const expected = runNative(program, job, native)
