@@ -1,8 +1,9 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { systemTimers } from '@askee/core'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { TaskProcesses } from '../src/process/tasks.ts'
 
 const WARDEN = `
@@ -38,5 +39,18 @@ describe.skipIf(process.platform !== 'linux')('signals to a warden', () => {
     expect(waitingFor(warden.pid) & (SIGURG | SIGWINCH)).toBe(SIGURG)
     warden.kill('SIGCONT')
     await expect.poll(() => lines).toEqual(['ready', 'freeze', 'thaw'])
+  })
+
+  it('GOV-5 the thaw signal is delayed while the warden runs, because it may be about to enter its handler', async () => {
+    const warden = spawn('sh', ['-c', 'echo; while :; do :; done'], { stdio: ['ignore', 'pipe', 'inherit'] })
+    onTestFinished(() => void warden.kill('SIGKILL'))
+    await once(warden.stdout, 'data')
+    const after = vi.fn(() => () => {})
+    const tasks = new TaskProcesses({ ...systemTimers, after })
+    tasks.add({ pid: warden.pid ?? 0, kind: 'warden' })
+    tasks.setAllFrozen(true)
+    expect(waitingFor(warden.pid)).toBe(0)
+    tasks.setAllFrozen(false)
+    expect(after).toHaveBeenCalledOnce()
   })
 })

@@ -83,13 +83,14 @@ export class TaskProcesses {
 }
 
 /**
- * Whether the warden has not yet handled a freeze signal. A thaw signal that is sent now could overtake the freeze signal,
- * which would leave the task frozen forever.
+ * Whether the warden may not yet have handled a freeze signal. A thaw signal that is sent now could overtake the freeze signal,
+ * which would leave the task frozen forever. A signal stops being pending before its handler runs, so the warden must also sleep.
  */
 function hasPendingFreeze(warden: number): boolean {
   try {
-    const waiting = /^ShdPnd:\s*(\w+)$/m.exec(readFileSync(`/proc/${warden}/status`, 'latin1'))?.[1]
-    return (BigInt(`0x${waiting ?? 0}`) & FREEZE_SIGNAL_BIT) !== 0n
+    const status = readFileSync(`/proc/${warden}/status`, 'latin1')
+    const waiting = /^ShdPnd:\s*(\w+)$/m.exec(status)?.[1]
+    return /^State:\s*[RD]/m.test(status) || (BigInt(`0x${waiting ?? 0}`) & FREEZE_SIGNAL_BIT) !== 0n
   } catch {
     return false
   }
