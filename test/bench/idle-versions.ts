@@ -80,8 +80,9 @@ async function startVolunteer(root: string, window: 'open' | 'closed'): Promise<
   await app.waitForAgent()
   const { id } = await client.join(link)
   await client.agree(id, (await client.review(id, {})).textDigest)
-  // The first address carries the window's login.
-  await waitForCondition('the window', async () => (await page.text()) !== '')
+  // The window first shows a notice, and then an address that carries its login. A change of the hash would cancel either.
+  const isLoaded = 'location.protocol === "http:" && document.body.innerText !== ""'
+  await waitForCondition('the window', async () => (await page.evaluate(isLoaded)) === true)
   await page.evaluate('location.hash = "now"')
   await waitForCondition('the screen Now', async () => (await page.text()).includes('Your computer waits'))
   if (window === 'open') return app
