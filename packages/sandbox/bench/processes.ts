@@ -56,6 +56,12 @@ export function listDescendants(parent: number, children = childrenByParent()): 
   return (children.get(parent) ?? []).flatMap((pid) => [pid, ...listDescendants(pid, children)])
 }
 
+/** Returns the running child of `parent` that has this program name. */
+export function findChild(parent: number, name: string): number | undefined {
+  const children = childrenByParent().get(parent) ?? []
+  return children.find((pid) => isRunning(pid) && read(`/proc/${pid}/comm`).trim() === name)
+}
+
 /** Returns those descendants of `parent` that have no children, such as runners. Omits the freezer's watcher process. */
 export function listLeafDescendants(parent: number): number[] {
   const children = childrenByParent()
