@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { benchmarkSize } from '@askee/core/testing'
 import { createNativeExecutor, locateNativeBinaries } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
-import { findChild, listDescendants, measureTimeUntilAllExit } from './processes.ts'
+import { findBusiestWarden, listDescendants, measureTimeUntilAllExit } from './processes.ts'
 import {
   BENCHMARK_COMPONENTS,
   buildSmallExecutionRequest,
@@ -83,11 +83,10 @@ async function wardenDeaths(deaths: number): Promise<ProcessExitDelays> {
       const values = await collectSamples(deaths, async () => {
         const execution = await executor.execute(buildSmallExecutionRequest(module))
         await new Promise((resolve) => setTimeout(resolve, 300))
-        // The executor has other children, which do not depend on this warden.
-        const warden = findChild(process.pid, 'askee-warden')
+        // The executor also has spare wardens, and a helper that starts them.
+        const warden = findBusiestWarden(process.pid)
         if (warden === undefined) throw new Error('expected a running warden')
         const work = listDescendants(warden)
-        if (work.length === 0) throw new Error('expected a running task')
         const start = performance.now()
         process.kill(warden, 'SIGKILL')
         const span = await measureTimeUntilAllExit(work, start, GIVE_UP)

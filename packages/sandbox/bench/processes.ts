@@ -56,10 +56,12 @@ export function listDescendants(parent: number, children = childrenByParent()): 
   return (children.get(parent) ?? []).flatMap((pid) => [pid, ...listDescendants(pid, children)])
 }
 
-/** Returns the running child of `parent` that has this program name. */
-export function findChild(parent: number, name: string): number | undefined {
-  const children = childrenByParent().get(parent) ?? []
-  return children.find((pid) => isRunning(pid) && read(`/proc/${pid}/comm`).trim() === name)
+/** Returns the warden of that runner below `root` which has used the most CPU time. */
+export function findBusiestWarden(root: number): number | undefined {
+  const [runner] = listDescendants(root)
+    .filter((pid) => isRunning(pid) && read(`/proc/${pid}/comm`).trim() === 'askee-runner')
+    .sort((a, b) => Number(readMainThreadCpuTime(b)) - Number(readMainThreadCpuTime(a)))
+  return runner === undefined ? undefined : Number(fieldsOf(runner)[1])
 }
 
 /** Returns those descendants of `parent` that have no children, such as runners. Omits the freezer's watcher process. */
