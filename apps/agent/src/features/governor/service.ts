@@ -254,13 +254,15 @@ export function createGovernorService(
 
   const listeners = new Set<(state: WorkStateView) => void>()
   let lastEmitted = ''
+  /** Counts results and verdicts, because a short task can start and end between two polls. */
+  let outcomes = 0
   const poll = (): void => {
     applyStayAwake()
     if (worker.transfers().some(({ limit }) => limit === 'line' || limit === 'consent')) freezer?.watch()
     // Evaluate even without listeners, because the end of a pause admits work.
     if (listeners.size === 0) return void governor.verdict()
     const now = state()
-    const text = toChangeKey(now)
+    const text = toChangeKey(now, outcomes)
     if (text === lastEmitted) return
     lastEmitted = text
     for (const listener of listeners) listener(now)
@@ -277,7 +279,7 @@ export function createGovernorService(
     stayAwake: () => (rulesService.rules().stayAwake ? inhibitor.state() : undefined),
     onState(listener) {
       // Only the first listener sets the baseline, so later ones receive the changes that happened without listeners.
-      if (lastEmitted === '') lastEmitted = toChangeKey(state())
+      if (lastEmitted === '') lastEmitted = toChangeKey(state(), outcomes)
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
@@ -299,6 +301,8 @@ export function createGovernorService(
         timers.every(POLL_INTERVAL_MS, poll),
         governor.onChange(() => queueMicrotask(poll)),
         governor.onChange(() => queueMicrotask(onVerdictChange)),
+        worker.onCompleted(() => outcomes++),
+        worker.onSettled(() => outcomes++),
         freezer?.onInput(onInput),
         freezer?.onLate(onPressure),
       ]
@@ -318,9 +322,10 @@ export function createGovernorService(
 }
 
 /** Leaves out the transfers' figures, which change every second. Clients poll for those. */
-function toChangeKey({ transfers = [], ...state }: WorkStateView): string {
+function toChangeKey({ transfers = [], ...state }: WorkStateView, outcomes: number): string {
   return JSON.stringify([
     state,
+    outcomes,
     transfers.map(({ direction, kind, limit }) => `${direction}/${kind}/${limit}`).sort(),
   ])
 }

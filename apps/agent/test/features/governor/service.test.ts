@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createControlClient, type EventView } from '@askee/client'
 import { errorCode } from '@askee/core'
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import type { Agent } from '../../../src/index.ts'
 
@@ -68,6 +68,36 @@ describe('the governor service', () => {
     second.abort()
     await Promise.all([missed, gone].map((stream) => stream.next().catch(() => undefined)))
   })
+
+  it.each(['onCompleted', 'onSettled'] as const)(
+    'DSH-2 streams an event after %s, even if the task was too short to change the state',
+    async (subscription) => {
+      await start()
+      const subscribe = vi.spyOn(Object.getPrototypeOf(agent?.worker), subscription)
+      onTestFinished(() => subscribe.mockRestore())
+      await agent?.stop()
+      const client = await start()
+      const abort = new AbortController()
+      const events = client.events(abort.signal)
+      let event: EventView | undefined
+      void next(events).then((first) => (event = first))
+      const task = {
+        requester: agent?.node,
+        campaign: 'short',
+        purpose: 'short',
+        task: 0,
+        verdict: 'accepted',
+      }
+      // The stream starts when the agent receives the request.
+      while (event === undefined) {
+        for (const [listener] of subscribe.mock.calls) listener(task)
+        await client.state()
+      }
+      expect(event).toMatchObject({ type: 'state', running: [] })
+      abort.abort()
+      await events.next().catch(() => undefined)
+    },
+  )
 
   it('GOV-4 stays paused and reports the error when the pause cannot be stored', async () => {
     renameSync(remembered, `${remembered}.away`)
