@@ -33,7 +33,9 @@ function filesIn(directory: string): { path: string; bytes: Buffer }[] {
 
 /** Returns the runs of at least 24 printable characters, like `strings`. Shorter runs occur by chance in ciphertext. */
 function stringsIn(bytes: Buffer): string[] {
-  return bytes.toString('latin1').match(/[\x20-\x7e]{24,}/g) ?? []
+  // The name of a file's format is public, and needs only a few printable bytes before it to reach that length.
+  const text = bytes.toString('latin1').replaceAll(/askee-[a-z]+-1\n/g, '\n')
+  return text.match(/[\x20-\x7e]{24,}/g) ?? []
 }
 
 /**
