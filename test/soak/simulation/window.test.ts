@@ -46,6 +46,13 @@ describe.skipIf(!isChromiumInstalled)('the simulation in the window (needs /usr/
     expect(await page.locator('.findings .small:not(:empty)').count()).toBe(DESIGN_STEPS.length)
     await expect.poll(() => page.locator('.plane .fragment').count()).toBe(5)
 
+    // The node IDs decide how many volunteers die with the fragment, and so how many new ones replace them.
+    for (const name of ['Volunteer 9', 'Volunteer 10']) {
+      if ((await page.locator('#volunteer option').allTextContents()).includes(name)) continue
+      await press('Add a volunteer')
+      await see(new RegExp(`${name} has started`))
+    }
+
     await page.click('.plane [title="Volunteer 9"]')
     await press('Make it lie')
     await see(/Volunteer 9 lies from now on/)
