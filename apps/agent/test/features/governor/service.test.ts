@@ -90,7 +90,7 @@ describe('the governor service', () => {
       }
       // The stream starts when the agent receives the request.
       while (event === undefined) {
-        for (const [listener] of subscribe.mock.calls) listener(task)
+        for (const [listener] of subscribe.mock.calls as [(task: unknown) => void][]) listener(task)
         await client.state()
       }
       expect(event).toMatchObject({ type: 'state', running: [] })
