@@ -99,8 +99,10 @@ it.skipIf(!canStartMachine).for(SCHEDULERS)(
     await runTool('clang', ['--target=wasm32-wasi', '-O2', '-o', 'divide.wasm', source], home, {
       PATH: '/usr/bin',
     })
-    const seconds = Number(await machine.run("bash -c 'TIMEFORMAT=%U; time ./divide 50 1 > /dev/null' 2>&1"))
-    const millions = Math.ceil((12 * 50) / seconds)
+    // A task must outlast 7 s even if it runs twice as fast as the fastest sample, as it can once other tests end.
+    const sampling = "bash -c 'TIMEFORMAT=%U; for i in 1 2 3; do time ./divide 50 1 > /dev/null; done' 2>&1"
+    const seconds = Math.min(...(await machine.run(sampling)).trim().split('\n').map(Number))
+    const millions = Math.ceil((16 * 50) / seconds)
 
     const [researcher] = await Promise.all([machine.startAgent('researcher'), machine.startAgent('desktop')])
     const page = readFileSync(join(ROOT, 'docs/operators/clusters.md'), 'utf8')
