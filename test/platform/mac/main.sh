@@ -19,5 +19,6 @@ TMPDIR=$TMPDIR/ HOME=$folder/home unshare --map-root-user --net --mount sh -ec '
   ip link set lo up
   ip address del 127.0.0.1/8 dev lo
   ip address add 127.0.0.1/32 dev lo
-  exec unshare --map-user=501 --map-group=20 node node_modules/vitest/vitest.mjs run --project="unit*" "$@"
+  exec unshare --map-user=501 --map-group=20 node node_modules/vitest/vitest.mjs run --project="unit*" \
+    --reporter=default --reporter=./test/runner/summary.reporter.ts "$@"
 ' mac "$@"

@@ -40,6 +40,7 @@ function tryStep(computer: StockComputer, { name, script, network = 'own' }: Ste
   const started = performance.now()
   const { isOk, output } = computer.run(`${SHELL_FUNCTIONS}\n${script}`, network, 40 * MINUTE)
   if (!isOk) console.log(output)
+  else for (const line of output.match(/^(?:skipped|Tests): .*/gm) ?? []) console.log(`    ${line}`)
   console.log(`  ${name}: ${isOk ? 'ok' : 'FAILED'} in ${Math.round((performance.now() - started) / 1000)} s`)
   return isOk
 }

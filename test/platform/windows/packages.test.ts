@@ -58,7 +58,7 @@ it("CLI-1 the workspaces' tests pass under Wine, except those that need somethin
   reportProgress(tests)
   const report: Report = JSON.parse(readFileSync(REPORT, 'utf8'))
   const failures = report.testResults.flatMap(({ name, message, assertionResults }) => {
-    const file = win32.relative(toWindowsPath(WINDOWS_CHECKOUT), name).replaceAll('\\', '/')
+    const file = toProjectPath(name)
     const failed = assertionResults.filter(({ status }) => status === 'failed')
     return [
       ...(message === '' ? [] : [`${file}: ${message}`]),
@@ -67,14 +67,24 @@ it("CLI-1 the workspaces' tests pass under Wine, except those that need somethin
       ),
     ]
   })
+  for (const { name, assertionResults } of report.testResults)
+    for (const { fullName, status } of assertionResults)
+      if (status === 'skipped') process.stdout.write(`skipped: ${toProjectPath(name)}: ${fullName}\n`)
+  for (const failure of failures.filter(isKnownGap)) process.stdout.write(`known gap of Wine: ${failure}\n`)
   process.stdout.write(
     `${report.numPassedTests} passed, ${report.numPendingTests} skipped, ${failures.length} failed\n`,
   )
   expect(report.numPassedTests, stderr).toBeGreaterThan(0)
-  expect(failures.filter((failure) => !KNOWN_WINE_FAILURE_PATTERNS.some((gap) => gap.test(failure)))).toEqual(
-    [],
-  )
+  expect(failures.filter((failure) => !isKnownGap(failure))).toEqual([])
 })
+
+function toProjectPath(windowsPath: string): string {
+  return win32.relative(toWindowsPath(WINDOWS_CHECKOUT), windowsPath).replaceAll('\\', '/')
+}
+
+function isKnownGap(failure: string): boolean {
+  return KNOWN_WINE_FAILURE_PATTERNS.some((gap) => gap.test(failure))
+}
 
 /** Saves the output so far in the log, and prints how many tests have ended. */
 function reportProgress(tests: WindowsProcess): void {
