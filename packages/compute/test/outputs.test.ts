@@ -1,4 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -21,7 +22,7 @@ beforeEach(() => {
 })
 afterEach(async () => {
   await cluster.stop()
-  rmSync(directory, { recursive: true })
+  await rm(directory, { recursive: true, maxRetries: 10 })
 })
 
 const files = (): Promise<BlockStore> =>

@@ -1,10 +1,11 @@
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BlockStore, digestOf, systemClock, systemRandom, utf8 } from '@askee/core'
 import { KIB, MIB } from '@askee/core/units'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createBlockStore } from '../src/blocks/block-store.ts'
+import { removeFolder } from './support/folder.ts'
 
 const content = systemRandom.bytes(3 * MIB + 5)
 const digest = digestOf(content)
@@ -14,7 +15,7 @@ let directory: string
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'askee-'))
 })
-afterEach(() => rmSync(directory, { recursive: true }))
+afterEach(() => removeFolder(directory))
 
 const open = (maxBytes = 64 * MIB) =>
   createBlockStore({ clock: systemClock }, { directory, maxBytes, sealing })

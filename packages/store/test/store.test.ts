@@ -6,9 +6,10 @@ import { digestOf, errorCode } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { afterAll, describe, expect, it } from 'vitest'
 import { createBlockStore, fileDiskBytes, lockDirectory, openDatabase } from '../src/index.ts'
+import { removeFolder } from './support/folder.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-store-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+afterAll(() => removeFolder(folder))
 
 function codeOf(body: () => unknown): string | undefined {
   try {

@@ -1,4 +1,5 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode } from '@askee/core'
@@ -7,8 +8,13 @@ import { afterAll } from 'vitest'
 /** Creates a temporary folder that is removed after the test file. */
 export function createTestFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'askee-store-'))
-  afterAll(() => rmSync(folder, { recursive: true, force: true }))
+  afterAll(() => removeFolder(folder))
   return folder
+}
+
+/** Reading a block updates its file's time in the background. Windows cannot remove the folder until that has ended. */
+export function removeFolder(folder: string): Promise<void> {
+  return rm(folder, { recursive: true, force: true, maxRetries: 10 })
 }
 
 /** Runs `body` and returns its Askee error code, a description of any other error, or undefined if it succeeds. */

@@ -1,6 +1,7 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, normalize } from 'node:path'
 import { AskeeError, type Digest } from '@askee/core'
+import { removeFolder } from './folder.ts'
 import {
   copyStoreFiles,
   fillWithSampleData,
@@ -67,7 +68,7 @@ export async function classifyCorruption(
   work: string,
   change: (directory: string) => void,
 ): Promise<CorruptionOutcome> {
-  rmSync(work, { recursive: true, force: true })
+  await removeFolder(work)
   cpSync(stored.directory, work, { recursive: true })
   change(work)
   const first = await read(stored, work)

@@ -1,8 +1,9 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError, systemClock, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { createBlockStore, openStoreKey } from '../../src/index.ts'
+import { removeFolder } from './folder.ts'
 import type { CorruptionOutcome, StoreSnapshot } from './hostile.ts'
 
 /** Corrupts a block file and classifies the outcome. For speed, it opens only the block store. */
@@ -22,14 +23,14 @@ export async function createBlockCorruptionTester(
   const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })
   const { blocks: expected } = stored.contents as { blocks: string[] }
-  const restore = (): void => {
-    rmSync(work, { recursive: true, force: true })
+  const restore = async (): Promise<void> => {
+    await removeFolder(work)
     cpSync(join(stored.directory, 'blocks'), join(work, 'blocks'), { recursive: true })
   }
 
   return {
     async judge(file, at) {
-      restore()
+      await restore()
       const bytes = readFileSync(join(work, file))
       bytes[at] = (bytes[at] as number) ^ (1 << (at % 8))
       writeFileSync(join(work, file), bytes)

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { AskeeError, systemRandom } from '@askee/core'
 import { openSoftwareDeviceKey } from '@askee/keys'
 import { type Database, openDatabase, openGenerationsFile, openStoreKey } from '../../src/index.ts'
+import { removeFolder } from './folder.ts'
 import type { CorruptionOutcome, StoreSnapshot } from './hostile.ts'
 
 const ENDS = ['', '-wal', '-shm']
@@ -20,7 +21,7 @@ export async function createDatabaseCorruptionTester(
   const random = systemRandom
   const deviceKey = await openSoftwareDeviceKey({ path: stored.device, random })
   const key = await openStoreKey({ deviceKey, random }, { path: join(stored.directory, 'store-key') })
-  rmSync(work, { recursive: true, force: true })
+  await removeFolder(work)
   mkdirSync(work)
   const restore = (): void => {
     for (const end of ENDS) {
