@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { globSync, readFileSync } from 'node:fs'
 import type { DesignStepView } from '@askee/client'
 import { chooseCaseCount } from '@askee/core/testing'
@@ -69,7 +70,13 @@ const MUTATIONS: readonly (readonly [
     'to enter paranoid mode',
     ['await messaging.alert(signAlert(secrets.owner,local))', '0'],
   ],
-  ['holders drop their fragments', 'fragments', 'was lost', ['store.keep(fragment,clock.monotonic());', '']],
+  [
+    'holders drop their fragments',
+    'fragments',
+    'was lost',
+    ['store.keep(fragment,clock.monotonic());', ';'],
+    ['volunteers.keep(fragment,clock.monotonic(),project);', ';'],
+  ],
   [
     'holders forget at a restart',
     'recovery',
@@ -82,10 +89,6 @@ const MUTATIONS: readonly (readonly [
 
 /** Returns an environment in which every Node process applies the edits as it loads the bundle. */
 function mutate(edits: readonly Edit[]): Record<string, string> {
-  const bundle = globSync(`${freshBundle()}/*.mjs`)
-    .map((file) => readFileSync(file, 'utf8'))
-    .join('')
-  for (const [code] of edits) expect(bundle.split(code).length - 1, `occurrences of ${code}`).toBe(1)
   const hook = `process.getBuiltinModule('node:module').registerHooks({
     load(url, context, next) {
       const loaded = next(url, context)
@@ -114,8 +117,14 @@ describe('npm run simulate', () => {
     expect(run).toMatchObject({ code: 2, stderr: expect.stringContaining('--faulty cannot be combined') })
   })
 
-  it('SIM-4 has mutations that each match one place in the bundle', () => {
-    for (const [, , , ...edits] of MUTATIONS) mutate(edits)
+  it('SIM-4 has mutations that each match one place in the bundle, and leave valid code', () => {
+    const files = globSync(`${freshBundle()}/*.mjs`).map((file) => readFileSync(file, 'utf8'))
+    for (const [code, broken] of MUTATIONS.flatMap(([, , , ...edits]) => edits)) {
+      expect(files.join('').split(code).length - 1, `occurrences of ${code}`).toBe(1)
+      const input = files.find((text) => text.includes(code))?.replace(code, broken)
+      const { status } = spawnSync(process.execPath, ['--check', '--input-type=module'], { input })
+      expect(status, `syntax check without ${code}`).toBe(0)
+    }
   })
 
   // Each mutation runs the scenario up to its step, and most then wait for a time limit.
