@@ -93,7 +93,8 @@ export class Testbed {
       nodeKey: setup.nodeKey,
       foundFragments,
       isLying: setup.isLiar,
-      isAlive: () => child.connected,
+      // Node may report a process's exit before the end of its channel.
+      isAlive: () => child.connected && !child.killed,
       send: async (command) => {
         child.send(command, () => undefined)
         const answer = await Promise.race([
