@@ -43,8 +43,10 @@ export interface CampaignPlan {
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
   readonly shared?: SharedImageReader | undefined
-  /** Returns an image to send in place of `shared`. It gives the same results, so tasks are still identified by `shared`. */
+  /** Returns an image to send in place of `shared`. It gives the same results, so it does not affect the tasks' keys. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** The image that the tasks' keys cover, if it is not `shared`. */
+  readonly keyedShared?: SharedImageReader | undefined
   /** The part of `shared` that is an interpreter's library, in bytes. */
   readonly libraryBytes?: number | undefined
   readonly work: CampaignTerms

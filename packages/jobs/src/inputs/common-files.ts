@@ -21,6 +21,9 @@ const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
 
+/** A file of a shared image. With `bytes`, its `source` is only a unique name, and is not read. */
+export type ImageFile = MountedFile & { readonly bytes?: Uint8Array }
+
 export interface CommonFilesInit {
   /** The files, folders and glob patterns given with `--files`. */
   readonly names: readonly string[]
@@ -57,7 +60,9 @@ export class CommonFiles {
   /** Whether a file or subfolder is excluded when its parent folder is sent. */
   readonly skips: (source: string) => boolean
   readonly #created = systemClock.now()
+  /** The user's files that are sent in the image. */
   readonly #shared: readonly MountedFile[]
+  readonly #library: readonly MountedFile[]
   /** Maps the absolute local path of each file and named folder to its path in a task. */
   readonly #paths = new Map<string, string>()
   /** Maps each path in a task to its absolute local path. */
@@ -123,7 +128,8 @@ export class CommonFiles {
       .flatMap((typed) => [...walkFiles(resolve(typed), posix.resolve(typed), emit, this.skips)])
       .filter(({ path, source }) => this.#add(path, source))
     this.files = [...files, ...absolute]
-    this.#shared = [...(isSmall ? [] : all), ...absolute, ...(init.library ?? [])]
+    this.#shared = [...(isSmall ? [] : all), ...absolute]
+    this.#library = init.library ?? []
   }
 
   /** Registers a local file at a path in the task. Returns false if the file was already registered at that path. */
@@ -166,7 +172,7 @@ export class CommonFiles {
   /** @throws AskeeError `cli/usage` if a shared file was changed during this command, so that its digest is outdated */
   assertUnchanged(): void {
     const now = systemClock.now()
-    const changed = this.#shared.find(({ source }) => {
+    const changed = [...this.#shared, ...this.#library].find(({ source }) => {
       const modified = Math.floor(tryStat(source)?.mtimeMs ?? now)
       return modified > this.#created && modified <= now
     })
@@ -201,34 +207,45 @@ export class CommonFiles {
    * @param added files that do not affect any result, such as licenses. One is left out if the user has a file at its path
    * @throws AskeeError `cli/usage` beyond the limits for shared data
    */
-  async image(
+  image(
     replaced?: { source: string; bytes: Uint8Array },
     added: readonly MountedFile[] = [],
   ): Promise<SharedImageReader | undefined> {
-    const files = [...this.#shared, ...added.filter(({ path }) => !this.has(path))]
-    if (files.length === 0) return undefined
-    const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
-    if (files.length > MAX_SHARED_FILES)
-      throw usageError(`--files names ${files.length} files; a job shares at most ${MAX_SHARED_FILES}`)
-    const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
-    const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
-      files.map((file, i) => {
-        const first = firsts.get(file.source) ?? i
-        return first < i ? { ...file, sameAs: first } : file
-      }),
+    const files = [...this.#shared, ...this.#library, ...added.filter(({ path }) => !this.has(path))]
+    return assembleImage(
+      files.map((file) => (file.source === replaced?.source ? { ...file, ...replaced } : file)),
     )
-    if (size > MAX_SHARED_BYTES) {
-      const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
-      throw usageError(
-        `--files names ${Math.ceil(size / MIB)} MiB; a job shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
-      )
-    }
-    const parts = [...firsts].map(([path, i]) => ({
-      offset: offsets[i] ?? 0,
-      ...(path === replaced?.source ? { bytes: replaced.bytes } : { path, size: files[i]?.size ?? 0 }),
-    }))
-    return assembleSharedData(size, [{ offset: 0, bytes: index }, ...parts])
   }
+
+  /** Like {@link image}, but with other files as the interpreter's library. */
+  imageWithLibrary(library: readonly ImageFile[]): Promise<SharedImageReader | undefined> {
+    return assembleImage([...this.#shared, ...library])
+  }
+}
+
+async function assembleImage(files: readonly ImageFile[]): Promise<SharedImageReader | undefined> {
+  if (files.length === 0) return undefined
+  const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
+  if (files.length > MAX_SHARED_FILES)
+    throw usageError(`--files names ${files.length} files; a job shares at most ${MAX_SHARED_FILES}`)
+  const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
+  const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
+    files.map(({ path, source, size }, i) => {
+      const first = firsts.get(source) ?? i
+      return first < i ? { path, size, sameAs: first } : { path, size }
+    }),
+  )
+  if (size > MAX_SHARED_BYTES) {
+    const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
+    throw usageError(
+      `--files names ${Math.ceil(size / MIB)} MiB; a job shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
+    )
+  }
+  const parts = [...firsts].map(([path, i]) => {
+    const { bytes, size } = files[i] as ImageFile
+    return { offset: offsets[i] ?? 0, ...(bytes === undefined ? { path, size } : { bytes }) }
+  })
+  return assembleSharedData(size, [{ offset: 0, bytes: index }, ...parts])
 }
 
 /** Returns a digest that covers the names and contents of all files in the image. */

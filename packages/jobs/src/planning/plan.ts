@@ -13,6 +13,7 @@ import type { RunOptions } from '../options.ts'
 import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../program/python-archive.ts'
 import { hasEarlierWork } from '../program/python-earlier.ts'
+import { replaceStandInsByGeneration } from '../program/python-launcher.ts'
 import { findRuntimeLicenses } from '../program/python-licenses.ts'
 import { listUnreachablePackages } from '../program/python-packages.ts'
 import { isDefaultRuntime } from '../program/python-runtime.ts'
@@ -41,6 +42,8 @@ export interface PlannedJob {
   readonly shared: SharedImageReader | undefined
   /** Returns that image as it is sent: with the Python runtime's licenses, and without the packages that the script cannot import. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** The image that the tasks' keys cover, if it is not `shared`. It has a script's generation in place of the stand-ins. */
+  readonly keyedShared?: SharedImageReader | undefined
   /** The files of the installed Python packages that are sent. */
   readonly packages?: readonly MountedFile[]
   /** The size of the interpreter and its library, without those packages. Absent for other programs. */
@@ -117,6 +120,7 @@ export async function planJob(
     program,
     source,
     shared: await common.image(),
+    keyedShared: await createKeyedImage(common, started),
     packages: started.packages,
     ...(source.isInterpreter && {
       runtimeBytes: module.byteLength + sizeOf(started.library) - sizeOf(started.packages),
@@ -160,6 +164,14 @@ function sizeOf(files: readonly MountedFile[]): number {
   return new Map(files.map(({ source, size }) => [source, size]))
     .values()
     .reduce((sum, size) => sum + size, 0)
+}
+
+async function createKeyedImage(
+  common: CommonFiles,
+  { library }: ProgramToRun,
+): Promise<SharedImageReader | undefined> {
+  const keyed = replaceStandInsByGeneration(library)
+  return keyed && common.imageWithLibrary(keyed)
 }
 
 function createTrimmer(job: PlannedJob, program: ProgramToRun): PlannedJob['trimShared'] {

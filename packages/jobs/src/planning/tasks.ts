@@ -34,7 +34,9 @@ const UNNAMED = 'output'
 /** Each campaign uploads the shared files again, so a job with more of them is not split to start sooner. */
 const MAX_RESENT_SHARED_BYTES = 256 * 1024 * 1024
 
-type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared'> & { readonly options: RunOptions }
+type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'keyedShared'> & {
+  readonly options: RunOptions
+}
 
 /** One task of a run. While its `digest` is empty, so are `sourceDigest` and `key`. */
 export type PlannedTask = CampaignInput & {
@@ -66,7 +68,7 @@ export async function buildPlannedTasks(
 ): Promise<PlannedTask[]> {
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
-  const image = plan.shared && (await hashSharedImage(plan.shared, emit))
+  const image = plan.shared && (await hashSharedImage(plan.keyedShared ?? plan.shared, emit))
   const keysOfInput = (digest: string): TaskKeys =>
     keysOf(image === undefined ? digest : `${digest},${image}`)
   const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true

@@ -5,9 +5,6 @@
 import { ignoreAcceptedExitCode } from '../results/outputs.ts'
 import { RunRecord } from '../results/record.ts'
 
-/** Recorded with each task that is not sent with the earlier runtime. */
-export const RUNTIME_GENERATION = 2
-
 /** The command line and environment of those releases. They must never change. */
 export const EARLIER_COMMAND = {
   args: [

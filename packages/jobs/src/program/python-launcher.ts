@@ -2,7 +2,9 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { ImageFile } from '../inputs/common-files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
+import { describeGeneration } from './python-generation.ts'
 
 /**
  * Python code that runs the script named by the next argument. It extends `sys.path`, because the default runtime's isolated
@@ -44,4 +46,16 @@ export function addStandIns({ args, library }: Runtime): Runtime {
     return { path: `${FOLDER}/${PACKAGE}/${name}`, source, size: statSync(source).size }
   })
   return { args: args.with(-1, INSTALL + LAUNCHER), library: [...library, ...files] }
+}
+
+/** Returns the library as a task's key covers it, or undefined if it has no stand-ins. */
+export function replaceStandInsByGeneration(library: readonly MountedFile[]): ImageFile[] | undefined {
+  const isStandIn = ({ path }: MountedFile): boolean => path.startsWith(`${FOLDER}/${PACKAGE}/`)
+  const first = library.findIndex(isStandIn)
+  if (first < 0) return undefined
+  const generation = Object.entries(describeGeneration()).map(([name, text]) => {
+    const [path, bytes] = [`${FOLDER}/${PACKAGE}/${name}`, Buffer.from(text)]
+    return { path, source: path, size: bytes.byteLength, bytes }
+  })
+  return library.filter((file) => !isStandIn(file)).toSpliced(first, 0, ...generation)
 }

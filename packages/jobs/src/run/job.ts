@@ -12,7 +12,7 @@ import { note } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
-import { RUNTIME_GENERATION } from '../program/python-earlier.ts'
+import { RUNTIME_GENERATION } from '../program/python-generation.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 
@@ -59,6 +59,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     program,
     shared,
     trimShared: job.trimShared,
+    keyedShared: job.keyedShared,
     libraryBytes: job.runtimeBytes && job.runtimeBytes - job.source.module.byteLength,
     runtime: context.usesEarlierRuntime ? undefined : RUNTIME_GENERATION,
     work,

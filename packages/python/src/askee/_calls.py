@@ -165,7 +165,7 @@ class Calls:
         calls = {item.index: digests.of_call(item.call) for item in items}
         setup = digests.of_shared((shipment.initializer, shipment.settings))
         files = self._tasks.shared_files(())
-        context = digest_of(setup, digest_files(files))
+        context = digest_of(setup, digest_files(files, shipment.modules.remakes_estimators))
         sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]
         function, runtime = digests.of_shared(items[0].call[0]).hex(), digest_runtime(self._runtime)
         self._group = Group(calls, context, function, runtime, sources, shipment.seed, shipment.modules.reads_clock)

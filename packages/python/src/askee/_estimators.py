@@ -5,7 +5,6 @@ from __future__ import annotations
 import inspect
 import re
 import sys
-from pathlib import Path
 from typing import Any
 
 from . import _remake
@@ -39,7 +38,7 @@ def reduce_sklearn(value: Any, modules: Modules, stated: frozenset[str]) -> Any:
     warn_without_raising(modules.limits.failure_advice)
     if not is_a(value, "sklearn.base", "BaseEstimator") or any(name.endswith("_") for name in vars(value)):
         return NotImplemented
-    modules.files["askee/_remake.py"] = Path(_remake.__file__)
+    modules.remakes_estimators = True
     return _by_parameters(value, stated)
 
 

@@ -12,8 +12,9 @@ from pathlib import Path
 from typing import Any
 
 from ._files import Files, state_of
+from ._generation import identify_guest, identify_remade_estimators
 from ._guest_state import CACHED_FUNCTION
-from ._runtime import GUEST_FILES, Runtime
+from ._runtime import Runtime
 from ._shipping import Call, CallPickler, Shipment
 from ._source import Source
 
@@ -27,8 +28,12 @@ def digest_of(*parts: Any) -> str:
     return hashlib.sha256(ascii(parts).encode()).hexdigest()[:32]
 
 
-def digest_files(files: Files) -> str:
-    return digest_of([(path, _digest_file(one, state_of(one)) if isinstance(one, Path) else state_of(one)) for path, one in sorted(files.items())])
+def digest_files(files: Files, remakes_estimators: bool = False) -> str:
+    """Returns the digest of the files' paths and contents."""
+    digests = {path: _digest_file(one, state_of(one)) if isinstance(one, Path) else state_of(one) for path, one in files.items()}
+    if remakes_estimators:
+        digests.update(identify_remade_estimators())
+    return digest_of(sorted(digests.items()))
 
 
 @functools.lru_cache(maxsize=2**16)
@@ -40,20 +45,28 @@ def _digest_file(path: Path, _state: Any) -> str:
     return digest.hexdigest()
 
 
-def digest_runtime(runtime: Runtime) -> str:
-    """The default runtime is pinned, and the folder of its snapshots has its version."""
-    content = _digest_custom_runtime(Path(runtime.options[-1])) if runtime.options else Path(runtime.snapshots or "").name
-    return digest_of(content, runtime.args, runtime.env, runtime.packages, digest_files(GUEST_FILES))
+def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
+    """
+    Returns the digest of the interpreter, its library and the generation of Askee's code in the sandbox.
+
+    :param with_paths: whether the place of a custom runtime counts. Without it, the digest is the same on other computers
+    """
+    if runtime.options:
+        content = _digest_custom_runtime(Path(runtime.options[-1]), with_paths)
+    else:
+        # The default runtime is pinned, and the folder of its snapshots has its version.
+        content = Path(runtime.snapshots or "").name
+    return digest_of(content, runtime.args, runtime.env, runtime.packages, identify_guest())
 
 
 @functools.cache
-def _digest_custom_runtime(path: Path) -> str:
+def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
     """Covers the places of `findRuntime` in packages/jobs/src/program/python-runtime.ts."""
     folder = path if path.is_dir() else path.parent
     home = folder.parent if folder.name == "bin" else folder
     places = [(folder, "python*.wasm"), (folder, "python*.zip"), (folder, "bin/python*"), (home, "lib/**/*"), (home, "usr/local/lib/**/*")]
     files = filter(Path.is_file, [path, *(file for root, pattern in places for file in root.glob(pattern))])
-    return digest_files({str(file): file for file in files})
+    return digest_files({str(file) if with_paths else file.relative_to(home).as_posix(): file for file in files})
 
 
 class CallDigests:

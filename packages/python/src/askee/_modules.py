@@ -47,6 +47,8 @@ class Modules:
         #: The full names that the code imports. Those from `from a import b` may be no modules.
         self.imports: set[str] = set()
         self.reads_clock = False
+        #: Whether an estimator of another version of scikit-learn is sent by its parameters.
+        self.remakes_estimators = False
         self.limits = Limits(runtime.limits)
         self._checked: set[ast.AST] = set()
         self._provided = set(provided)

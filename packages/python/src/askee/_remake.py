@@ -1,4 +1,4 @@
-"""Runs in the volunteer's sandbox. It is sent only with an estimator of another version of scikit-learn."""
+"""Runs in the volunteer's sandbox. Rebuilds an estimator of another version of scikit-learn."""
 
 from __future__ import annotations
 

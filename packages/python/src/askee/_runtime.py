@@ -23,7 +23,7 @@ SCRIPT = f"{CODE_FOLDER}/main.py"
 GUEST_FILES: Files = {
     SCRIPT: b"# askee: no-advice\nfrom askee._guest_main import main\n\nmain()\n",
     f"{CODE_FOLDER}/askee/__init__.py": b"from ._guest_model import Model\n",
-    **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
+    **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py", "_remake.py") for file in Path(__file__).parent.glob(name)},
     **{f"{CODE_FOLDER}/askee/_stand_ins/{file.name}": file for file in sorted(Path(__file__).parent.glob("_stand_ins/*.py"))},
 }
 

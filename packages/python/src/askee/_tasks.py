@@ -12,6 +12,7 @@ from ._campaign import Campaign
 from ._continuation import Group
 from ._errors import AskeeError
 from ._files import Files
+from ._fingerprint import digest_files, digest_of, digest_runtime
 from ._guest_main import CALL_RAISED
 from ._inputs import read_input
 from ._job import Job
@@ -77,7 +78,7 @@ class Tasks:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(submitter, batch.parcel) for batch in batches]
-            work = [program, [batch.parcel.digest for batch in batches]]
+            work = [self._identify_program(batches, omitted), [batch.parcel.digest for batch in batches]]
             positions = [[item.index for item in batch.items] for batch in batches]
             names = list(map(format_positions, positions))
             fields: dict[str, Any] = {"program": program, "label": label, "args": [*runtime.args, SCRIPT], "env": runtime.env, "tasks": tasks}
@@ -97,6 +98,11 @@ class Tasks:
         campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
         campaign._resend = lambda: send(submitter.for_repeating(response), None, refresh=True)
         return campaign
+
+    def _identify_program(self, batches: Sequence[Batch], omitted: list[str]) -> str:
+        """Returns a digest of what the tasks share. Unlike that of the stored image, it survives an update of Askee."""
+        files = self.shared_files(shared_values(self.shipment, batches))
+        return digest_of(digest_runtime(self.runtime, with_paths=False), omitted, digest_files(files))
 
     def _sandbox_files(self, values: Iterable[str]) -> Files:
         files = self.shared_files(values)
