@@ -7,7 +7,7 @@ import { describeGeneration, RUNTIME_GENERATION } from '../../packages/jobs/src/
 import { addStandIns, LAUNCHER } from '../../packages/jobs/src/program/python-launcher.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../packages/python/src/askee')
-const GUEST_FILES = ['_codec*.py', '_guest*.py', '_remake.py', '_stand_ins/*.py']
+const GUEST_FILES = ['_guest/**/*.py', '_moved.py']
 const ADVICE = `Code that runs in the sandbox has changed. If no finished result can change, put the received digests into
 test/meta/python-generations.json. Otherwise also raise the generation, which makes users compute their jobs again.`
 
@@ -20,7 +20,7 @@ it('OPS-7 each edit of the code in the sandbox declares whether Python results c
   const present = {
     generations: {
       scripts: RUNTIME_GENERATION,
-      functions: Number(/^GENERATION = (\d+)$/m.exec(read('_generation.py'))?.[1]),
+      functions: Number(/^GENERATION = (\d+)$/m.exec(read('_client/resume/generation.py'))?.[1]),
     },
     launcher: digestOf(addStandIns({ args: [LAUNCHER], library: [] }).args.join()),
     files: Object.fromEntries(paths.map((path) => [path, digestOf(read(path))])),

@@ -94,7 +94,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     const { at, agent } = await createResearcherFixture()
     const counts: number[] = []
     for (const [key, input] of ['x1', 'x1', 'y1', 'x2']) {
-      const code = `from askee import _runtime
+      const code = `from askee._client import runtime as _runtime
 class Stored(_runtime.Runtime):
     def store(self, *_):
         return {"module": "0" * 64, "shared": {"digest": "0" * 64, "bytes": 1}}
@@ -126,7 +126,8 @@ askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
   it('OPS-9 reports a suspended, a starting and a dead agent', async () => {
     const { at } = await createResearcherFixture()
     const code = `import json, os, signal, socket, subprocess
-from askee import _agent, _process
+from askee import _agent
+from askee._client import process as _process
 def report(name, phase):
     pathlib.Path("agent-process.json").write_text(json.dumps({"pid": agent.pid, "identity": identity, "phase": phase}))
     try:
@@ -167,7 +168,9 @@ report("none.sock", "running")`
     for (const [name, record] of Object.entries(records))
       write(`${name}/${AGENT_PROCESS_FILE}`, JSON.stringify(record))
     const code = `import os
-from askee import _ledger, _process, _snapshot
+from askee._client.resume import ledger as _ledger
+from askee._client import process as _process
+from askee._client import snapshot as _snapshot
 os.environ.update(ASKEE_CACHE="", HOME=${JSON.stringify(homedir())})
 print(_snapshot._RESERVE_SHARE, _snapshot._MAX_RESERVE_BYTES, _ledger._cache_folder())
 print(_process.explain_move(pathlib.Path("running")))

@@ -76,7 +76,7 @@ it.runIf(hasPython)('CMP-23 checks functions by the same rules', () => {
   const code = `import ast, askee, json, sys, warnings
 limits, sources = json.load(sys.stdin)
 for source in sources:
-    modules = askee._modules.Modules(askee._runtime.Runtime([], [], {}, frozenset(), {}, limits=limits), [])
+    modules = askee._shipping.modules.Modules(askee._client.runtime.Runtime([], [], {}, frozenset(), {}, limits=limits), [])
     try:
         with warnings.catch_warnings(record=True) as seen: modules.require_imports(ast.parse(source), "f")
         print(*(one.message for one in seen))
@@ -111,7 +111,7 @@ it.runIf(hasPython)(
     const code = `import askee, json, logging, pathlib, runpy, sys
 limits, modules, folder, sources = json.load(sys.stdin.buffer)
 sys.path.insert(0, folder)
-askee._runtime._runtimes[None] = askee._runtime.Runtime([], [], {}, frozenset(modules), {}, limits=limits)
+askee._client.runtime._runtimes[None] = askee._client.runtime.Runtime([], [], {}, frozenset(modules), {}, limits=limits)
 logging.getLogger("askee.advice").addFilter(lambda record: print(record.getMessage()[:5], end=""))
 for index, source in enumerate(sources):
     askee._limits._log_once.cache_clear()

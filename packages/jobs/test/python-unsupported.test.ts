@@ -62,10 +62,10 @@ it.runIf(hasPython)('WSM-11 refuses functions by the same rules, and knows the s
 table, folder, sources = json.load(sys.stdin)
 def fails(path, source):
     path.write_text(source)
-    try: askee._unsupported.refuse_unsupported(runpy.run_path(str(path))["main"], table)
+    try: askee._shipping.unsupported.refuse_unsupported(runpy.run_path(str(path))["main"], table)
     except askee.AskeeError: return True
     return False
-print(json.dumps([askee._stand_ins.ADDED_MODULES, [fails(pathlib.Path(folder, f"{at}.py"), one) for at, one in enumerate(sources)]]))`
+print(json.dumps([askee._guest.stand_ins.ADDED_MODULES, [fails(pathlib.Path(folder, f"{at}.py"), one) for at, one in enumerate(sources)]]))`
   const input = JSON.stringify([UNSUPPORTED, folder, BODIES.map(([body]) => define(body))])
   const cwd = new URL('../../python/src/', import.meta.url)
   expect(JSON.parse(execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' }))).toEqual([

@@ -18,9 +18,9 @@ import unittest
 from unittest import mock
 
 import askee
-from askee import _codec
-from askee._answers import read_answers
-from askee._guest_main import ANSWER_FILE
+from askee._client.answers import read_answers
+from askee._guest import codec as _codec
+from askee._guest.main import ANSWER_FILE
 
 HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
 PLAIN = [

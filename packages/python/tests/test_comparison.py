@@ -11,8 +11,8 @@ from test_answers import HAS_SCIENCE, PLAIN
 from test_pool import run
 
 from askee import Model, _codec
-from askee._difference import judge
-from askee._guest_settings import apply_state, problems, read_changes
+from askee._client.comparison.difference import judge
+from askee._guest.settings import apply_state, problems, read_changes
 
 
 def place(remote, native, again=None):
@@ -92,7 +92,7 @@ class Libraries(unittest.TestCase):
         for compress in (0, 3, "gzip", "bz2", "xz", "lzma"):
             joblib.dump(np.arange(3), file := io.BytesIO(), compress)
             contents.append(file.getvalue())
-        with mock.patch("askee._guest_model.sys", platform="wasi"):
+        with mock.patch("askee._guest.model.sys", platform="wasi"):
             self.assertEqual([Model.from_bytes(one).load().sum() for one in contents], [3] * 8)
 
 
@@ -141,7 +141,7 @@ class ScriptState(unittest.TestCase):
         model = "import mmap\nshared = mmap.mmap(-1, 1)\ndef f(n): shared[0] = n; return n"
         script = """
             import model
-            runtime = askee._runtime._runtimes[None]
+            runtime = askee._client.runtime._runtimes[None]
             object.__setattr__(runtime, "modules", runtime.modules | {"mmap"})
             results = askee.map(model.f, [4], local=True)
             print(results.values(), results.comparison["compared"], model.shared[0])
@@ -191,7 +191,7 @@ class NativeRun(unittest.TestCase):
 
     def test_an_older_command_costs_only_the_comparison(self):
         script = """
-            object.__setattr__(askee._runtime.find_runtime(None), "sampling", None)
+            object.__setattr__(askee._client.runtime.find_runtime(None), "sampling", None)
             results = askee.map(abs, [-1], local=True)
             print(results.values(), results.comparison["summary"], end=" ")
             try:

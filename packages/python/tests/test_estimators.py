@@ -32,7 +32,7 @@ def send(version, item):
         import sklearn, warnings
         from sklearn.base import Model
         sklearn.__version__ = {version!r}
-        askee._runtime._runtimes[None].packages["scikit_learn"] = "1.9.1"
+        askee._client.runtime._runtimes[None].packages["scikit_learn"] = "1.9.1"
         model = {item}
         model.note = "mine"
         with warnings.catch_warnings(record=True) as seen:

@@ -26,8 +26,8 @@ from sklearn.tree import DecisionTreeClassifier
 
 import askee
 import askee.joblib
+from askee._client.runtime import find_runtime
 from askee._limits import _log_once
-from askee._runtime import find_runtime
 
 LOCAL = {"local": True, "compare": "off"}
 X = np.random.default_rng(0).normal(size=(60, 3))

@@ -8,9 +8,9 @@ import tempfile
 import unittest
 from unittest import mock
 
-from askee._packages import selection
-from askee._packages.imports import When, imports_of
-from askee._packages.selection import Packages, Unavailable
+from askee._shipping.packages import selection
+from askee._shipping.packages.imports import When, imports_of
+from askee._shipping.packages.selection import Packages, Unavailable
 
 
 class Selection(unittest.TestCase):

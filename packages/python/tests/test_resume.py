@@ -11,13 +11,14 @@ import unittest
 import test_shipping
 
 import askee
-from askee._positions import format_positions, parse_positions
+from askee._client.positions import format_positions, parse_positions
 
 #: It computes a campaign when its results are read. `agent.sent` has the number of items of each submission.
 AGENT = """
 import base64, copy, logging, os, pathlib, pickle, struct, sys, threading, plain
 import askee
-from askee import _agent, _runtime
+from askee import _agent
+from askee._client import runtime as _runtime
 logging.getLogger("askee.advice").setLevel("ERROR")
 logging.basicConfig(stream=open("notices", "w"), format="%(message)s")
 STATE, lock, sent = pathlib.Path("campaigns"), threading.RLock(), []
@@ -136,7 +137,7 @@ class Resuming(unittest.TestCase):
         changes = ["class", "variable", "setting", "precision", "file", "f", "name", "function", "initializer"]
         self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
         self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
-        runtime = "import dataclasses; known = askee._runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
+        runtime = "import dataclasses; known = askee._client.runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
         self.assertNotIn("has changed", self.notices())
         self.assertEqual(self.script(runtime, "CHANGES = ['', '']", script), [1, 1])
         self.assertEqual(self.notices().count("its Python runtime has changed"), 1)

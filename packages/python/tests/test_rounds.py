@@ -8,7 +8,12 @@ from test_pool import run
 #: Stands in for the agent. It answers each call with twice its index, and prints the sizes of the campaigns.
 AGENT = """
     import pickle, threading, types
-    from askee import _calls, _campaign, _codec, _job, _runtime, _tasks
+    from askee._client import calls as _calls
+    from askee import _campaign
+    from askee._guest import codec as _codec
+    from askee._client import job as _job
+    from askee._client import runtime as _runtime
+    from askee._client import tasks as _tasks
     state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:

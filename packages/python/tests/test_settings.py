@@ -22,7 +22,7 @@ class Settings(unittest.TestCase):
     def test_each_call_has_the_settings_from_when_it_was_submitted(self):
         script = """
             import csv, decimal, sys
-            runtime = askee._runtime._runtimes[None]
+            runtime = askee._client.runtime._runtimes[None]
             object.__setattr__(runtime, "modules", runtime.modules | {"csv"})
             class Strict(UserWarning): pass
             def raises(action, *args):

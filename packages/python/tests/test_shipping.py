@@ -16,13 +16,14 @@ import askee
 
 SETUP = """
 import pathlib, subprocess, sys, askee
-from askee import _runtime
+from askee._client import runtime as _runtime
 
 class PlainRuntime(_runtime.Runtime):
     def run_locally(self, files, stdin, options):
         with _runtime.staged(files) as (folder, _):
             # Compiling the package would take half of a task's time.
-            (folder / ".askee/askee/__pycache__").symlink_to(pathlib.Path(askee.__file__).with_name("__pycache__"))
+            for package in (".", "_guest", "_guest/stand_ins"):
+                (folder / ".askee/askee" / package / "__pycache__").symlink_to(pathlib.Path(askee.__file__).parent / package / "__pycache__")
             subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, env={"SANDBOX": "1"}, check=True)
             return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, "no answer"
 

@@ -7,8 +7,9 @@ import tempfile
 import unittest
 from unittest import mock
 
-from askee import _snapshot, _tailoring
-from askee._runtime import Runtime
+from askee._client import snapshot as _snapshot
+from askee._client import tailoring as _tailoring
+from askee._client.runtime import Runtime
 
 PAGE = 65_536
 

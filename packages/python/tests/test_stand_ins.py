@@ -11,17 +11,17 @@ from unittest import mock
 import test_pool
 
 import askee
-from askee._stand_ins.plotting import unpack_data
+from askee._guest.stand_ins.plotting import unpack_data
 
 HERE = pathlib.Path(__file__).parent
 LAUNCHER = f"""
 import os, sys
-sys.path.insert(0, {str(pathlib.Path(askee.__file__).parent)!r})
-__import__("_stand_ins").install()
-sys.meta_path.insert(0, sys.modules["_stand_ins"]._MissingModules())
+sys.path.insert(0, {str(pathlib.Path(askee.__file__).parent / "_guest")!r})
+__import__("stand_ins").install()
+sys.meta_path.insert(0, sys.modules["stand_ins"]._MissingModules())
 del sys.path[0], os.fork, sys.argv[0]
 # As in a task, installed packages do not count as the researcher's code.
-sys.modules["_stand_ins"].own_scopes = lambda: [globals()]
+sys.modules["stand_ins"].own_scopes = lambda: [globals()]
 exec(compile(open(sys.argv[0]).read(), sys.argv[0], "exec"))
 """
 

@@ -12,7 +12,7 @@ class Travel(unittest.TestCase):
             def read(path): return path.name, path.read_text(), len(list(pathlib.Path().rglob("data.py")))
             a, b = askee.File("a/data.py"), askee.File("b/data.py")
             results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
-            print(askee._batches.shared_values(results._calls._shipment, results._calls._rounds[0].batches), results.values())
+            print(askee._client.batches.shared_values(results._calls._shipment, results._calls._rounds[0].batches), results.values())
             print("askee.File(path)" in next(askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")).error)
             try: askee.map(read, [askee.File("a")], local=True)
             except askee.AskeeError as error: print(error.code)
@@ -38,7 +38,7 @@ class Travel(unittest.TestCase):
 
     def test_large_files_among_small_ones_get_a_task_each(self):
         script = """
-            askee._batches._BATCH_BYTES = 5000
+            askee._client.batches._BATCH_BYTES = 5000
             results = askee.map(str, [askee.File(f"f{n}.py") for n in range(40)], local=True, compare="off")
             print(max(len(one.parcel.indexes & {0, 1, 2}) for one in results._calls._rounds[0].batches))
         """
@@ -68,7 +68,7 @@ class Travel(unittest.TestCase):
             class Table(list):
                 def __iter__(self): return print("searched") or super().__iter__()
             table = Table([[1, 2]])
-            print(askee._history.largest([[table, n] for n in (1, 9, 3)], [0]))
+            print(askee._client.history.largest([[table, n] for n in (1, 9, 3)], [0]))
         """
         self.assertEqual(run(script), ["searched", "1"])
 

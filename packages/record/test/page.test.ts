@@ -17,7 +17,7 @@ function withLength(bytes: number, ...parts: Uint8Array[]): Buffer {
   return Buffer.concat([length, ...parts])
 }
 
-/** A message of `_codec.py`. */
+/** A message of `_guest/codec.py`. */
 const message = (json: string, ...buffers: Uint8Array[]): Buffer =>
   withLength(8, Buffer.from(json), ...buffers)
 const pickledText = (text: string): string => `\x8c${String.fromCharCode(text.length)}${text}\x94`

@@ -15,7 +15,7 @@ import type { InterpreterRuntime } from './python-runtime.ts'
 
 /** The folder of a task with the packages that are sent. It comes after the runtime's library on `sys.path`. */
 const PACKAGES_FOLDER = '/usr/local/lib/askee-packages'
-const SELECTOR = fileURLToPath(new URL('../../../python/src/askee/_packages/', import.meta.url))
+const SELECTOR = fileURLToPath(new URL('../../../python/src/askee/_shipping/packages/', import.meta.url))
 /** Loads that folder as a package. The current folder, which may hold uploaded files, is removed from `sys.path` first. */
 const LOADER = `import sys
 sys.path[:] = filter(None, sys.path)

@@ -16,7 +16,7 @@ sys.path[:] = [os.path.dirname(os.path.abspath(__file__)), *filter(None, sys.pat
 del os, sys
 exec(compile(open(__file__, "rb").read(), __file__, "exec"))`
 
-/** The modules that exist only as stand-ins. `_stand_ins/__init__.py` has the same list. */
+/** The modules that exist only as stand-ins. `stand_ins/__init__.py` has the same list. */
 export const ADDED_MODULES = ['fcntl', 'grp', 'numba', 'pwd', 'readline', 'resource', 'syslog', 'termios']
 /** The script that runs the Python package's functions. It brings its own copy of the stand-ins. */
 const FUNCTION_SCRIPT = '.askee/main.py'
@@ -39,7 +39,7 @@ export function needsStandIns({ args, library }: Runtime, script: string): boole
 }
 
 export function addStandIns({ args, library }: Runtime): Runtime {
-  const folder = fileURLToPath(new URL('../../../python/src/askee/_stand_ins', import.meta.url))
+  const folder = fileURLToPath(new URL('../../../python/src/askee/_guest/stand_ins', import.meta.url))
   const names = readdirSync(folder).filter((name) => name.endsWith('.py'))
   const files = names.sort().map((name) => {
     const source = join(folder, name)

@@ -21,13 +21,13 @@ import {
   warnAboutChanges,
 } from './verify.ts'
 
-/** These match `_guest_main.py` and `_guest_files.py` of the Python package. */
+/** These match `_guest/main.py` and `_guest/files.py` of the Python package. */
 const [ANSWER_FILE, CALL_FILE, CALL_RAISED] = ['.askee-answer', /^\.askee-calls\/(\d+)\/(.+)$/s, 70]
 /** Keeps the encoded value if its JSON is incomplete, because the folder may become the only copy. */
 const VALUE_FILE = '.askee-value'
 /** A longer value is only in its file. */
 const MAX_CELL_LENGTH = 1000
-/** The names of `_positions.py`. */
+/** The names of `_client/positions.py`. */
 const POSITIONS = /^(?:x\d{1,7}|\d{1,8}(?:-\d{1,8})?)(?:,(?:x\d{1,7}|\d{1,8}(?:-\d{1,8})?))*$/
 
 const exceptionSchema = z

@@ -1,4 +1,4 @@
-/** Reads the messages of the Python package's `_codec.py` as far as JSON can show them. They come from untrusted volunteers. */
+/** Reads the messages of the Python package's `_guest/codec.py` as far as JSON can show them. They come from untrusted volunteers. */
 import { z } from 'zod'
 
 /** A larger array is left out. */

@@ -1,14 +1,14 @@
 """Runs a Python function or a program on the computers of volunteers, once for each input, and returns the agreed results."""
 
 from ._campaign import Campaign, Result
+from ._client.executor import Executor
+from ._client.record import record, verify
+from ._client.results import Results
+from ._client.stored import StoredResults, results
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
-from ._executor import Executor
-from ._files import File
-from ._guest_model import Model
+from ._guest.model import Model
 from ._map import map, starmap
-from ._record import record, verify
-from ._results import Results
-from ._stored import StoredResults, results
+from ._shipping.files import File
 
 __all__ = [
     "AskeeError",

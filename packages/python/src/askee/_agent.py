@@ -20,8 +20,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from ._client.process import explain_absence, explain_move, explain_silence, find_agent
 from ._errors import AskeeError, with_keywords
-from ._process import explain_absence, explain_move, explain_silence, find_agent
 
 _LOG = logging.getLogger("askee")
 #: Seconds of silence before the agent is probed, before the user is warned, and before a client's first request fails.

@@ -11,13 +11,13 @@ from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from . import _interrupts
 from ._agent import Agent
+from ._client import interrupts as _interrupts
+from ._client.progress import Progress, duration_text
+from ._client.queue import Queued
 from ._errors import AskeeError, TaskFailed, ignoring, with_keywords
 from ._inputs import Input
 from ._program import ProgramOutput, read_output
-from ._progress import Progress, duration_text
-from ._queue import Queued
 
 _LOG = logging.getLogger("askee")
 _MAX_VOLUNTEER_WARNINGS = 3

@@ -8,17 +8,17 @@ from pathlib import Path
 from typing import Any, overload
 
 from ._agent import local_path
-from ._batches import Item
 from ._campaign import Campaign
-from ._continuation import Continuation, Group
-from ._continued_campaign import ContinuedCampaign
+from ._client.batches import Item
+from ._client.progress import Progress
+from ._client.request import COMPARE_SECONDS, Duration, Options, Submitter
+from ._client.results import Results
+from ._client.resume.continuation import Continuation, Group
+from ._client.resume.continued_campaign import ContinuedCampaign
+from ._client.resume.fingerprint import digest_of
 from ._errors import AskeeError
-from ._files import state_of
-from ._fingerprint import digest_of
 from ._inputs import Input, listed, read_common, read_file, read_input, same_name_error
-from ._progress import Progress
-from ._request import COMPARE_SECONDS, Duration, Options, Submitter
-from ._results import Results
+from ._shipping.files import state_of
 
 
 @overload

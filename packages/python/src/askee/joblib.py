@@ -16,8 +16,8 @@ from typing import Any
 import joblib
 from joblib._parallel_backends import FallbackToBackend, LokyBackend, ParallelBackendBase, ThreadingBackend
 
-from ._executor import Executor
-from ._guest import call_all
+from ._client.executor import Executor
+from ._guest.rebuild import call_all
 
 __all__ = ["AskeeBackend"]
 

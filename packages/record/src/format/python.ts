@@ -30,7 +30,7 @@ export function findScriptArgs(args: readonly string[]): string[] | undefined {
 
 const [SHORT_TEXT, TEXT, MEMOIZE] = [0x8c, 0x58, 0x94]
 
-/** Finds the definitions in pickled calls. `_shipping.py` writes each as a text, a file name and a line number. */
+/** Finds the definitions in pickled calls. `_shipping` writes each as a text, a file name and a line number. */
 export function findSources(pickled: Buffer): string[] {
   const textAt = (at: number): { start: number; end: number } | undefined => {
     const width = pickled[at] === SHORT_TEXT ? 1 : pickled[at] === TEXT ? 4 : 0
@@ -59,7 +59,7 @@ export function findSources(pickled: Buffer): string[] {
 /** A tag and its fields, a string, or the text of a number or a constant. */
 type Node = readonly Node[] | string | { readonly atom: string }
 
-/** Splits a message of `_codec.py`. Numbers stay text, because JSON has neither NaN nor 64-bit integers. */
+/** Splits a message of `_guest/codec.py`. Numbers stay text, because JSON has neither NaN nor 64-bit integers. */
 function parseMessage(message: Buffer): { root: Node; buffers: Buffer } {
   const end = 8 + message.readUInt32LE(0)
   const json = message

@@ -1,0 +1,83 @@
+"""Finds and runs the `askee` command."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib.metadata
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import urllib.parse
+import urllib.request
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from .._errors import AskeeError, with_keywords
+
+
+def run_askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
+    """Runs the `askee` command. Echoes its stderr: every line if `relays` is true, else only the "Preparing ..." notices."""
+    # The pip of this environment downloads the runtime, with its settings.
+    env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
+    # Notebooks set it, and Node then warns about NO_COLOR.
+    env.pop("FORCE_COLOR", None)
+    # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
+    env["ASKEE_PHRASES"] = "2"
+    command = [*find_command(), *words]
+    flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
+    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
+        command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, creationflags=flags
+    ) as process:
+        messages = []
+        try:
+            for line in process.stderr or ():
+                messages.append(_worded(line.decode(errors="replace")))
+                if relays or line.startswith(b"Preparing "):
+                    sys.stderr.write(messages[-1])
+        except BaseException:
+            process.terminate()
+            raise
+        process.wait()
+        stdout.seek(0)
+        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
+
+
+def _worded(line: str) -> str:
+    """With `ASKEE_PHRASES`, the command prints a note that names options as JSON, after a record separator (RFC 7464)."""
+    before, separator, phrase = line.rpartition("\x1e")
+    with contextlib.suppress(ValueError, TypeError, KeyError):
+        if separator:
+            return f"{before}{with_keywords(json.loads(phrase))}\n"
+    return line
+
+
+def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
+    if ended.returncode == 0:
+        return ended.stdout
+    if "unknown command" in ended.stderr:
+        raise AskeeError("askee/command", f"{ended.args[0]} is too old to run Python functions: update Askee")
+    raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
+
+
+def find_command() -> list[str]:
+    """Finds the `askee` command: in `ASKEE_COMMAND`, on the PATH, or in the checkout that this package came from."""
+    named = os.environ.get("ASKEE_COMMAND")
+    if found := shutil.which(named or "askee"):
+        return [os.path.abspath(found)]
+    node = shutil.which("node")
+    for package in [] if named else _origins():
+        script = package.parent.parent / "apps" / "cli" / "bin" / "askee.js"
+        if node and script.is_file():
+            return [node, str(script)]
+    text = f"there is no command {named or 'askee'}, which Python functions need. Install Askee, or set ASKEE_COMMAND to its path"
+    raise AskeeError("askee/command", text)
+
+
+def _origins() -> Iterator[Path]:
+    yield Path(__file__).parents[3]
+    with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
+        url = json.loads(importlib.metadata.distribution("askee").read_text("direct_url.json") or "")["url"]
+        yield Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))

@@ -1,0 +1,67 @@
+"""Runs here and in the sandbox. A model travels as a pickle that only the sandbox loads."""
+
+from __future__ import annotations
+
+import io
+import pickle
+import sys
+from typing import Any
+
+from .._moved import pickled_as
+
+#: The first bytes of zlib, gzip, bzip2, xz, LZMA and LZ4. joblib also reads a plain pickle that starts with one of them.
+_COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")
+
+
+@pickled_as("askee._guest_model")
+class Model:
+    """
+    A fitted model that a function can return: `return askee.Model(forest.fit(X, y))`.
+
+    A volunteer's pickle could run any code, so it is loaded only in the sandbox. `predict` and `call` start
+    one on this machine, and a function that gets the model can use it on volunteers' computers.
+    """
+
+    __slots__ = ("_pickled",)
+
+    def __init__(self, fitted: Any) -> None:
+        self._pickled = pickle.dumps(fitted, 4)
+
+    @staticmethod
+    def from_bytes(content: bytes) -> Model:
+        """Wraps the result of `bytes(model)`, or what a task wrote with `pickle.dump` or `joblib.dump`, without loading it."""
+        model = object.__new__(Model)
+        model._pickled = content
+        return model
+
+    def __bytes__(self) -> bytes:
+        return self._pickled
+
+    def __repr__(self) -> str:
+        return f"<askee.Model of {len(self._pickled)} bytes>"
+
+    def load(self) -> Any:
+        """Returns the fitted object in a task. Raises `PermissionError` anywhere else."""
+        if sys.platform != "wasi":
+            raise PermissionError("an askee.Model is loaded only in the sandbox. Use its predict() or call(), or pass it to askee.map")
+        # joblib may compress its pickle, and stores arrays between the pickle's instructions.
+        if self._pickled[:1] in _COMPRESSED or b"joblib.numpy_pickle" in self._pickled:
+            import joblib
+
+            return joblib.load(io.BytesIO(self._pickled))
+        return pickle.loads(self._pickled)
+
+    def predict(self, samples: Any) -> Any:
+        return self.call("predict", samples)
+
+    def call(self, method: str, /, *args: Any, **kwargs: Any) -> Any:
+        """Calls a method of the fitted object in the sandbox, as in `model.call("predict_proba", X)`."""
+        # Tasks, and their native runs for the comparison, get a package without `starmap`.
+        starmap = getattr(sys.modules["askee"], "starmap", None)
+        if starmap is None:
+            return _call(self, method, args, kwargs)
+        return starmap(_call, [(self, method, args, kwargs)], local=True, compare="off", progress=False).values()[0]
+
+
+def _call(model: Model, method: str, args: Any, kwargs: Any) -> Any:
+    return getattr(model.load(), method)(*args, **kwargs)
