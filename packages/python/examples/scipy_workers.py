@@ -11,7 +11,9 @@ def loss(point):
 
 
 def minimize(workers):
-    return differential_evolution(loss, [(-5, 5)] * 2, workers=workers, updating="deferred", maxiter=1, polish=False, seed=0).x
+    return differential_evolution(
+        loss, [(-5, 5)] * 2, workers=workers, updating="deferred", maxiter=1, polish=False, seed=0
+    ).x
 
 
 with askee.Executor(batch_size=30) as executor:

@@ -62,7 +62,7 @@ def with_emcee(n):
     import emcee
     import numpy as np
 
-    sampler = emcee.EnsembleSampler(4, 1, lambda x: -x[0] ** 2)
+    sampler = emcee.EnsembleSampler(4, 1, lambda x: -(x[0] ** 2))
     sampler.run_mcmc(np.arange(4.0)[:, None], n)
     return sampler.get_chain().shape
 

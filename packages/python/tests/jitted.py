@@ -76,7 +76,11 @@ def show(seed):
     return [
         (total(image), draw(seed), np.random.rand()),
         (factorial(20), pick(np.array([1.5, 2.5]), 1), squares(100_000)),
-        (larger(np.array([1, 5], np.int32), np.int32(3)).tolist(), larger(np.array([1, 5]), 3).tolist(), float(larger(1.0, 2.0))),
+        (
+            larger(np.array([1, 5], np.int32), np.int32(3)).tolist(),
+            larger(np.array([1, 5]), 3).tolist(),
+            float(larger(1.0, 2.0)),
+        ),
         [one.tolist() for one in shift(np.ones((2, 3)), [1, 2])],
         dict(count(List(["a", "b", "a"]))),
     ]

@@ -26,9 +26,18 @@ HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
 PLAIN = [
     [None, True, -(2**200), 0.1, float("inf"), 1 + 2j, "größe \ud800", b"\0\xff", bytearray(b"a")],
     {(1, 2): {3}, "k": frozenset("a"), 4: collections.Counter("aab"), 5: collections.deque([range(1, 9, 2)])},
-    (datetime.datetime(2020, 1, 2, 3, tzinfo=datetime.timezone.utc), datetime.date(2020, 1, 2), datetime.timedelta(1, 2)),
+    (
+        datetime.datetime(2020, 1, 2, 3, tzinfo=datetime.timezone.utc),
+        datetime.date(2020, 1, 2),
+        datetime.timedelta(1, 2),
+    ),
     (decimal.Decimal("0.10"), fractions.Fraction(1, 3), pathlib.Path("a/b")),
-    (collections.defaultdict(list, a=[1]), collections.deque([1], 3), types.SimpleNamespace(a=1), array.array("d", [1])),
+    (
+        collections.defaultdict(list, a=[1]),
+        collections.deque([1], 3),
+        types.SimpleNamespace(a=1),
+        array.array("d", [1]),
+    ),
 ]
 
 
@@ -39,7 +48,9 @@ def message(node, buffers=b""):
 
 def result_of(outcome, classes=None):
     """Returns the result that a researcher gets if a volunteer reports this outcome for one call."""
-    (result,) = read_answers({ANSWER_FILE: _codec.dumps([(outcome, "", "", [], [])])}, [(0, None)], classes or {})
+    (result,) = read_answers(
+        {ANSWER_FILE: _codec.dumps([(outcome, "", "", [], [])])}, [(0, None)], classes or {}
+    )
     return result
 
 
@@ -60,9 +71,23 @@ class RoundTrip(unittest.TestCase):
         def again(value):
             return _codec.loads(_codec.dumps(value))
 
-        arrays = [np.eye(3, dtype=">f4").T[1:], np.zeros((0, 2)), np.array(["a", "ö"]), np.array([None, [1]], object), np.float32(1.5)]
-        arrays += [np.zeros(2, [("a", "i2"), ("b", "f8", (3,))]), np.ma.array([1, 2], mask=[0, 1]), np.datetime64("2020-01-02")]
-        arrays += [np.eye(2).view(np.matrix), np.rec.array([(1, 2.0)], names="a,b"), scipy.sparse.coo_array(np.eye(2))]
+        arrays = [
+            np.eye(3, dtype=">f4").T[1:],
+            np.zeros((0, 2)),
+            np.array(["a", "ö"]),
+            np.array([None, [1]], object),
+            np.float32(1.5),
+        ]
+        arrays += [
+            np.zeros(2, [("a", "i2"), ("b", "f8", (3,))]),
+            np.ma.array([1, 2], mask=[0, 1]),
+            np.datetime64("2020-01-02"),
+        ]
+        arrays += [
+            np.eye(2).view(np.matrix),
+            np.rec.array([(1, 2.0)], names="a,b"),
+            scipy.sparse.coo_array(np.eye(2)),
+        ]
         self.assertEqual(repr(again(arrays)), repr(arrays))
         self.assertEqual(again(scipy.sparse.eye_array(3)).toarray().tolist(), np.eye(3).tolist())
         frame = pd.DataFrame(
@@ -76,7 +101,13 @@ class RoundTrip(unittest.TestCase):
             }
         )
         grouped = frame.groupby(["text", "bin"], observed=False).agg({"x": ["sum", "mean"]})
-        for one in (frame, grouped, frame.describe(), frame.set_index("when").resample("D").x.sum().to_frame(), pd.DataFrame()):
+        for one in (
+            frame,
+            grouped,
+            frame.describe(),
+            frame.set_index("when").resample("D").x.sum().to_frame(),
+            pd.DataFrame(),
+        ):
             pd.testing.assert_frame_equal(again(one), one)
 
 
@@ -102,7 +133,13 @@ class HostileAnswer(unittest.TestCase):
             self.assertTrue(marker.exists())
 
     def test_an_answer_cannot_load_an_arbitrary_module_or_class(self):
-        for node in (["this"], ["instance", "this.s"], ["enum", "this", "s"], ["zone", "../../etc/passwd"], {"a": 1}):
+        for node in (
+            ["this"],
+            ["instance", "this.s"],
+            ["enum", "this", "s"],
+            ["zone", "../../etc/passwd"],
+            {"a": 1},
+        ):
             with self.subTest(node):
                 self.assertIsNotNone(result_of(message(node)).error)
         self.assertNotIn("this", sys.modules)
@@ -120,24 +157,40 @@ class HostileAnswer(unittest.TestCase):
 
     def test_an_answer_cannot_add_special_attributes(self):
         value = result_of(message(["bunch", "__array_interface__", 1, "_repr_html_", 2, "x", 3])).value
-        self.assertEqual((value.x, hasattr(value, "__array_interface__"), hasattr(value, "_repr_html_")), (3, False, False))
+        self.assertEqual(
+            (value.x, hasattr(value, "__array_interface__"), hasattr(value, "_repr_html_")), (3, False, False)
+        )
 
     def test_an_object_gets_no_method_or_special_attribute_and_has_no_finalizer(self):
-        classes = {"plain": type("Plain", (), {"save": print}), "final": type("Final", (), {"__del__": print})}
+        classes = {
+            "plain": type("Plain", (), {"save": print}),
+            "final": type("Final", (), {"__del__": print}),
+        }
         self.assertEqual(result_of(message(["object", "plain", ["dict", "x", 1]]), classes).value.x, 1)
-        for key, name in (("plain", "save"), ("plain", "__array_interface__"), ("plain", "_repr_html_"), ("final", "x")):
+        for key, name in (
+            ("plain", "save"),
+            ("plain", "__array_interface__"),
+            ("plain", "_repr_html_"),
+            ("final", "x"),
+        ):
             self.assert_refused(message(["object", key, ["dict", name, 1]]), classes)
         self.assert_refused(message(["instance", "final"]), classes)
 
     def test_a_warning_cannot_name_a_local_file_or_import_a_module(self):
-        answer = _codec.dumps([(_codec.dumps(1), "", "", [(("this:s", "builtins:SystemExit"), "\x1b", __file__, 1)], [])])
+        answer = _codec.dumps(
+            [(_codec.dumps(1), "", "", [(("this:s", "builtins:SystemExit"), "\x1b", __file__, 1)], [])]
+        )
         ((warning, filename, _),) = read_answers({ANSWER_FILE: answer}, [(0, None)], {})[0]._warnings
-        self.assertEqual((type(warning), str(warning), filename), (UserWarning, "\\u001b", "<test_answers.py>"))
+        self.assertEqual(
+            (type(warning), str(warning), filename), (UserWarning, "\\u001b", "<test_answers.py>")
+        )
 
     def test_a_remote_exception_cannot_exit_the_program_or_inject_escape_sequences(self):
         for base in ("SystemExit", "StopIteration", "SyntaxError", "exec"):
             with self.assertRaises(askee.RemoteError) as caught:
-                _ = result_of({"bases": (f"builtins:{base}",), "attributes": {}, "summary": "\x1b[2J", "traceback": ""}).value
+                _ = result_of(
+                    {"bases": (f"builtins:{base}",), "attributes": {}, "summary": "\x1b[2J", "traceback": ""}
+                ).value
             self.assertIs(type(caught.exception), askee.RemoteError)
             self.assertNotIn("\x1b", str(caught.exception))
 
@@ -156,13 +209,22 @@ class HostileAnswer(unittest.TestCase):
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
     def test_arrays_cannot_hold_pointers_or_exceed_their_data(self):
-        one, pair = ["array", "<i4", ["tuple", 1], ["bytearray", 4]], ["array", "<i4", ["tuple", 2], ["bytearray", 8]]
+        one, pair = (
+            ["array", "<i4", ["tuple", 1], ["bytearray", 4]],
+            ["array", "<i4", ["tuple", 2], ["bytearray", 8]],
+        )
         self.assert_refused(message(["array", "|O", ["tuple", 1], ["bytearray", 8]], b"A" * 8))
         self.assert_refused(message(["array", "<f8", ["tuple", 10**12], ["bytearray", 8]], b"A" * 8))
-        self.assert_refused(message(["series", ["range-index", ["range", 0, 10**12, 1], None], None, one], b"A" * 4))
+        self.assert_refused(
+            message(["series", ["range-index", ["range", 0, 10**12, 1], None], None, one], b"A" * 4)
+        )
         self.assert_refused(message(["nullable", "Int64", ["list", ["range", 0, 10**6, 1]]]))
-        self.assert_refused(message(["intervals", *[["range-index", ["range", 0, 10**6, 1], None]] * 2, "right"]))
-        self.assert_refused(message(["sparse", "csr_array", ["tuple", 1, 1], one, one, pair], b"A" * 8 + b"\0\0\0\0\1\0\0\0"))
+        self.assert_refused(
+            message(["intervals", *[["range-index", ["range", 0, 10**6, 1], None]] * 2, "right"])
+        )
+        self.assert_refused(
+            message(["sparse", "csr_array", ["tuple", 1, 1], one, one, pair], b"A" * 8 + b"\0\0\0\0\1\0\0\0")
+        )
 
     def test_a_failed_programs_message_cannot_inject_escape_sequences(self):
         with self.assertRaisesRegex(askee.TaskFailed, r"u001b\[2J"):
@@ -172,9 +234,22 @@ class HostileAnswer(unittest.TestCase):
 class Libraries(unittest.TestCase):
     @unittest.skipUnless(importlib.util.find_spec("pandas"), "needs pandas")
     def test_periods_decode_under_the_names_of_any_pandas(self):
-        for names in (("A-JUN", "Y-JUN"), ("2H", "2h"), ("T", "min"), ("S", "s"), ("L", "ms"), ("U", "us"), ("N", "ns")):
+        for names in (
+            ("A-JUN", "Y-JUN"),
+            ("2H", "2h"),
+            ("T", "min"),
+            ("S", "s"),
+            ("L", "ms"),
+            ("U", "us"),
+            ("N", "ns"),
+        ):
             old, new = (_codec.loads(message(["period", 5, name]), {}) for name in names)
-            column = _codec.loads(message(["periods", ["array", "<i8", ["tuple", 1], ["bytearray", 8]], names[0]], b"\5" + bytes(7)), {})
+            column = _codec.loads(
+                message(
+                    ["periods", ["array", "<i8", ["tuple", 1], ["bytearray", 8]], names[0]], b"\5" + bytes(7)
+                ),
+                {},
+            )
             self.assertEqual((old, column[0]), (new, new))
             self.assertIn(new.freqstr, names)
 

@@ -26,8 +26,19 @@ class Differences(unittest.TestCase):
     """The thresholds have their tests in packages/jobs."""
 
     def test_only_differences_beyond_rounding_count(self):
-        self.assertIsNone(place([PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"], [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"]))
-        for remote, native in ((10**12 + 1, 10**12), (1.001j, 1j), ([], [1]), (None, 0.0), ("x 0.4", "x 0.3")):
+        self.assertIsNone(
+            place(
+                [PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"],
+                [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"],
+            )
+        )
+        for remote, native in (
+            (10**12 + 1, 10**12),
+            (1.001j, 1j),
+            ([], [1]),
+            (None, 0.0),
+            ("x 0.4", "x 0.3"),
+        ):
             self.assertEqual(place({"a": [remote]}, {"a": [native]}), "['a'][0]")
 
     def test_parts_that_change_in_a_repetition_are_ignored(self):
@@ -44,7 +55,14 @@ class Differences(unittest.TestCase):
         def noise(seed):
             q = np.linalg.qr(np.random.default_rng(seed).normal(size=(50, 50)))[0]
             residual, single = q.T @ q - np.eye(50), q.astype(np.float32)
-            return q.T @ q, 1e9 * q.T @ q, single.T @ single, residual, abs(residual), np.linalg.norm(residual)
+            return (
+                q.T @ q,
+                1e9 * q.T @ q,
+                single.T @ single,
+                residual,
+                abs(residual),
+                np.linalg.norm(residual),
+            )
 
         self.assertIsNone(place(noise(1), noise(2)))
 
@@ -55,11 +73,27 @@ class Differences(unittest.TestCase):
         import scipy.sparse
 
         def values(integer, x):
-            frame = pd.DataFrame({"x": [np.nan, x], "text": ["a", None], "n": pd.array([1, None]), "day": pd.to_datetime(["2020", None])})
-            return [{integer(1): np.arange(3, dtype=integer)}, np.array([[0, x]]), frame, scipy.sparse.eye_array(2) * x, np.array(x)]
+            frame = pd.DataFrame(
+                {
+                    "x": [np.nan, x],
+                    "text": ["a", None],
+                    "n": pd.array([1, None]),
+                    "day": pd.to_datetime(["2020", None]),
+                }
+            )
+            return [
+                {integer(1): np.arange(3, dtype=integer)},
+                np.array([[0, x]]),
+                frame,
+                scipy.sparse.eye_array(2) * x,
+                np.array(x),
+            ]
 
         self.assertIsNone(place(values(np.int32, 1 + 1e-12), values(np.int64, 1.0)))
-        self.assertEqual(list(map(place, values(np.int32, 2.0), values(np.int64, 1.0))), [None, "[0, 1]", "['x'][1]", ".data[0]", ""])
+        self.assertEqual(
+            list(map(place, values(np.int32, 2.0), values(np.int64, 1.0))),
+            [None, "[0, 1]", "['x'][1]", ".data[0]", ""],
+        )
 
 
 @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas, SciPy and scikit-learn")
@@ -71,16 +105,33 @@ class Libraries(unittest.TestCase):
         import sklearn
 
         def observe():
-            return sklearn.get_config()["transform_output"], str(pd.Series([1 / 3])), str(np.array([1 / 3])), np.geterr(), scipy.special.geterr()
+            return (
+                sklearn.get_config()["transform_output"],
+                str(pd.Series([1 / 3])),
+                str(np.array([1 / 3])),
+                np.geterr(),
+                scipy.special.geterr(),
+            )
 
         def within(output, digits, error, action):
-            blocks = sklearn.config_context(transform_output=output), pd.option_context("display.precision", digits)
-            with blocks[0], blocks[1], np.printoptions(precision=digits), np.errstate(under=error), scipy.special.errstate(domain=error):
+            blocks = (
+                sklearn.config_context(transform_output=output),
+                pd.option_context("display.precision", digits),
+            )
+            with (
+                blocks[0],
+                blocks[1],
+                np.printoptions(precision=digits),
+                np.errstate(under=error),
+                scipy.special.errstate(domain=error),
+            ):
                 return action()
 
         self.assertEqual(read_changes().keys() - {"pandas"}, set())
         changes, expected = within("pandas", 2, "raise", lambda: (read_changes(), observe()))
-        self.assertEqual(within("default", 6, "ignore", lambda: apply_state(changes, []) or observe()), expected)
+        self.assertEqual(
+            within("default", 6, "ignore", lambda: apply_state(changes, []) or observe()), expected
+        )
         apply_state({"pandas": {"removed": 1}}, [])
         self.assertIn("removed=1 (pandas) does not apply", problems.pop())
 
@@ -135,7 +186,10 @@ class ScriptState(unittest.TestCase):
             try: os.waitpid(-1, os.WNOHANG)
             except ChildProcessError: print("no child")
         """
-        self.assertEqual(run(script, model=model, table="data"), ["[(b'data', 4)] Compared 1 of 1 items with your own Python: none differed. 0 0", "no child"])
+        self.assertEqual(
+            run(script, model=model, table="data"),
+            ["[(b'data', 4)] Compared 1 of 1 items with your own Python: none differed. 0 0", "no child"],
+        )
 
     def test_the_comparison_leaves_the_shared_memory_of_the_script_alone(self):
         model = "import mmap\nshared = mmap.mmap(-1, 1)\ndef f(n): shared[0] = n; return n"
@@ -160,7 +214,10 @@ class NativeRun(unittest.TestCase):
                 print(type(executor.submit(total, 10**5).exception()).__name__)
         """
         count, summary, warning, error = run(script)
-        self.assertEqual([count, summary.partition(" That was")[0], error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
+        self.assertEqual(
+            [count, summary.partition(" That was")[0], error],
+            ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"],
+        )
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
 
     def test_a_task_that_dies_only_in_the_sandbox_is_a_difference(self):
@@ -177,7 +234,9 @@ class NativeRun(unittest.TestCase):
                 print([result.error for result in results], results.comparison["summary"])
         """
         for line, ending in zip(run(script), ("code 0", "SIGSEGV")):
-            self.assertRegex(line, rf"None, None, .item 2 .* is 3 .*ended with {ending}.*Compared 2 of 3 .* 1 differed")
+            self.assertRegex(
+                line, rf"None, None, .item 2 .* is 3 .*ended with {ending}.*Compared 2 of 3 .* 1 differed"
+            )
 
     def test_a_kill_a_crash_before_the_calls_and_a_crash_on_both_sides_are_not_compared(self):
         script = """
@@ -187,7 +246,10 @@ class NativeRun(unittest.TestCase):
                 results = askee.map(function, [item], local=True, initializer=initializer)
                 print(len(list(results)), results.comparison["summary"])
         """
-        self.assertRegex("\n".join(run(script)), r"Not compared.*SIGKILL.*\n.*Not compared.*SIGSEGV.*\n.*Not compared.*both sides")
+        self.assertRegex(
+            "\n".join(run(script)),
+            r"Not compared.*SIGKILL.*\n.*Not compared.*SIGSEGV.*\n.*Not compared.*both sides",
+        )
 
     def test_an_older_command_costs_only_the_comparison(self):
         script = """
@@ -201,7 +263,9 @@ class NativeRun(unittest.TestCase):
         """
         self.assertRegex(run(script)[0], r"\[1\] Not compared.*too old.*update Askee.*askee/older-agent")
 
-    @unittest.skipUnless((sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA")
+    @unittest.skipUnless(
+        (sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA"
+    )
     def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):
         script = """
             askee.map(lambda _: "SANDBOX" in os.environ or "-FMA" in os.environ.get("GLIBC_TUNABLES", ""), [0], local=True).values()
@@ -214,7 +278,10 @@ class NativeRun(unittest.TestCase):
             results = askee.map(lambda n: (3e-15 if "SANDBOX" in os.environ else 4e-15) / n, [1, 0], local=True)
             print(len(list(results)), warned, results.comparison["summary"])
         """
-        self.assertRegex(run(script)[0], r"2 \[\] Compared 1 of 2 .*noise.*3e-15.*4e-15.*than planned: the function raises an exception")
+        self.assertRegex(
+            run(script)[0],
+            r"2 \[\] Compared 1 of 2 .*noise.*3e-15.*4e-15.*than planned: the function raises an exception",
+        )
 
     def test_unseeded_random_numbers_are_compared_without_a_false_alarm(self):
         script = """
@@ -249,4 +316,7 @@ class NativeRun(unittest.TestCase):
                 results = askee.map(function, [os.path.abspath("data.py")], local=True, files=["data.py"], compare_seconds=seconds)
                 print(results.values(), pathlib.Path("data.py").read_text(), results.comparison["summary"])
         """
-        self.assertRegex("\n".join(run(script, data="kept")), r"Not compared.*more than 0.2 s.*\n\[None\] kept .*outside of its folder")
+        self.assertRegex(
+            "\n".join(run(script, data="kept")),
+            r"Not compared.*more than 0.2 s.*\n\[None\] kept .*outside of its folder",
+        )

@@ -45,17 +45,29 @@ def send(version, item):
 
 class Estimators(unittest.TestCase):
     def test_every_parameter_that_the_runtime_accepts_reaches_the_task(self):
-        expected = {"starts": 4, "solver": "new", "penalty": "deprecated", "dual": "auto", "added": 7, "note": "mine"}
+        expected = {
+            "starts": 4,
+            "solver": "new",
+            "penalty": "deprecated",
+            "dual": "auto",
+            "added": 7,
+            "note": "mine",
+        }
         for version in ("1.6.1", "1.10.0"):
             self.assertEqual(send(version, "Model(starts=4)"), ["True", str(expected)])
 
     def test_a_default_that_the_script_states_reaches_the_task_or_is_named(self):
         _, received, *warned = send("1.6.1", 'Model(solver="old", penalty="l2", removed=0)')
         self.assertIn("'solver': 'new', 'penalty': 'l2'", received)
-        self.assertRegex("\n".join(warned), r"^Model\(solver='old'\) does not reach .* uses 'new'\nModel\(removed=0\) .* no such parameter$")
+        self.assertRegex(
+            "\n".join(warned),
+            r"^Model\(solver='old'\) does not reach .* uses 'new'\nModel\(removed=0\) .* no such parameter$",
+        )
 
     def test_a_changed_parameter_that_the_runtime_lacks_fails_the_call_with_the_advice(self):
-        self.assertRegex("".join(send("1.10.0", "Model(removed=1)")), "^True.*'removed'.*pip install scikit-learn==1.9.1")
+        self.assertRegex(
+            "".join(send("1.10.0", "Model(removed=1)")), "^True.*'removed'.*pip install scikit-learn==1.9.1"
+        )
 
 
 if __name__ == "__main__":

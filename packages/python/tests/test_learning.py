@@ -36,24 +36,49 @@ VERSIONS = find_runtime(None).packages
 
 
 def search():
-    grid = {"svc": [SVC(C=0.1), RandomForestClassifier(3, random_state=0), HistGradientBoostingClassifier(max_iter=3)]}
-    return list(GridSearchCV(make_pipeline(StandardScaler(), SVC()), grid, cv=2).fit(X, Y).cv_results_["mean_test_score"])
+    grid = {
+        "svc": [
+            SVC(C=0.1),
+            RandomForestClassifier(3, random_state=0),
+            HistGradientBoostingClassifier(max_iter=3),
+        ]
+    }
+    return list(
+        GridSearchCV(make_pipeline(StandardScaler(), SVC()), grid, cv=2)
+        .fit(X, Y)
+        .cv_results_["mean_test_score"]
+    )
 
 
 class Learning(unittest.TestCase):
     def test_the_extra_has_the_versions_of_the_runtime(self):
-        pins = dict(re.findall(r"^(\w+)==([\d.]+)", "\n".join(importlib.metadata.requires("askee")).replace("-", "_"), re.MULTILINE))
-        self.assertEqual(pins, {name: VERSIONS[name] for name in ("numpy", "scipy", "pandas", "scikit_learn")})
+        pins = dict(
+            re.findall(
+                r"^(\w+)==([\d.]+)",
+                "\n".join(importlib.metadata.requires("askee")).replace("-", "_"),
+                re.MULTILINE,
+            )
+        )
+        self.assertEqual(
+            pins, {name: VERSIONS[name] for name in ("numpy", "scipy", "pandas", "scikit_learn")}
+        )
 
     def test_a_newer_scikit_learn_can_search_with_a_warning(self):
         native, remedy = search(), f"pip install scikit-learn=={VERSIONS['scikit_learn']}"
         newer = mock.patch.object(sklearn, "__version__", "1.100.0")
-        with newer, joblib.parallel_config(backend="askee", **LOCAL), self.assertWarnsRegex(UserWarning, remedy):
+        with (
+            newer,
+            joblib.parallel_config(backend="askee", **LOCAL),
+            self.assertWarnsRegex(UserWarning, remedy),
+        ):
             self.assertEqual(search(), native)
 
     def test_an_older_scikit_learn_can_search(self):
         native = search()
-        with mock.patch.object(sklearn, "__version__", "1.6.1"), joblib.parallel_config(backend="askee", **LOCAL):
+        with (
+            mock.patch.object(sklearn, "__version__", "1.6.1"),
+            joblib.parallel_config(backend="askee", **LOCAL),
+        ):
             self.assertEqual(search(), native)
             self.assertWarnsRegex(UserWarning, "may fail there", askee.map, str, [SVC().fit(X, Y)], **LOCAL)
 
@@ -68,21 +93,31 @@ class Learning(unittest.TestCase):
 
         before, Image.MAX_IMAGE_PIXELS = Image.MAX_IMAGE_PIXELS, 5
         self.addCleanup(setattr, Image, "MAX_IMAGE_PIXELS", before)
-        with sklearn.config_context(transform_output="pandas"), pd.option_context("display.precision", 2), np.printoptions(precision=3):
+        with (
+            sklearn.config_context(transform_output="pandas"),
+            pd.option_context("display.precision", 2),
+            np.printoptions(precision=3),
+        ):
             self.assertEqual(askee.map(observe, [0], local=True, compare="error").values(), [observe(0)])
             with joblib.parallel_config(backend="askee", local=True, compare="error"):
                 self.assertEqual(joblib.Parallel()([joblib.delayed(observe)(0)]), [observe(0)])
         models = map(askee.Model.from_bytes, askee.map(save, [0, 3, "gzip", "bz2", "xz"], **LOCAL).values())
-        self.assertEqual(askee.map(lambda model: model.load().n_features_in_, models, **LOCAL).values(), [3] * 5)
+        self.assertEqual(
+            askee.map(lambda model: model.load().n_features_in_, models, **LOCAL).values(), [3] * 5
+        )
 
     def test_a_model_comes_back_only_wrapped(self):
-        bare, wrapped = askee.map(lambda wrap: wrap(KNeighborsClassifier(1).fit(X, Y)), [lambda one: one, askee.Model], **LOCAL)
+        bare, wrapped = askee.map(
+            lambda wrap: wrap(KNeighborsClassifier(1).fit(X, Y)), [lambda one: one, askee.Model], **LOCAL
+        )
         self.assertIn("askee.Model(model)", bare.error)
         self.assertEqual(wrapped.value.call("score", X, y=Y), 1)
 
     @unittest.skipUnless(sklearn.__version__ == VERSIONS["scikit_learn"], "needs the runtime's scikit-learn")
     def test_a_fitted_neighbors_model_is_sent_only_without_a_tree(self):
-        self.assertRaisesRegex(askee.AskeeError, "brute", askee.map, KNeighborsClassifier().fit(X, Y).predict, [X], **LOCAL)
+        self.assertRaisesRegex(
+            askee.AskeeError, "brute", askee.map, KNeighborsClassifier().fit(X, Y).predict, [X], **LOCAL
+        )
         model = KNeighborsClassifier(1, algorithm="brute").fit(X, Y)
         self.assertEqual(list(askee.map(model.predict, [X], **LOCAL).values()[0]), list(Y))
 
@@ -97,7 +132,10 @@ class Learning(unittest.TestCase):
                 barrier.wait()
                 return original(*args, **options)
 
-            with mock.patch.object(DecisionTreeClassifier, "_fit", fit), joblib.parallel_config(backend="askee", **LOCAL):
+            with (
+                mock.patch.object(DecisionTreeClassifier, "_fit", fit),
+                joblib.parallel_config(backend="askee", **LOCAL),
+            ):
                 RandomForestClassifier(8, n_jobs=n_jobs).fit(X, Y)
             return len(threads)
 
@@ -105,15 +143,24 @@ class Learning(unittest.TestCase):
 
     def test_a_local_fit_has_no_more_processes_than_cores(self):
         fitting = mock.patch("askee.joblib._is_fitting", return_value=True)
-        with fitting, joblib.parallel_config(backend="askee", n_jobs=500, **LOCAL), joblib.Parallel() as parallel:
+        with (
+            fitting,
+            joblib.parallel_config(backend="askee", n_jobs=500, **LOCAL),
+            joblib.Parallel() as parallel,
+        ):
             self.assertEqual(parallel.n_jobs, joblib.cpu_count())
 
     def test_formats_are_read_or_explained(self):
         def read(path):
-            return len(getattr(pd, f"read_{path[2:]}")(path) if path[0] == "t" else Image.open(path).tobytes())
+            return len(
+                getattr(pd, f"read_{path[2:]}")(path) if path[0] == "t" else Image.open(path).tobytes()
+            )
 
         with tempfile.TemporaryDirectory() as folder:
-            paths = [pathlib.Path(folder, name) for name in ("t.csv", "i.png", "i.jpg", "i.webp", "i.tif", "t.parquet", "t.feather")]
+            paths = [
+                pathlib.Path(folder, name)
+                for name in ("t.csv", "i.png", "i.jpg", "i.webp", "i.tif", "t.parquet", "t.feather")
+            ]
             for path in paths:
                 path.write_text("a\n1\n")
             for path in paths[1:5]:
@@ -121,7 +168,10 @@ class Learning(unittest.TestCase):
             with self.assertWarnsRegex(UserWarning, "decodes 'i.jpg'"):
                 table, image, *others = askee.map(read, [path.name for path in paths], files=paths, **LOCAL)
             with self.assertWarnsRegex(UserWarning, "Use PNG"):
-                self.assertEqual(askee.map(lambda path: Image.open(path).size, [askee.File(paths[2])], **LOCAL).values(), [(2, 2)])
+                self.assertEqual(
+                    askee.map(lambda path: Image.open(path).size, [askee.File(paths[2])], **LOCAL).values(),
+                    [(2, 2)],
+                )
         self.assertEqual((table.value, image.value), (1, 12))
         for result in others:
             self.assertIn("The runtime cannot", result.error)
@@ -129,14 +179,20 @@ class Learning(unittest.TestCase):
     def test_int64_keeps_what_int_truncates(self):
         types = {"a": int, "b": np.int64}
         with self.assertWarnsRegex(UserWarning, "np.int64"):
-            results = askee.map(lambda n: pd.DataFrame({"a": [n], "b": [n]}).astype(types).iloc[0].tolist(), [5 * 10**9], **LOCAL)
+            results = askee.map(
+                lambda n: pd.DataFrame({"a": [n], "b": [n]}).astype(types).iloc[0].tolist(),
+                [5 * 10**9],
+                **LOCAL,
+            )
         self.assertEqual(results.values(), [[705032704, 5 * 10**9]])
 
     def test_each_function_that_truncates_causes_the_notice(self):
         item = [2 * 10**9, 2 * 10**9 + 1]
         functions = {"a compiled function": np.square, "a library's function": np.sum}
         with tempfile.TemporaryDirectory() as folder:
-            for index, (setup, expression) in enumerate(json.loads(pathlib.Path(__file__).with_name("truncating.json").read_text())):
+            for index, (setup, expression) in enumerate(
+                json.loads(pathlib.Path(__file__).with_name("truncating.json").read_text())
+            ):
                 path = pathlib.Path(folder, f"f{index}.py")
                 path.write_text(f"{setup}\ndef f(item): return {expression}")
                 functions[path.read_text()] = runpy.run_path(str(path))["f"]

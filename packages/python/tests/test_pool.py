@@ -73,7 +73,9 @@ class Isolation(unittest.TestCase):
                 return len(SEEN), SETTINGS["n"], lazy.ARRAY[0], *SLOTTED.step()
             print(set(unchecked(step, range(3)).values()))
         """
-        self.assertEqual(run(script, lazy="ARRAY = __import__('array').array('i', [0])"), ["{(1, 1, 1, 1, 1)}"])
+        self.assertEqual(
+            run(script, lazy="ARRAY = __import__('array').array('i', [0])"), ["{(1, 1, 1, 1, 1)}"]
+        )
 
     def test_a_cache_lasts_unless_the_variables_that_were_set_with_it_are_reset(self):
         script = """
@@ -117,7 +119,10 @@ class Isolation(unittest.TestCase):
                 results = list(unchecked(append, ["a", "b"], initializer=initializer))
                 print(len({one.value for one in results}), [(one.files["log"], one.files["work/log"], "out/b" in one.files) for one in results])
         """
-        expected = ["1 [(b'a', b'a', False), (b'b', b'b', True)]", "2 [(b'0a', b'a', False), (b'0b', b'b', True)]"]
+        expected = [
+            "1 [(b'a', b'a', False), (b'b', b'b', True)]",
+            "2 [(b'0a', b'a', False), (b'0b', b'b', True)]",
+        ]
         self.assertEqual(run(script, lazy="import os\nos.mkdir('out')"), expected)
 
     def test_random_numbers_differ_between_items_and_do_not_depend_on_batches(self):
@@ -169,7 +174,9 @@ class Session(unittest.TestCase):
             pathlib.Path("model.py").write_text("# A comment changes nothing.\\ndef f(x): return x + 1000")
             print(unchecked(model.f, [1]).values())
         """
-        self.assertEqual(run(script, model="def f(x): return x + 1"), ["askee/no-source", "askee/no-source", "[1001]"])
+        self.assertEqual(
+            run(script, model="def f(x): return x + 1"), ["askee/no-source", "askee/no-source", "[1001]"]
+        )
 
     def test_an_executor_has_pool_options_and_returns_own_classes_exceptions_and_warnings(self):
         script = """
@@ -195,7 +202,10 @@ class Session(unittest.TestCase):
             print(isinstance(error, Diverged), error.step, error.args, missing.exception().filename, {type(one) for one in warned})
         """
         model = "class Slow(Warning): pass\nclass Fit:\n def __init__(self, x): self.x = x"
-        self.assertEqual(run(script, model=model), ["[(True, 15.0), (True, 19.0)]", "True 3 ('large',) missing {<class 'model.Slow'>}"])
+        self.assertEqual(
+            run(script, model=model),
+            ["[(True, 15.0), (True, 19.0)]", "True 3 ('large',) missing {<class 'model.Slow'>}"],
+        )
 
     def test_local_time_causes_a_warning_outside_utc(self):
         script = """
@@ -221,4 +231,6 @@ class Session(unittest.TestCase):
             print(sorted(path for path in result.files if not path.startswith(".askee") or "key" in path), len(warned))
         """
         files = dict.fromkeys(("data/a", "package/__init__", "private", "other"), "")
-        self.assertEqual(run(script, **files), ["askee/outside-link", "['data/a.py', 'data/b.py', 'named'] 1"])
+        self.assertEqual(
+            run(script, **files), ["askee/outside-link", "['data/a.py', 'data/b.py', 'named'] 1"]
+        )

@@ -95,9 +95,29 @@ class Resuming(unittest.TestCase):
 
     def script(self, *parts, name="main"):
         """Runs a script, and returns the values of what it has printed."""
-        self.write(**{name: "\n".join(["import agent, askee, os, pathlib; from agent import run, sent, jobs", *map(textwrap.dedent, parts)])})
-        env = {**os.environ, "PYTHONPATH": str(pathlib.Path(askee.__file__).parent.parent), "ASKEE_CACHE": "cache"}
-        ended = subprocess.run([sys.executable, "-uBS", f"{name}.py"], cwd=self.folder, env=env, capture_output=True, text=True, check=False)
+        self.write(
+            **{
+                name: "\n".join(
+                    [
+                        "import agent, askee, os, pathlib; from agent import run, sent, jobs",
+                        *map(textwrap.dedent, parts),
+                    ]
+                )
+            }
+        )
+        env = {
+            **os.environ,
+            "PYTHONPATH": str(pathlib.Path(askee.__file__).parent.parent),
+            "ASKEE_CACHE": "cache",
+        }
+        ended = subprocess.run(
+            [sys.executable, "-uBS", f"{name}.py"],
+            cwd=self.folder,
+            env=env,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         self.assertEqual(ended.returncode, 0, ended.stderr)
         values = [eval(line.replace("] ", "], ")) for line in ended.stdout.splitlines()]
         return values[0] if len(values) == 1 else values
@@ -109,10 +129,16 @@ class Resuming(unittest.TestCase):
     def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
         show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, jobs())".format
         self.script("agent.after_submit = lambda: os._exit(0)", show("[1, 2, 2, 3, 4]"))
-        self.assertEqual(self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1))
-        notice = "Continuing job 0aaaaaaaaaaa: 4 of 6 items were sent before. For a new job, pass resume=False\n"
+        self.assertEqual(
+            self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1)
+        )
+        notice = (
+            "Continuing job 0aaaaaaaaaaa: 4 of 6 items were sent before. For a new job, pass resume=False\n"
+        )
         self.assertEqual(self.notices(), notice)
-        self.assertEqual(self.script("print(askee.results('squares').values())", name="other"), [25, 9, 4, 4, 4, 1])
+        self.assertEqual(
+            self.script("print(askee.results('squares').values())", name="other"), [25, 9, 4, 4, 4, 1]
+        )
 
     def test_nothing_is_reused_after_a_change_of_anything_that_can_change_a_value(self):
         script = """
@@ -134,7 +160,17 @@ class Resuming(unittest.TestCase):
         """
         self.write(model="N = 1\ndef value(): return N")
         self.assertEqual(self.script("CHANGES = ['']", script), [1])
-        changes = ["class", "variable", "setting", "precision", "file", "f", "name", "function", "initializer"]
+        changes = [
+            "class",
+            "variable",
+            "setting",
+            "precision",
+            "file",
+            "f",
+            "name",
+            "function",
+            "initializer",
+        ]
         self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
         self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
         runtime = "import dataclasses; known = askee._client.runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
@@ -150,7 +186,10 @@ class Resuming(unittest.TestCase):
         self.assertEqual(self.script(show([6, 6, 3])), (["0", "1", "2"], [6, 6, 3]))
         self.assertEqual(self.script(show([3, 6, 6, 6])), (["2", "1", "0", "3"], [6]))
         self.script("run(abs, range(4)).values()")
-        self.assertEqual(self.script("print([run(abs, range(count)).values() for count in (1, 4)], sent)"), ([[0], [0, 1, 2, 3]], []))
+        self.assertEqual(
+            self.script("print([run(abs, range(count)).values() for count in (1, 4)], sent)"),
+            ([[0], [0, 1, 2, 3]], []),
+        )
 
     def test_a_job_is_not_taken_from_a_living_process_nor_continued_after_its_deletion(self):
         script = "run(abs, [1]); print(sent)"
@@ -166,14 +205,27 @@ class Resuming(unittest.TestCase):
         """
         show = "print([(one.error is None and one.value, one.files['out']) for one in {}], sent)".format
         self.script(function, "run(work, [0, 2], name='w').cancel()")
-        self.assertEqual(self.script(function, show("run(work, [0, 2], name='w')")), ([(False, b"0"), (3, b"2")], [2]))
+        self.assertEqual(
+            self.script(function, show("run(work, [0, 2], name='w')")), ([(False, b"0"), (3, b"2")], [2])
+        )
         expected = [(3, b"2"), (False, b"0")]
-        self.assertEqual(self.script(function, show("run(work, [2, 0], name='w')"), show("askee.results('w')")), [(expected, [1])] * 2)
-        self.assertEqual(self.script("print([one['job'].get('okExit') for one in agent.campaigns.values()])"), [None, [70], None])
+        self.assertEqual(
+            self.script(function, show("run(work, [2, 0], name='w')"), show("askee.results('w')")),
+            [(expected, [1])] * 2,
+        )
+        self.assertEqual(
+            self.script("print([one['job'].get('okExit') for one in agent.campaigns.values()])"),
+            [None, [70], None],
+        )
 
     def test_other_limits_replace_only_unfinished_tasks(self):
         self.script("run(abs, [1])")
-        self.assertEqual(self.script("print(run(abs, [1], time=5).values(), sent, agent.campaigns['0' + 'a' * 11]['state'] == 'cancelled')"), ([1], [1], True))
+        self.assertEqual(
+            self.script(
+                "print(run(abs, [1], time=5).values(), sent, agent.campaigns['0' + 'a' * 11]['state'] == 'cancelled')"
+            ),
+            ([1], [1], True),
+        )
         self.assertEqual(self.script("print(run(abs, [1], time=9).values(), sent)"), ([1], []))
 
     def test_unseeded_numbers_are_kept_only_while_items_are_appended(self):
@@ -215,11 +267,15 @@ class Resuming(unittest.TestCase):
             print(values, askee.results("pool").values(), [sum(sent)], jobs())
         """
         self.script("GROUPS = [[-1, -2], [-3]]", script)
-        self.assertEqual(self.script("GROUPS = [[-1], [-4, -3, -2]]", script), ([1, 4, 3, 2], [1, 4, 3, 2], [1], 1))
+        self.assertEqual(
+            self.script("GROUPS = [[-1], [-4, -3, -2]]", script), ([1, 4, 3, 2], [1, 4, 3, 2], [1], 1)
+        )
 
     def test_a_stored_job_yields_only_the_classes_that_the_reader_names(self):
         point = "import dataclasses\n@dataclasses.dataclass\nclass Point:\n    x: int"
-        self.script(point, "run(Point, [7], name='points'); run(abs, [1], name='twice'); run(abs, [2], name='twice')")
+        self.script(
+            point, "run(Point, [7], name='points'); run(abs, [1], name='twice'); run(abs, [2], name='twice')"
+        )
         script = """
             print([askee.results("points", classes=[Point])[0].value.x, askee.results("0aaa")[0].error])
             for name in ("twice", "none"):
@@ -229,7 +285,10 @@ class Resuming(unittest.TestCase):
                     print(repr(error.code))
         """
         refusal = "its result has an instance of your class Point: pass classes=[Point]"
-        self.assertEqual(self.script(point, script, name="other"), [[7, refusal], "compute/ambiguous-campaign", "compute/unknown-campaign"])
+        self.assertEqual(
+            self.script(point, script, name="other"),
+            [[7, refusal], "compute/ambiguous-campaign", "compute/unknown-campaign"],
+        )
 
     def test_a_value_that_all_items_share_is_digested_once(self):
         script = """
@@ -250,5 +309,11 @@ class Resuming(unittest.TestCase):
         self.assertIn("will not continue this job", self.notices())
 
     def test_names_hold_positions(self):
-        for positions, name in ([4, 5], "4"), ([4, None, None], "4,x2"), ([None, 3, 2, 1, 7, 8, 0], "x1,3-1,7-8,0"):
-            self.assertEqual((format_positions(positions), list(parse_positions(name, len(positions)))), (name, positions))
+        for positions, name in (
+            ([4, 5], "4"),
+            ([4, None, None], "4,x2"),
+            ([None, 3, 2, 1, 7, 8, 0], "x1,3-1,7-8,0"),
+        ):
+            self.assertEqual(
+                (format_positions(positions), list(parse_positions(name, len(positions)))), (name, positions)
+            )

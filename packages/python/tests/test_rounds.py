@@ -63,11 +63,16 @@ class Rounds(unittest.TestCase):
         self.assertEqual(campaign_sizes("state.call = 10**10; round(); round(); round()"), [4, 4, 4])
 
     def test_one_round_with_fewer_tasks_separates_imports_from_work(self):
-        self.assertEqual(campaign_sizes("state.start = 2 * 10**9; [round() for _ in range(5)]"), [4, 4, 2, 1, 1])
+        self.assertEqual(
+            campaign_sizes("state.start = 2 * 10**9; [round() for _ in range(5)]"), [4, 4, 2, 1, 1]
+        )
         self.assertEqual(campaign_sizes("state.call = 10**9; [round() for _ in range(5)]"), [4, 4, 2, 4, 4])
 
     def test_merged_calls_that_take_long_are_spread_out_again(self):
-        self.assertEqual(campaign_sizes("round(); round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 4, 1, 4])
+        self.assertEqual(
+            campaign_sizes("round(); round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"),
+            [4, 4, 1, 4],
+        )
 
     def test_tasks_that_miss_a_package_are_sent_once_more_with_the_whole_library(self):
         script = """

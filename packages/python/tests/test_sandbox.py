@@ -69,7 +69,10 @@ class Sandbox(unittest.TestCase):
             sys.unflushed.write("text")
             return is_preloaded, numbers, list({"a", "b", "c"})
 
-        fast, slow = (next(askee.map(draw, [0, 1], batch_size=1, snapshot=wanted, local=True, compare="off")) for wanted in (True, False))
+        fast, slow = (
+            next(askee.map(draw, [0, 1], batch_size=1, snapshot=wanted, local=True, compare="off"))
+            for wanted in (True, False)
+        )
         self.assertEqual((fast.value[0], slow.value[0]), (True, False))
         self.assertEqual(fast.value[1:], slow.value[1:])
         self.assertEqual(fast.files, {"unflushed": b"text"})
@@ -90,7 +93,9 @@ class Sandbox(unittest.TestCase):
 
             return numba.njit(lambda: np.random.rand())()
 
-        together, apart = (askee.map(draw, [0, 1], batch_size=size, local=True, compare="off").values() for size in (2, 1))
+        together, apart = (
+            askee.map(draw, [0, 1], batch_size=size, local=True, compare="off").values() for size in (2, 1)
+        )
         self.assertEqual((len(set(together)), len(set(apart))), (2, 2))
 
     def test_arrays_formulas_exceptions_and_dates(self):
@@ -113,11 +118,17 @@ class Sandbox(unittest.TestCase):
         self.assertEqual((list(changed), root.result()), ([(1, 1, 2)] * 3, 2))
         self.assertRaisesRegex(patsy.PatsyError, "hieght", misspelled.result)
         self.assertRaises(np.linalg.LinAlgError, singular.result)
-        self.assertLess(abs(datetime.datetime.now(datetime.timezone.utc) - now.result()), datetime.timedelta(hours=1))
+        self.assertLess(
+            abs(datetime.datetime.now(datetime.timezone.utc) - now.result()), datetime.timedelta(hours=1)
+        )
 
     def test_a_grid_search_is_compared_and_refits_locally(self):
         x = np.random.default_rng(0).normal(size=(20, 2))
-        search = GridSearchCV(make_pipeline(make_column_transformer((StandardScaler(), [0, 1])), Ridge()), {"ridge__alpha": [1.0]}, cv=2)
+        search = GridSearchCV(
+            make_pipeline(make_column_transformer((StandardScaler(), [0, 1])), Ridge()),
+            {"ridge__alpha": [1.0]},
+            cv=2,
+        )
         with warnings.catch_warnings(), joblib.parallel_config(backend="askee", **LOCAL) as config:
             warnings.simplefilter("error", askee.ResultDiffersWarning)
             self.assertEqual(search.fit(x, x.sum(axis=1)).predict(x).shape, (20,))

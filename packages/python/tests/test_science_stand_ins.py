@@ -15,4 +15,7 @@ class StandIns(unittest.TestCase):
 
     def test_joblib_isolates_the_calls_for_which_it_would_start_processes(self):
         real = subprocess.check_output([sys.executable, HERE / "pools.py", "joblib"], text=True)
-        self.assertEqual(imitate("pools.py", "joblib", env={**os.environ, "JOBLIB_MULTIPROCESSING": "0"}), real.splitlines())
+        self.assertEqual(
+            imitate("pools.py", "joblib", env={**os.environ, "JOBLIB_MULTIPROCESSING": "0"}),
+            real.splitlines(),
+        )

@@ -57,7 +57,9 @@ class Settings(unittest.TestCase):
             warned.clear()
             print(unchecked(abs, [0])._calls._shipment.settings[1], warned)
         """
-        values, private, warning, unused = run(script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY})
+        values, private, warning, unused = run(
+            script, prepare="import library\nlibrary.NAMES.append('x')", **{"site-packages/library": LIBRARY}
+        )
         self.assertEqual([values, unused], ["[(2, {'a': 3, 'b': 1}, ['x'], None, 'km', 4, 9)]", "[] []"])
         self.assertIn("library.API_KEY may be private", private)
         self.assertIn("changes library.HANDLE, which cannot be sent", warning)

@@ -34,12 +34,26 @@ _runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {}, sampling={"posi
 
 def run(script, **files):
     with tempfile.TemporaryDirectory() as folder:
-        for name, text in {"plain": SETUP, "main": "import askee, plain\n" + textwrap.dedent(script), **files}.items():
+        for name, text in {
+            "plain": SETUP,
+            "main": "import askee, plain\n" + textwrap.dedent(script),
+            **files,
+        }.items():
             path = pathlib.Path(folder, f"{name}.py")
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)
-        env = {**os.environ, "PYTHONPATH": os.pathsep.join([str(pathlib.Path(askee.__file__).parent.parent), "site-packages"])}
-        ended = subprocess.run([sys.executable, "-BS", "main.py"], cwd=folder, env=env, capture_output=True, text=True, check=False)
+        env = {
+            **os.environ,
+            "PYTHONPATH": os.pathsep.join([str(pathlib.Path(askee.__file__).parent.parent), "site-packages"]),
+        }
+        ended = subprocess.run(
+            [sys.executable, "-BS", "main.py"],
+            cwd=folder,
+            env=env,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
     assert ended.returncode == 0, ended.stderr
     return ended.stdout.splitlines()
 
@@ -135,7 +149,9 @@ class Shipping(unittest.TestCase):
             values = askee.map(lambda call: call(), calls, local=True).values()
             print(values == [call() for call in calls], type(values[1]) is Pair)
         """
-        self.assertEqual(run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"])
+        self.assertEqual(
+            run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"]
+        )
 
     def test_tasks_get_current_class_attributes_but_not_the_global_random_state(self):
         script = """
@@ -165,7 +181,10 @@ class Shipping(unittest.TestCase):
             except ZeroDivisionError as error:
                 print(isinstance(error, askee.TaskFailed), *error.traceback.splitlines()[1:3], sep="\\n")
         """
-        self.assertEqual(run(script), ["0.25 b'at 4\\n'", "True", '  File "main.py", line 5, in invert', "    return 1 / x"])
+        self.assertEqual(
+            run(script),
+            ["0.25 b'at 4\\n'", "True", '  File "main.py", line 5, in invert', "    return 1 / x"],
+        )
 
     def test_an_installed_package_is_sent_without_being_named(self):
         script = """
@@ -176,7 +195,10 @@ class Shipping(unittest.TestCase):
             for _ in range(2): print(askee.map(f, [1], local=True, compare="off").values())
         """
         lines = run("import sys\n" + textwrap.dedent(script), **{"site-packages/extra/__init__": "VALUE = 5"})
-        self.assertEqual([line for line in lines if "32 bits" not in line], ["Tasks get these packages from your Python: extra (1 kB)", "[5]", "[5]"])
+        self.assertEqual(
+            [line for line in lines if "32 bits" not in line],
+            ["Tasks get these packages from your Python: extra (1 kB)", "[5]", "[5]"],
+        )
 
     def test_an_executor_fails_only_the_call_that_cannot_be_sent(self):
         script = """

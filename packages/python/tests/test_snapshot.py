@@ -20,12 +20,18 @@ class Snapshots(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
         self.runtime = Runtime([], [], {}, frozenset(["numpy", "statistics"]), {}, folder.name)
-        patch = mock.patch.object(Runtime, "run_locally", return_value=({".askee-before": bytes(PAGE), ".askee-after": b"x" * PAGE}, ""))
+        patch = mock.patch.object(
+            Runtime,
+            "run_locally",
+            return_value=({".askee-before": bytes(PAGE), ".askee-after": b"x" * PAGE}, ""),
+        )
         self.sandbox = patch.start()
         self.addCleanup(patch.stop)
 
     def find(self, *imports, names=(), files=None):
-        return _snapshot.snapshot_files(self.runtime, imports, names, files or {}).get(_snapshot.SNAPSHOT_FILE)
+        return _snapshot.snapshot_files(self.runtime, imports, names, files or {}).get(
+            _snapshot.SNAPSHOT_FILE
+        )
 
     def test_a_snapshot_restores_any_change(self):
         for rng in map(random.Random, range(50)):
@@ -42,7 +48,9 @@ class Snapshots(unittest.TestCase):
             self.assertTrue(memory == after)
 
     def test_similar_jobs_share_a_snapshot(self):
-        self.assertEqual(self.find("sklearn.svm.SVC", "json"), self.find("numpy.linalg", "sklearn.svm._classes"))
+        self.assertEqual(
+            self.find("sklearn.svm.SVC", "json"), self.find("numpy.linalg", "sklearn.svm._classes")
+        )
         self.assertEqual(self.find("sklearn.svm"), self.find("sklearn.tree", "scipy.stats", "pandas"))
         self.assertEqual(self.sandbox.call_count, 1)
         self.assertNotEqual(self.find("scipy.fft"), self.find("scipy.stats"))
@@ -85,8 +93,14 @@ class Snapshots(unittest.TestCase):
         self.assertEqual(_tailoring.unlikely_packages(table, ["sklearn.svm"], ["plot"]), ["sympy"])
 
     def test_a_job_without_a_second_attempt_gets_what_its_modules_and_files_may_import(self):
-        table = {"possible": {"scipy": ["sklearn"], "PIL": ["eval"], "sympy": ["sys.path"]}, "codeFile": r"\.py$"}
-        self.assertEqual(_tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]), ["sympy"])
+        table = {
+            "possible": {"scipy": ["sklearn"], "PIL": ["eval"], "sympy": ["sys.path"]},
+            "codeFile": r"\.py$",
+        }
+        self.assertEqual(
+            _tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]),
+            ["sympy"],
+        )
         self.assertEqual(_tailoring.unreachable_packages(table, ["sys", "path"], {}, []), ["scipy", "PIL"])
         self.assertEqual(_tailoring.unreachable_packages(table, [], {}, ["a.PY"]), [])
 

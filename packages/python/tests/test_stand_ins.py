@@ -27,7 +27,9 @@ exec(compile(open(sys.argv[0]).read(), sys.argv[0], "exec"))
 
 
 def imitate(script, *args, env=None):
-    return subprocess.check_output([sys.executable, "-c", LAUNCHER, HERE / script, *args], text=True, env=env).splitlines()
+    return subprocess.check_output(
+        [sys.executable, "-c", LAUNCHER, HERE / script, *args], text=True, env=env
+    ).splitlines()
 
 
 class Plotting(unittest.TestCase):

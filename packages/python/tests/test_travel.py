@@ -17,7 +17,11 @@ class Travel(unittest.TestCase):
             try: askee.map(read, [askee.File("a")], local=True)
             except askee.AskeeError as error: print(error.code)
         """
-        expected = ["set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]", "True", "askee/cannot-read"]
+        expected = [
+            "set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]",
+            "True",
+            "askee/cannot-read",
+        ]
         self.assertEqual(run(script, **{"a/data": "1", "b/data": "2"}), expected)
 
     def test_files_of_one_folder_arrive_in_one_folder_with_its_name(self):
@@ -33,8 +37,15 @@ class Travel(unittest.TestCase):
             pathlib.Path(names[2]).write_text("changed")
             print(send()._calls._rounds[0].batches[0].parcel.digest == digest)
         """
-        seen = [("cats", ["index.py", "x.py"], "1"), ("cats", ["index.py", "x.py"], "2"), ("cats", ["x.py"], "3")]
-        self.assertEqual(run(script, **{"one/cats/x": "1", "one/cats/index": "2", "two/cats/x": "3"}), [f"{seen} []", "False"])
+        seen = [
+            ("cats", ["index.py", "x.py"], "1"),
+            ("cats", ["index.py", "x.py"], "2"),
+            ("cats", ["x.py"], "3"),
+        ]
+        self.assertEqual(
+            run(script, **{"one/cats/x": "1", "one/cats/index": "2", "two/cats/x": "3"}),
+            [f"{seen} []", "False"],
+        )
 
     def test_large_files_among_small_ones_get_a_task_each(self):
         script = """
@@ -94,7 +105,11 @@ class Travel(unittest.TestCase):
                 try: print(askee.map(lambda name: __import__(name).__name__, [name], modules=[name], local=True, compare="off").values())
                 except askee.AskeeError as error: print(str(error).split(",")[0], "inner._fast, which is compiled" in str(error))
         """
-        packages = {"optional": "try: from . import _fast\nexcept ImportError: pass", "outer": "import inner", "inner": ""}
+        packages = {
+            "optional": "try: from . import _fast\nexcept ImportError: pass",
+            "outer": "import inner",
+            "inner": "",
+        }
         files = {f"site-packages/{name}/__init__": text for name, text in packages.items()}
         self.assertEqual(run(script, **files), ["['optional']", "modules= needs outer True"])
 
@@ -115,4 +130,7 @@ class Travel(unittest.TestCase):
             print("imports outer.plots" in str(seen[0].message))
         """
         modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": ""}
-        self.assertEqual(run(script, **{f"site-packages/{name}": text for name, text in modules.items()}), ["askee/missing-module", "[5]", "True"])
+        self.assertEqual(
+            run(script, **{f"site-packages/{name}": text for name, text in modules.items()}),
+            ["askee/missing-module", "[5]", "True"],
+        )

@@ -24,7 +24,10 @@ __all__ = ["AskeeBackend"]
 #: What `n_jobs=-1` means. joblib hands over twice as many calls at once.
 _ALL_JOBS = 10_000
 #: The parts of scikit-learn whose parallel calls return fitted estimators, which are not data.
-_FITTING = tuple(f"sklearn.{name}" for name in ("calibration", "compose", "ensemble", "multiclass", "multioutput", "pipeline"))
+_FITTING = tuple(
+    f"sklearn.{name}"
+    for name in ("calibration", "compose", "ensemble", "multiclass", "multioutput", "pipeline")
+)
 #: The parts that split their data into one slice for each job, and process the slices on this machine.
 _SLICING = ("sklearn.metrics.pairwise", "sklearn.neighbors")
 
@@ -34,7 +37,9 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     default_n_jobs = _ALL_JOBS
     supports_retrieve_callback = True
 
-    def __init__(self, nesting_level: int | None = None, inner_max_num_threads: int | None = None, **options: Any) -> None:
+    def __init__(
+        self, nesting_level: int | None = None, inner_max_num_threads: int | None = None, **options: Any
+    ) -> None:
         super().__init__(nesting_level=nesting_level, inner_max_num_threads=inner_max_num_threads)
         self._options = options
         self._executor = Executor(**options)
@@ -46,12 +51,18 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
             return _local_jobs(n_jobs)
         return _ALL_JOBS if n_jobs is None or n_jobs < 0 else n_jobs
 
-    def configure(self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any) -> int:
+    def configure(
+        self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any
+    ) -> int:
         # Such calls are short, or return live objects: the trees of a random forest, when a search refits its best model.
         if prefer == "threads" or _caller().startswith(_SLICING) or _is_fitting():
             # An n_jobs that was meant for hundreds of volunteers must not start as many processes here.
-            parallel.n_jobs = _local_jobs(n_jobs) if prefer == "threads" else min(_local_jobs(n_jobs), joblib.cpu_count())
-            raise FallbackToBackend((ThreadingBackend if prefer == "threads" else LokyBackend)(nesting_level=self.nesting_level))
+            parallel.n_jobs = (
+                _local_jobs(n_jobs) if prefer == "threads" else min(_local_jobs(n_jobs), joblib.cpu_count())
+            )
+            raise FallbackToBackend(
+                (ThreadingBackend if prefer == "threads" else LokyBackend)(nesting_level=self.nesting_level)
+            )
         self.parallel = parallel
         return self.effective_n_jobs(n_jobs)
 
@@ -93,8 +104,12 @@ def _caller() -> str:
 
 def _is_fitting() -> bool:
     """Whether the caller is a search that refits its best model, or an estimator that fits its parts. joblib has no hint for this."""
-    frames = [(frame.f_globals.get("__name__", ""), frame) for frame, _ in traceback.walk_stack(sys._getframe())]
-    return _caller().startswith(_FITTING) or any(name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames)
+    frames = [
+        (frame.f_globals.get("__name__", ""), frame) for frame, _ in traceback.walk_stack(sys._getframe())
+    ]
+    return _caller().startswith(_FITTING) or any(
+        name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames
+    )
 
 
 joblib.register_parallel_backend("askee", AskeeBackend)

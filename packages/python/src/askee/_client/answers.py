@@ -19,14 +19,49 @@ from .._guest.main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 _EXCEPTIONS = {
     getattr(builtins, name)
     for name in (
-        "ArithmeticError", "AssertionError", "AttributeError", "EOFError", "FileExistsError", "FileNotFoundError", "FloatingPointError",
-        "ImportError", "IndexError", "KeyError", "LookupError", "MemoryError", "ModuleNotFoundError", "NameError", "NotImplementedError",
-        "OSError", "OverflowError", "PermissionError", "RecursionError", "RuntimeError", "TypeError", "UnboundLocalError", "UnicodeError",
-        "TimeoutError", "ValueError", "ZeroDivisionError",
+        "ArithmeticError",
+        "AssertionError",
+        "AttributeError",
+        "EOFError",
+        "FileExistsError",
+        "FileNotFoundError",
+        "FloatingPointError",
+        "ImportError",
+        "IndexError",
+        "KeyError",
+        "LookupError",
+        "MemoryError",
+        "ModuleNotFoundError",
+        "NameError",
+        "NotImplementedError",
+        "OSError",
+        "OverflowError",
+        "PermissionError",
+        "RecursionError",
+        "RuntimeError",
+        "TypeError",
+        "UnboundLocalError",
+        "UnicodeError",
+        "TimeoutError",
+        "ValueError",
+        "ZeroDivisionError",
     )
 }
 #: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
-_LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
+_LIBRARIES = (
+    "builtins",
+    "decimal",
+    "json",
+    "networkx",
+    "numpy",
+    "pandas",
+    "patsy",
+    "scipy",
+    "sklearn",
+    "statistics",
+    "statsmodels",
+    "sympy",
+)
 #: Returns advice for an exception, given its summary and its traceback.
 _Adviser = Callable[[str, str], "str | None"]
 
@@ -37,7 +72,9 @@ class MissingClass(ImportError):
 
 def has_answers(task: Result) -> bool:
     """Whether a task has run a function's calls to their end."""
-    return task.files.get(ANSWER_FILE, RUN_SEPARATELY) != RUN_SEPARATELY and (task.error is None or task._exit_code == CALL_RAISED)
+    return task.files.get(ANSWER_FILE, RUN_SEPARATELY) != RUN_SEPARATELY and (
+        task.error is None or task._exit_code == CALL_RAISED
+    )
 
 
 def count_answers(made: Mapping[str, bytes]) -> int:
@@ -48,7 +85,10 @@ def count_answers(made: Mapping[str, bytes]) -> int:
 
 
 def read_answers(
-    made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type], advise: _Adviser = lambda *_: None
+    made: Mapping[str, bytes],
+    items: Sequence[tuple[int, Any]],
+    classes: Mapping[str, type],
+    advise: _Adviser = lambda *_: None,
 ) -> list[Result]:
     """
     Returns one result for each item of a batch. A malformed answer fails only its own items.
@@ -76,18 +116,30 @@ def read_answers(
             answers = [(answers, "", "", [], [])] * len(items)
         if len(codec.expect(answers, list)) != len(items):
             raise ValueError(f"expected {len(items)} answers")
-        return [_result(*item, answer, files_of(item[0], answer), classes, advise) for item, answer in zip(items, answers)]
+        return [
+            _result(*item, answer, files_of(item[0], answer), classes, advise)
+            for item, answer in zip(items, answers)
+        ]
     except (ValueError, TypeError, KeyError, ImportError) as error:
         return [Result(*item, error=_malformed(error)) for item in items]
 
 
-def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], classes: Mapping[str, type], advise: _Adviser) -> Result:
+def _result(
+    index: int,
+    item: Any,
+    answer: Any,
+    files: Mapping[str, bytes],
+    classes: Mapping[str, type],
+    advise: _Adviser,
+) -> Result:
     outcome, *printed, warned, streams = answer[:5]
     draws = codec.expect(answer[5], int) if len(answer) > 5 else 0
     stdout, stderr = (codec.expect(text, str).encode(errors="replace") for text in printed)
     warnings = tuple(_warning(classes, *codec.expect(one, tuple)) for one in codec.expect(warned, list))
     drawn = frozenset(codec.expect(streams, list))
-    result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn, _draws=draws)
+    result = functools.partial(
+        Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn, _draws=draws
+    )
     if type(outcome) is dict:
         if advice := advise(codec.expect(outcome["summary"], str), codec.expect(outcome["traceback"], str)):
             outcome = {**outcome, "summary": f"{outcome['summary']}\n{advice}"}
@@ -108,8 +160,17 @@ def _known_classes(keys: Any, classes: Mapping[str, type]) -> Iterator[Any]:
         module, _, name = codec.expect(key, str).partition(":")
         is_loaded = module.partition(".")[0] in _LIBRARIES and module in sys.modules
         kind = classes.get(key) or (vars(sys.modules[module]).get(name) if is_loaded else None)
-        if isinstance(kind, type) and issubclass(kind, Exception) and kind is not Exception and not hasattr(kind, "__del__"):
-            built_in = [base for base in kind.__mro__ if base.__module__ == "builtins" and base not in Exception.__mro__]
+        if (
+            isinstance(kind, type)
+            and issubclass(kind, Exception)
+            and kind is not Exception
+            and not hasattr(kind, "__del__")
+        ):
+            built_in = [
+                base
+                for base in kind.__mro__
+                if base.__module__ == "builtins" and base not in Exception.__mro__
+            ]
             if all(base in _EXCEPTIONS or issubclass(base, Warning) for base in built_in):
                 yield kind
 
@@ -123,7 +184,9 @@ def _exception(index: int, described: dict[str, Any], classes: Mapping[str, type
     for name, encoded in codec.expect(described["attributes"], dict).items() if base is not None else ():
         with contextlib.suppress(AttributeError, ImportError):
             value = codec.loads(codec.expect(encoded, bytes), classes)
-            if name in ("args", "errno", "strerror", "filename") and not isinstance(getattr(base, name, None), property):
+            if name in ("args", "errno", "strerror", "filename") and not isinstance(
+                getattr(base, name, None), property
+            ):
                 object.__setattr__(error, name, codec.expect(value, tuple) if name == "args" else value)
             elif codec.may_set(type(error), name):
                 vars(error)[name] = value
@@ -131,7 +194,9 @@ def _exception(index: int, described: dict[str, Any], classes: Mapping[str, type
     return error
 
 
-def _warning(classes: Mapping[str, type], keys: Any, text: Any, filename: Any, line: Any) -> tuple[Warning, str, int]:
+def _warning(
+    classes: Mapping[str, type], keys: Any, text: Any, filename: Any, line: Any
+) -> tuple[Warning, str, int]:
     kind = next((one for one in _known_classes(keys, classes) if issubclass(one, Warning)), UserWarning)
     is_plain = kind.__str__ is Warning.__str__
     warning = Warning.__new__(kind, printable(text)) if is_plain else _error_class(kind)(printable(text))

@@ -46,7 +46,10 @@ def choose_batch_size(count: int, options: Options, submitter: Submitter | None)
         return size or count
     plan = submitter.plan
     if size is None and options.idempotency_key is not None:
-        raise AskeeError("askee/option", "idempotency_key= needs batch_size=, because the default batches depend on the connected volunteers")
+        raise AskeeError(
+            "askee/option",
+            "idempotency_key= needs batch_size=, because the default batches depend on the connected volunteers",
+        )
     if size is None and count == 1:
         return 1
     if size is None:
@@ -57,7 +60,9 @@ def choose_batch_size(count: int, options: Options, submitter: Submitter | None)
 
 def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[Batch]:
     """Packs batches of `size` items, and splits those with too much input of their own."""
-    batches = _pack(shipment, items, size if is_consecutive([item.index for item in items]) else min(size, MAX_SCATTERED))
+    batches = _pack(
+        shipment, items, size if is_consecutive([item.index for item in items]) else min(size, MAX_SCATTERED)
+    )
     shared = shared_values(shipment, batches)
     return [part for batch in batches for part in _split(shipment, batch, shared)]
 
@@ -85,10 +90,14 @@ def _split(shipment: Shipment, batch: Batch, shared: set[str]) -> list[Batch]:
     fitted = []
     for part in _pack(shipment, batch.items, math.ceil(len(batch.items) / count)):
         # Files differ in size, so one part may have all the large ones.
-        is_uneven = len(part.parcel.values - shared) > 1 and _input_bytes(shipment, part, shared) > 2 * _BATCH_BYTES
+        is_uneven = (
+            len(part.parcel.values - shared) > 1 and _input_bytes(shipment, part, shared) > 2 * _BATCH_BYTES
+        )
         fitted += _split(shipment, part, shared) if is_uneven else [part]
     return fitted
 
 
 def _input_bytes(shipment: Shipment, batch: Batch, shared: set[str]) -> int:
-    return len(batch.parcel.pickled) + sum(size_of(shipment.values[name]) for name in batch.parcel.values - shared)
+    return len(batch.parcel.pickled) + sum(
+        size_of(shipment.values[name]) for name in batch.parcel.values - shared
+    )

@@ -92,14 +92,18 @@ class Calls:
         for module in options.modules:
             modules.add_package(getattr(module, "__name__", module))
         initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))
-        self._shipment = Shipment(modules, (items[0].settings if items else None) or Settings.read(), initializer)
+        self._shipment = Shipment(
+            modules, (items[0].settings if items else None) or Settings.read(), initializer
+        )
         self._rounds: collections.deque[_Round] = collections.deque()
         self._count, self._fuel = len(items), 0
         self._has_missed_package = False
         if not items:
             return
         if job.seed is None:
-            job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
+            job.seed = self._shipment.derive_seed(
+                [item.call for item in (items if is_whole_job else items[:1])]
+            )
         self._shipment.seed = job.seed
         self._code, variables = self._shipment.identify(items[0].call)
         self._history = history_of(self._code)
@@ -118,7 +122,9 @@ class Calls:
         modules.check_files([*map(str, self._shipment.item_files), *files])
         modules.check_integers(names)
         is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
-        sampled = job.comparison.select(items[0].call[0], self._history, is_new, arguments, self._runtime.sampling)
+        sampled = job.comparison.select(
+            items[0].call[0], self._history, is_new, arguments, self._runtime.sampling
+        )
         self._continue(items)
         if self._group is not None and self._reused:
             self._send_items(self._group.unsent())
@@ -128,7 +134,9 @@ class Calls:
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             fork = fork_process() if is_whole_job else items[0].fork
-            self._sample = Sample(job.comparison, parcel, self._tasks.shared_files(parcel.values), self._shipment.classes, fork)
+            self._sample = Sample(
+                job.comparison, parcel, self._tasks.shared_files(parcel.values), self._shipment.classes, fork
+            )
         elif items[0].fork:
             items[0].fork.kill()
 
@@ -147,7 +155,10 @@ class Calls:
                 self._sample = None
             self._record_history()
             return None
-        checked = (self._sample.check(one) if self._sample and one.index not in self._incomparable else one for one in self._unchecked)
+        checked = (
+            self._sample.check(one) if self._sample and one.index not in self._incomparable else one
+            for one in self._unchecked
+        )
         results = list(map(self._job.check_streams, checked))
         self._unchecked = None
         self._open.difference_update(one.index for one in results)
@@ -168,7 +179,9 @@ class Calls:
         context = digest_of(setup, digest_files(files, shipment.modules.remakes_estimators))
         sources = [*(one for one in files.values() if isinstance(one, Path)), *shipment.item_files]
         function, runtime = digests.of_shared(items[0].call[0]).hex(), digest_runtime(self._runtime)
-        self._group = Group(calls, context, function, runtime, sources, shipment.seed, shipment.modules.reads_clock)
+        self._group = Group(
+            calls, context, function, runtime, sources, shipment.seed, shipment.modules.reads_clock
+        )
         with job.submitting:
             job.continuation.join(self._submitter, self._group)
             job.id = job.continuation.id
@@ -184,13 +197,19 @@ class Calls:
 
     def _receive_reused(self) -> list[Result]:
         """Sends the rejected items as soon as nothing more can be learned without waiting."""
-        if self._rejected and (not self._reused or (self._reused[0].is_running and self._reused[0].is_unread)):
+        if self._rejected and (
+            not self._reused or (self._reused[0].is_running and self._reused[0].is_unread)
+        ):
             positions = sorted(self._rejected)
             if not self._is_cancelled:
                 notify_rejected(len(positions))
                 self._send_items(positions)
             self._rejected.clear()
-            return _failures([self._items[at] for at in positions], "cancelled", is_own=False) if self._is_cancelled else []
+            return (
+                _failures([self._items[at] for at in positions], "cancelled", is_own=False)
+                if self._is_cancelled
+                else []
+            )
         current = self._reused[0]
         current.campaign.progress = self.progress
         results = current.next_results(self._decode_reused)
@@ -204,11 +223,17 @@ class Calls:
         items = [(-1, None) if at is None else (at, self._items[at].value) for at in positions]
         if has_answers(task):
             return read_answers(task.files, items, self._shipment.classes)
-        return [Result(at, value, error=task.error or "no answer", _is_own_failure=False) for at, value in items]
+        return [
+            Result(at, value, error=task.error or "no answer", _is_own_failure=False) for at, value in items
+        ]
 
     def _record_history(self) -> None:
         if self._count:
-            self._history.record(self._count, len(self.campaigns[0]) if self.campaigns else 0, self._fuel if len(self.campaigns) == 1 else 0)
+            self._history.record(
+                self._count,
+                len(self.campaigns[0]) if self.campaigns else 0,
+                self._fuel if len(self.campaigns) == 1 else 0,
+            )
             self._history.outcomes |= set(self._job.comparison.outcomes.values())
             remember(self._code, self._history)
             self._count = 0
@@ -224,7 +249,9 @@ class Calls:
                 with contextlib.suppress(AskeeError):
                     if campaign._is_computing() and not arrived.is_set():
                         current.is_overdue = True
-                        return campaign.cancel("its calls take longer than in the last round, and are sent again in more tasks")
+                        return campaign.cancel(
+                            "its calls take longer than in the last round, and are sent again in more tasks"
+                        )
 
         # Early releases of Python 3.12 start no thread once the script has ended.
         with contextlib.suppress(RuntimeError):
@@ -249,8 +276,15 @@ class Calls:
         current.campaign.progress = self.progress
         task = self._next_update(current, current.campaign)
         if task is None:
-            sizes = (self._size if current.is_overdue else math.ceil(len(one.items) / _PARTS) for one in current.failed)
-            parts = [part for one, size in zip(current.failed, sizes) for part in make_batches(self._shipment, one.items, size)]
+            sizes = (
+                self._size if current.is_overdue else math.ceil(len(one.items) / _PARTS)
+                for one in current.failed
+            )
+            parts = [
+                part
+                for one, size in zip(current.failed, sizes)
+                for part in make_batches(self._shipment, one.items, size)
+            ]
             if parts:
                 self.is_respread |= current.is_overdue
                 self._send(parts, current.splits + (not current.is_overdue))
@@ -270,7 +304,11 @@ class Calls:
             return []
         batch = current.batches[task.index]
         self._fuel += task._fuel
-        if current.omits_packages and self._runtime.omittable and task._exit_code == self._runtime.omittable["exitCode"]:
+        if (
+            current.omits_packages
+            and self._runtime.omittable
+            and task._exit_code == self._runtime.omittable["exitCode"]
+        ):
             missed_package.set()
             self._has_missed_package = True
             current.incomplete.append(batch)
@@ -287,7 +325,10 @@ class Calls:
         self._is_cancelled = True
         if sample := self._sample:
             sample.stop()
-        for campaign in [*(one.campaign for one in list(self._reused)), *(one.campaign for one in list(self._rounds))]:
+        for campaign in [
+            *(one.campaign for one in list(self._reused)),
+            *(one.campaign for one in list(self._rounds)),
+        ]:
             if campaign is not None:
                 with ignoring("compute/over"):
                     campaign.cancel(reason)
@@ -312,13 +353,22 @@ class Calls:
         if self._is_cancelled:
             return _failures(batch.items, "cancelled", is_own=False)
         made, messages = self._tasks.run_locally(batch)
-        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch.items, messages.strip()[-1000:])
+        return (
+            self._results(batch, made)
+            if ANSWER_FILE in made
+            else _failures(batch.items, messages.strip()[-1000:])
+        )
 
     def _results(self, batch: Batch, made: Any) -> list[Result]:
         if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:
             self._rounds[0].separate += batch.items
             return []
-        return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes, self._shipment.modules.limits.advise)
+        return read_answers(
+            made,
+            [(item.index, item.value) for item in batch.items],
+            self._shipment.classes,
+            self._shipment.modules.limits.advise,
+        )
 
 
 def _arguments(item: Item) -> list[Any]:
@@ -328,6 +378,12 @@ def _arguments(item: Item) -> list[Any]:
 
 
 def _failures(items: Sequence[Item], error: str, is_own: bool = True) -> list[Result]:
-    shared = f" (one of the {len(items)} items of its batch did that; batch_size=1 finds it)" if len(items) > 1 else ""
+    shared = (
+        f" (one of the {len(items)} items of its batch did that; batch_size=1 finds it)"
+        if len(items) > 1
+        else ""
+    )
     text = error if "cancelled" in error else error + shared
-    return [Result(item.index, item.value, error=text, _is_own_failure=is_own and not shared) for item in items]
+    return [
+        Result(item.index, item.value, error=text, _is_own_failure=is_own and not shared) for item in items
+    ]

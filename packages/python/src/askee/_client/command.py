@@ -18,19 +18,34 @@ from pathlib import Path
 from .._errors import AskeeError, with_keywords
 
 
-def run_askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:
+def run_askee(
+    words: Sequence[str], folder: Path | None, relays: bool = False
+) -> subprocess.CompletedProcess[str]:
     """Runs the `askee` command. Echoes its stderr: every line if `relays` is true, else only the "Preparing ..." notices."""
     # The pip of this environment downloads the runtime, with its settings.
-    env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
+    env = {
+        **os.environ,
+        "NO_COLOR": "1",
+        "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
+    }
     # Notebooks set it, and Node then warns about NO_COLOR.
     env.pop("FORCE_COLOR", None)
     # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
     env["ASKEE_PHRASES"] = "2"
     command = [*find_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
-    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
-        command, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, creationflags=flags
-    ) as process:
+    with (
+        tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout,
+        subprocess.Popen(
+            command,
+            cwd=folder,
+            env=env,
+            stdin=subprocess.DEVNULL,
+            stdout=stdout,
+            stderr=subprocess.PIPE,
+            creationflags=flags,
+        ) as process,
+    ):
         messages = []
         try:
             for line in process.stderr or ():

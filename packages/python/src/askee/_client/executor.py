@@ -78,8 +78,13 @@ class Executor(concurrent.futures.Executor):
         **options: Any,
     ) -> None:
         if options.get("idempotency_key") is not None:
-            raise AskeeError("askee/option", "idempotency_key= is for askee.map: an executor's batches depend on the timing of its calls")
-        self._job = Job(Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options))
+            raise AskeeError(
+                "askee/option",
+                "idempotency_key= is for askee.map: an executor's batches depend on the timing of its calls",
+            )
+        self._job = Job(
+            Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options)
+        )
         self._changed = threading.Condition()
         self._pending: _Pending = []
         self._awaited = threading.Event()
@@ -101,18 +106,28 @@ class Executor(concurrent.futures.Executor):
             is_callback = threading.current_thread().name == _THREAD_NAME
             if not is_callback and not is_equal(settings := Settings.read(), self._settings):
                 self._settings = settings
-            fork = fork_process() if not (is_callback or self._is_gathering) and self._job.comparison.is_due(fn) else None
-            self._pending.append((Item(self._submitted, args, (fn, args, kwargs), self._settings, fork), future))
+            fork = (
+                fork_process()
+                if not (is_callback or self._is_gathering) and self._job.comparison.is_due(fn)
+                else None
+            )
+            self._pending.append(
+                (Item(self._submitted, args, (fn, args, kwargs), self._settings, fork), future)
+            )
             self._submitted += 1
             self._progress = self._progress or Progress(0, self._job.options.progress)
             self._progress.update(added=1)
             if not self._is_gathering:
                 self._is_gathering = True
                 self._threads += 1
-                threading.Thread(target=self._work, args=(self._progress,), name=_THREAD_NAME, daemon=True).start()
+                threading.Thread(
+                    target=self._work, args=(self._progress,), name=_THREAD_NAME, daemon=True
+                ).start()
         return future
 
-    def starmap(self, fn: Callable[..., _T], iterable: Iterable[Iterable[Any]], chunksize: int | None = None) -> list[_T]:
+    def starmap(
+        self, fn: Callable[..., _T], iterable: Iterable[Iterable[Any]], chunksize: int | None = None
+    ) -> list[_T]:
         """Returns `fn(*args)` for each element, as `multiprocessing.Pool.starmap` does. `chunksize` is ignored."""
         futures = [self.submit(fn, *args) for args in iterable]
         return [future.result() for future in futures]
@@ -202,7 +217,10 @@ class Executor(concurrent.futures.Executor):
                 for result in results:
                     future = futures[result.index]
                     if future.done():
-                        _LOG.warning("call %d had a wrong result from volunteers that were caught lying: submit it again", result.index)
+                        _LOG.warning(
+                            "call %d had a wrong result from volunteers that were caught lying: submit it again",
+                            result.index,
+                        )
                         continue
                     progress.update(done=1)
                     if progress.done == progress.total or result._warnings:
@@ -231,7 +249,9 @@ def _next_results_with_retry(calls: Calls) -> list[Result] | None:
                 raise
             if error.code == "client/cut":
                 end = time.monotonic() + _RESTART_SECONDS
-                _LOG.warning("The agent has stopped. The calls continue if you restart it within five minutes")
+                _LOG.warning(
+                    "The agent has stopped. The calls continue if you restart it within five minutes"
+                )
             time.sleep(1)
 
 

@@ -70,7 +70,10 @@ def largest(calls: Sequence[Any], preferred: Sequence[int]) -> int:
     # Many calls may share one large argument.
     distinct = {id(one): one for call in calls for one in call}
     scales = {key: _scale(one, numbers.Integral, 2) for key, one in distinct.items()}
-    return max([*preferred, *range(len(calls))], key=lambda at: max([len(calls[at]), *(scales[id(one)] for one in calls[at])]))
+    return max(
+        [*preferred, *range(len(calls))],
+        key=lambda at: max([len(calls[at]), *(scales[id(one)] for one in calls[at])]),
+    )
 
 
 def _scale(value: Any, kind: Any = numbers.Real, depth: int = 3) -> Any:
@@ -97,7 +100,9 @@ _histories: dict[Any, History] = {}
 def history_of(code: Any) -> History:
     """:param code: the result of `Shipment.identify`"""
     with _lock:
-        for key in [key for key, one in _histories.items() if time.monotonic() - one.used_at > _PAUSE_SECONDS]:
+        for key in [
+            key for key, one in _histories.items() if time.monotonic() - one.used_at > _PAUSE_SECONDS
+        ]:
             del _histories[key]
         return _histories.setdefault(code, History(used_at=time.monotonic()))
 

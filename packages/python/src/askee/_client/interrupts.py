@@ -65,7 +65,12 @@ def _report(interrupt: KeyboardInterrupt) -> None:
 
 def _log_status(campaign: str, status: str) -> None:
     name = campaign[:12]
-    _LOG.warning("Job %s %s unless it is cancelled: askee jobs cancel %s (with your --data or --host)", name, status, name)
+    _LOG.warning(
+        "Job %s %s unless it is cancelled: askee jobs cancel %s (with your --data or --host)",
+        name,
+        status,
+        name,
+    )
 
 
 def _list_running() -> Iterator[tuple[str, Agent, bool, str]]:

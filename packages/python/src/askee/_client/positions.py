@@ -39,7 +39,10 @@ def format_positions(positions: Positions) -> str | None:
             runs[-1].append(one)
         else:
             runs.append([one])
-    return ",".join(f"x{len(run)}" if run[0] is None else str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+    return ",".join(
+        f"x{len(run)}" if run[0] is None else str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}"
+        for run in runs
+    )
 
 
 def parse_positions(name: str, count: int) -> Positions | None:

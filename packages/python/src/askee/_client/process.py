@@ -80,14 +80,19 @@ def _is_missing(path: Path) -> bool:
 
 
 def _is_on_other_host(data: Path) -> bool:
-    return (data / "lock-host").exists() and (data / "lock-host").read_text() not in ("", socket.gethostname())
+    return (data / "lock-host").exists() and (data / "lock-host").read_text() not in (
+        "",
+        socket.gethostname(),
+    )
 
 
 def _inspect(pid: int) -> tuple[str, str]:
     """Returns a process's state letter, which is empty if it has ended, and what tells it from others that have had its id."""
     if not os.path.exists("/proc/self/stat"):
         command = ["/bin/ps", "-o", "stat=", "-o", "lstart=", "-p", str(pid)]
-        words = subprocess.run(command, capture_output=True, text=True, env={"TZ": "UTC", "LC_ALL": "C"}, check=False).stdout.split()
+        words = subprocess.run(
+            command, capture_output=True, text=True, env={"TZ": "UTC", "LC_ALL": "C"}, check=False
+        ).stdout.split()
         return (words[0][0], " ".join(words[1:])) if words else ("", "")
     if not os.path.exists(f"/proc/{pid}"):
         return "", ""

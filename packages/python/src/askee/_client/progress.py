@@ -72,7 +72,11 @@ class Progress:
 
     def _counts(self) -> str:
         elapsed = time.monotonic() - self._started
-        left = f", about {duration_text(elapsed * (self.total / self.done - 1))} left" if 0 < self.done < self.total else ""
+        left = (
+            f", about {duration_text(elapsed * (self.total / self.done - 1))} left"
+            if 0 < self.done < self.total
+            else ""
+        )
         return f"{self.done}/{self.total}, {duration_text(elapsed)}{left}"
 
     def _text(self) -> str:
@@ -81,7 +85,10 @@ class Progress:
 
     def _bundle(self) -> dict[str, str]:
         bar = f'<progress value="{self.done}" max="{max(1, self.total)}"></progress> {self._counts()}'
-        return {"text/plain": self._text(), "text/html": f"{bar}. {html.escape(self._summary)}" if self._summary else bar}
+        return {
+            "text/plain": self._text(),
+            "text/html": f"{bar}. {html.escape(self._summary)}" if self._summary else bar,
+        }
 
 
 def duration_text(seconds: float) -> str:

@@ -36,7 +36,9 @@ def record(
     """
     name = getattr(job, "id", job)
     if not isinstance(name, str):
-        raise AskeeError("askee/option", "job: expected the name or the id of a job that was sent to volunteers")
+        raise AskeeError(
+            "askee/option", "job: expected the name or the id of a job that was sent to volunteers"
+        )
     agent = getattr(job, "_agent", None) if (data, control, host) == (None, None, None) else None
     socket = select_socket(host, data, control) if agent is None else agent.control
     options = {"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb}
@@ -63,8 +65,15 @@ def verify(
     :param time: the CPU time that each replay may take, such as "2h", or in seconds
     :raises AskeeError: `record/different` if anything differs, or `record/incomplete` if a chosen task could not be replayed
     """
-    options = {"sample": None if sample == "all" else sample, "signer": signer, "time": f"{time}s" if isinstance(time, (int, float)) else time}
-    words = [*(["--all"] if sample == "all" else []), *(f"--inputs={os.fspath(folder)}" for folder in listed("inputs", inputs))]
+    options = {
+        "sample": None if sample == "all" else sample,
+        "signer": signer,
+        "time": f"{time}s" if isinstance(time, (int, float)) else time,
+    }
+    words = [
+        *(["--all"] if sample == "all" else []),
+        *(f"--inputs={os.fspath(folder)}" for folder in listed("inputs", inputs)),
+    ]
     found = _run("verify", options, words, os.fspath(path))
     if found["verdict"] != "verified":
         raise AskeeError(f"record/{found['verdict']}", found["report"])

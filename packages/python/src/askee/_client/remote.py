@@ -22,12 +22,16 @@ _lock = threading.Lock()
 _tunnels: dict[str, tuple[subprocess.Popen[bytes], Path]] = {}
 
 
-def select_socket(host: str | None, data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
+def select_socket(
+    host: str | None, data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None
+) -> Path:
     """Returns the socket of the agent that the arguments select. Without any of them, `ASKEE_HOST` applies."""
     if data is None and control is None:
         host = host or os.environ.get("ASKEE_HOST")
     elif host:
-        raise ValueError("host= cannot be combined with data= or control=. Write host='user@server/data/directory'")
+        raise ValueError(
+            "host= cannot be combined with data= or control=. Write host='user@server/data/directory'"
+        )
     if not host:
         return control_socket(data, control)
     with _lock:
@@ -43,7 +47,9 @@ def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
     command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
     # A login may show a link, or ask for a security key. A notebook displays only what is written to `sys.stderr`.
     is_direct = sys.stderr is None or sys.stderr.isatty()
-    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=None if is_direct else subprocess.PIPE)
+    process = subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=None if is_direct else subprocess.PIPE
+    )
     if not is_direct:
         # Unbuffered, because a thread that holds a buffer's lock at exit aborts the interpreter.
         messages, process.stderr = cast(io.BufferedReader, process.stderr).detach(), None
@@ -52,7 +58,9 @@ def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
     if "socket" in answer:
         return process, socket
     process.communicate()
-    error = answer.get("error", {"code": "askee/command", "message": f"{command[0]} could not connect to {host}"})
+    error = answer.get(
+        "error", {"code": "askee/command", "message": f"{command[0]} could not connect to {host}"}
+    )
     raise AskeeError(error["code"], error["message"])
 
 

@@ -82,9 +82,13 @@ class Options:
         if isinstance(self.compare, bool):
             object.__setattr__(self, "compare", "warn" if self.compare else "off")
         if self.compare not in ("warn", "error", "off"):
-            raise AskeeError("askee/option", f"compare: expected 'warn', 'error' or 'off', received {self.compare!r}")
+            raise AskeeError(
+                "askee/option", f"compare: expected 'warn', 'error' or 'off', received {self.compare!r}"
+            )
         if not self.compare_seconds > 0:
-            raise AskeeError("askee/option", f"compare_seconds: expected more than 0, received {self.compare_seconds}")
+            raise AskeeError(
+                "askee/option", f"compare_seconds: expected more than 0, received {self.compare_seconds}"
+            )
         if self.max_workers is not None and self.max_workers < 1:
             raise ValueError("max_workers must be greater than 0")
         if self.initializer is not None and not callable(self.initializer):
@@ -98,14 +102,24 @@ class Options:
         """Returns the limits of a task that the user has set."""
         seconds = self.time.total_seconds() if isinstance(self.time, datetime.timedelta) else self.time
         fuel = None if self.fuel is None else int(self.fuel)
-        limits = {"time": seconds, "wall_seconds": self.wall_seconds, "memory_mb": self.memory_mb, "output_kb": self.output_kb, "fuel": fuel}
+        limits = {
+            "time": seconds,
+            "wall_seconds": self.wall_seconds,
+            "memory_mb": self.memory_mb,
+            "output_kb": self.output_kb,
+            "fuel": fuel,
+        }
         return {name: value for name, value in limits.items() if value is not None}
 
     def for_agent(self) -> dict[str, Any]:
         queue = "name", "priority", "deadline_minutes", "admit", "invitation", "purpose", "kind"
         verification = "f", "engines", "assurance", "referee", "referee_budget"
         given = {**{name: getattr(self, name) for name in (*queue, *verification)}, **self.limits()}
-        return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
+        return {
+            re.sub("_(.)", lambda found: found[1].upper(), name): value
+            for name, value in given.items()
+            if value is not None
+        }
 
     def for_identity(self) -> tuple[Any, Any]:
         """Returns the options that make another job, and those that apply only to the items without a result."""
@@ -131,7 +145,9 @@ class Submitter:
         features = status.get("features", ())
         self.node = status.get("node")
         if options.admit is not None and "admission" not in features:
-            raise AskeeError("askee/older-agent", "the agent is too old for admit=: update Askee, and restart the agent")
+            raise AskeeError(
+                "askee/older-agent", "the agent is too old for admit=: update Askee, and restart the agent"
+            )
         #: What the agent resolved the options to.
         self.plan = self._post("/v1/runs/plan", self._options)
         self._is_idempotent = "idempotency" in features
@@ -139,7 +155,10 @@ class Submitter:
         #: Whether the agent has what a later run of the script needs to continue the job.
         self.can_continue = self._is_idempotent and self._has_jobs
         if options.idempotency_key is not None and not self._is_idempotent:
-            raise AskeeError("askee/older-agent", "the agent is too old for idempotency_key=: update Askee, and restart the agent")
+            raise AskeeError(
+                "askee/older-agent",
+                "the agent is too old for idempotency_key=: update Askee, and restart the agent",
+            )
         self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
@@ -175,7 +194,12 @@ class Submitter:
         return digest
 
     def submit(
-        self, work: Any = None, job: str | None = None, names: Sequence[str | None] = (), record: Callable[[str], None] | None = None, **fields: Any
+        self,
+        work: Any = None,
+        job: str | None = None,
+        names: Sequence[str | None] = (),
+        record: Callable[[str], None] | None = None,
+        **fields: Any,
     ) -> Any:
         """
         Submits a campaign once, even if the response is lost. An agent without idempotency keys gets one attempt.
@@ -199,7 +223,12 @@ class Submitter:
                 body["taskNames"] = names
         if self._is_idempotent:
             # The work is part of the key, so a key that is used again never returns the results of other work.
-            key = self._repeated_key or hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
+            key = (
+                self._repeated_key
+                or hashlib.sha256(
+                    json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()
+                ).hexdigest()
+            )
             if record is not None:
                 record(key)
             submitted = self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
@@ -220,11 +249,15 @@ class Submitter:
             try:
                 return self._post(path, body)
             except AskeeError as error:
-                if error.code not in ("client/cut", "client/unreachable") or (deadline is not None and time.monotonic() > deadline):
+                if error.code not in ("client/cut", "client/unreachable") or (
+                    deadline is not None and time.monotonic() > deadline
+                ):
                     raise
             if deadline is None:
                 deadline = time.monotonic() + _RESTART_SECONDS
-                _LOG.warning("The agent has stopped. The submission continues if you restart it within five minutes: askee agent")
+                _LOG.warning(
+                    "The agent has stopped. The submission continues if you restart it within five minutes: askee agent"
+                )
             time.sleep(_POLL_SECONDS)
 
     def _post(self, path: str, body: Any) -> Any:
@@ -232,6 +265,9 @@ class Submitter:
             return self.agent.ask("POST", path, body)
         except AskeeError as error:
             if error.code == "control/not-found":
-                raise AskeeError("askee/older-agent", "the agent is older than this package: update Askee, and restart the agent") from None
+                raise AskeeError(
+                    "askee/older-agent",
+                    "the agent is older than this package: update Askee, and restart the agent",
+                ) from None
             code = "wasi/input" if error.code == "job/input" else re.sub("^job/", "askee/", error.code)
             raise AskeeError(code, str(error)) from None

@@ -43,7 +43,9 @@ class Results(Iterator[Result], Queued):
     @property
     def confidence(self) -> dict[str, Any] | None:
         """See `Campaign.confidence`; its `summary` includes that of `comparison`. None with `local=True`."""
-        found = next((campaign.confidence for campaign in self._calls.campaigns[self._calls.is_respread :]), None)
+        found = next(
+            (campaign.confidence for campaign in self._calls.campaigns[self._calls.is_respread :]), None
+        )
         return found and {**found, "summary": f"{found['summary'].rstrip('.')}. {self.comparison['summary']}"}
 
     @property

@@ -60,28 +60,64 @@ class Runtime:
     limits: Mapping[str, Any] | None = None
 
     def has(self, module: str) -> bool:
-        return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
+        return (
+            self.modules is None
+            or module in self.modules
+            or (module.startswith("_") and module in _standard_modules())
+        )
 
-    def store(self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()) -> dict[str, Any]:
+    def store(
+        self, control: Path, memory_mb: int, files: Files, refresh: bool = False, options: Sequence[str] = ()
+    ) -> dict[str, Any]:
         """Uploads the runtime and files to the agent once. Returns the fields `module` and `shared` of a campaign request."""
-        words = ["runtime", "--json", *self.options, *options, "--store", "--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
+        words = [
+            "runtime",
+            "--json",
+            *self.options,
+            *options,
+            "--store",
+            "--control",
+            str(control.absolute()),
+            "--memory-mb",
+            str(memory_mb),
+        ]
         key = repr([words, [(path, state_of(source)) for path, source in files.items()]])
         with _lock:
             if refresh or key not in _stored:
                 with staged(files) as (folder, names):
-                    _stored[key] = json.loads(checked_output(run_askee([*words, "--files", *names], folder, relays=True)))
+                    _stored[key] = json.loads(
+                        checked_output(run_askee([*words, "--files", *names], folder, relays=True))
+                    )
             return _stored[key]
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> tuple[dict[str, bytes], str]:
         """Runs one task in this machine's sandbox. Returns the files that it made, and the command's messages."""
         with staged(files) as (folder, names):
             (folder.parent / "input").write_bytes(stdin)
-            words = ["run", SCRIPT, "--local", "--no-compare", *self.options, *options, "--each", "../input", "--output-dir", "../out"]
+            words = [
+                "run",
+                SCRIPT,
+                "--local",
+                "--no-compare",
+                *self.options,
+                *options,
+                "--each",
+                "../input",
+                "--output-dir",
+                "../out",
+            ]
             ended = run_askee([*words, "--files", *names], folder)
-            if not (folder.parent / "out" / "input.out").exists() and not (folder.parent / "out" / "input.failed").exists():
+            if (
+                not (folder.parent / "out" / "input.out").exists()
+                and not (folder.parent / "out" / "input.failed").exists()
+            ):
                 checked_output(ended)
             made = folder.parent / "out" / "input.files"
-            return {file.relative_to(made).as_posix(): file.read_bytes() for file in made.rglob("*") if file.is_file()}, ended.stderr
+            return {
+                file.relative_to(made).as_posix(): file.read_bytes()
+                for file in made.rglob("*")
+                if file.is_file()
+            }, ended.stderr
 
 
 def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
@@ -92,8 +128,15 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(checked_output(run_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset([*found["modules"], *ADDED_MODULES])
-            optional = found.get("snapshots"), found.get("sampling"), found.get("omittable"), found.get("limits")
-            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], *optional)
+            optional = (
+                found.get("snapshots"),
+                found.get("sampling"),
+                found.get("omittable"),
+                found.get("limits"),
+            )
+            _runtimes[name] = Runtime(
+                options, found["args"], found["env"], modules, found["packages"], *optional
+            )
         return _runtimes[name]
 
 

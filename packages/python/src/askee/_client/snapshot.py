@@ -32,7 +32,17 @@ _PARTS = ("scipy", "statsmodels")
 _PACKAGES = (*_PARTS, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
 _WITH_NUMPY = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
 #: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and pandas. A task imports the rest.
-_WITH_SKLEARN = ("cluster", "compose", "datasets", "ensemble", "impute", "model_selection", "naive_bayes", "neural_network", "pipeline")
+_WITH_SKLEARN = (
+    "cluster",
+    "compose",
+    "datasets",
+    "ensemble",
+    "impute",
+    "model_selection",
+    "naive_bayes",
+    "neural_network",
+    "pipeline",
+)
 _MAX_CACHED = 12
 #: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
 _RESERVE_SHARE, _MAX_RESERVE_BYTES = 0.05, 500_000_000
@@ -51,7 +61,9 @@ _lock = threading.Lock()
 _is_usable: dict[Path, bool] = {}
 
 
-def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files, may_skip: bool = False) -> Files:
+def snapshot_files(
+    runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files, may_skip: bool = False
+) -> Files:
     """
     Returns the file that makes tasks start from a snapshot, or none if they must start without one.
 
@@ -76,13 +88,18 @@ def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str
                 return {}
             if not (path.exists() and (path in _is_usable or _is_intact(path.read_bytes()))):
                 packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
-                print(f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.", file=sys.stderr)
+                print(
+                    f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.",
+                    file=sys.stderr,
+                )
                 _store(path, _make(runtime, source))
             # The access time orders the cache. Another modification time would cause another upload.
             os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
             _is_usable[path] = True
         except (OSError, AskeeError) as error:
-            _LOG.warning("Tasks start more slowly, because no snapshot of their imports could be made: %s", error)
+            _LOG.warning(
+                "Tasks start more slowly, because no snapshot of their imports could be made: %s", error
+            )
             _is_usable[path] = False
     return {SNAPSHOT_FILE: path} if _is_usable[path] else {}
 
@@ -108,7 +125,11 @@ def _is_first_use(path: Path) -> bool:
 def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
     """Whether the job may change settings that a library reads when it is imported."""
     # Installed packages, which are given by path, do not count.
-    own = [one for path, one in files.items() if path.endswith(".py") and (isinstance(one, bytes) or not path.startswith(CODE_FOLDER))]
+    own = [
+        one
+        for path, one in files.items()
+        if path.endswith(".py") and (isinstance(one, bytes) or not path.startswith(CODE_FOLDER))
+    ]
     texts = [" ".join(names).encode(), *(one if isinstance(one, bytes) else one.read_bytes() for one in own)]
     return any(re.search(rb"\b(environ|putenv)\b", text) for text in texts)
 
@@ -125,7 +146,9 @@ def _select_modules(imports: Iterable[str]) -> list[str]:
             # A private module, such as the one with which SciPy's optimizers wrap a function.
             selected.add(".".join(parts[:3]))
     if "sklearn" in selected:
-        selected = {name for name in selected if not name.startswith(("scipy", "pandas"))} | {f"sklearn.{name}" for name in _WITH_SKLEARN}
+        selected = {name for name in selected if not name.startswith(("scipy", "pandas"))} | {
+            f"sklearn.{name}" for name in _WITH_SKLEARN
+        }
     return sorted(selected)
 
 
@@ -141,14 +164,19 @@ def encode_snapshot(before: bytes, after: bytes) -> bytes:
             ranges[-1][1] = end
         else:
             ranges.append([start, end])
-    pairs = [((len(after) - len(before)) // _PAGE_BYTES, len(ranges)), *((_FIRST_ADDRESS + start, end - start) for start, end in ranges)]
+    pairs = [
+        ((len(after) - len(before)) // _PAGE_BYTES, len(ranges)),
+        *((_FIRST_ADDRESS + start, end - start) for start, end in ranges),
+    ]
     header = b"".join(struct.pack("<II", *pair) for pair in pairs).ljust(_HEADER_BYTES, b"\0")
     content = b"".join([header, *(memoryview(after)[start:end] for start, end in ranges)])
     return content + struct.pack("<I", zlib.crc32(content))
 
 
 def _is_intact(snapshot: bytes) -> bool:
-    return len(snapshot) > _HEADER_BYTES and snapshot[-4:] == struct.pack("<I", zlib.crc32(memoryview(snapshot)[:-4]))
+    return len(snapshot) > _HEADER_BYTES and snapshot[-4:] == struct.pack(
+        "<I", zlib.crc32(memoryview(snapshot)[:-4])
+    )
 
 
 def _make(runtime: Runtime, source: bytes) -> bytes:
@@ -168,5 +196,7 @@ def _store(path: Path, snapshot: bytes) -> None:
         os.replace(Path(scratch, path.name), path)
     # Another process may be evicting or reading the same files.
     with contextlib.suppress(OSError):
-        for old in sorted(path.parent.glob("*.snapshot"), key=lambda one: one.stat().st_atime_ns)[:-_MAX_CACHED]:
+        for old in sorted(path.parent.glob("*.snapshot"), key=lambda one: one.stat().st_atime_ns)[
+            :-_MAX_CACHED
+        ]:
             old.unlink()

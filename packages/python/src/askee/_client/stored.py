@@ -58,25 +58,46 @@ def results(
     for part in parts:
         labels = part.get("job", {})
         # An agent that counts no outcomes has no names.
-        given = agent.ask("GET", f"/v1/campaigns/{part['id']}/names").get("names") if "outcomes" in part else None
-        names = {index: name for index, name in enumerate(given or map(str, range(part["tasks"]))) if name is not None}
+        given = (
+            agent.ask("GET", f"/v1/campaigns/{part['id']}/names").get("names") if "outcomes" in part else None
+        )
+        names = {
+            index: name
+            for index, name in enumerate(given or map(str, range(part["tasks"])))
+            if name is not None
+        }
         submitted = {"id": part["id"], "kind": labels.get("format", "program"), "advice": {}}
         campaign = Campaign(agent, submitted, [b""] * part["tasks"], only=names)
         tasks = {task.index: task for task in iter(campaign.next_update, None)}
         for index, name in names.items():
             task = tasks[index]
             is_call = has_answers(task)
-            positions = None if "outputDir" in labels else parse_positions(name, count_answers(task.files) if is_call else 1)
+            positions = (
+                None
+                if "outputDir" in labels
+                else parse_positions(name, count_answers(task.files) if is_call else 1)
+            )
             if positions is None:
                 is_accepted = task._exit_code in labels.get("okExit", ())
                 by_name[name] = replace(task, input=name, error=None if is_accepted else task.error)
                 continue
             items = [(position or 0, None) for position in positions]
-            found = read_answers(task.files, items, known) if is_call else [replace(task, index=at, input=None) for at, _ in items]
-            by_position.update({position: one for position, one in zip(positions, found) if position is not None})
+            found = (
+                read_answers(task.files, items, known)
+                if is_call
+                else [replace(task, index=at, input=None) for at, _ in items]
+            )
+            by_position.update(
+                {position: one for position, one in zip(positions, found) if position is not None}
+            )
     missing = "no result: its task failed, or it was not sent"
-    ordered = [by_position.get(at) or Result(at, None, error=missing) for at in range(max(by_position, default=-1) + 1)]
-    return StoredResults([*ordered, *(replace(one, index=at) for at, one in enumerate(by_name.values(), len(ordered)))])
+    ordered = [
+        by_position.get(at) or Result(at, None, error=missing)
+        for at in range(max(by_position, default=-1) + 1)
+    ]
+    return StoredResults(
+        [*ordered, *(replace(one, index=at) for at, one in enumerate(by_name.values(), len(ordered)))]
+    )
 
 
 def _find_job(campaigns: list[Any], word: str) -> list[Any]:
@@ -84,7 +105,11 @@ def _find_job(campaigns: list[Any], word: str) -> list[Any]:
     jobs: dict[str, list[Any]] = {}
     for one in reversed(campaigns):
         jobs.setdefault(one.get("job", {}).get("id", one["id"]), []).append(one)
-    found = [job for job, parts in jobs.items() if parts[-1].get("job", {}).get("name", parts[-1]["purpose"]) == word]
+    found = [
+        job
+        for job, parts in jobs.items()
+        if parts[-1].get("job", {}).get("name", parts[-1]["purpose"]) == word
+    ]
     if not found and len(word) >= _MIN_PREFIX_LENGTH:
         found = [job for job, parts in jobs.items() if any(one["id"].startswith(word) for one in parts)]
     if not found:
@@ -92,7 +117,10 @@ def _find_job(campaigns: list[Any], word: str) -> list[Any]:
         raise AskeeError("compute/unknown-campaign", text)
     if len(found) > 1:
         listed = ", ".join(job[:12] for job in found[::-1][:_MAX_LISTED])
-        raise AskeeError("compute/ambiguous-campaign", f"{len(found)} jobs match {word!r}. Give an id. The newest comes first: {listed}")
+        raise AskeeError(
+            "compute/ambiguous-campaign",
+            f"{len(found)} jobs match {word!r}. Give an id. The newest comes first: {listed}",
+        )
     return jobs[found[0]]
 
 

@@ -20,10 +20,16 @@ missed_package = threading.Event()
 def unlikely_packages(table: Mapping[str, Any], imports: Iterable[str], names: Iterable[str]) -> list[str]:
     """Returns the packages that a job with these imports, and with these names in its code, is unlikely to import."""
     used = {*names, *(name.partition(".")[0] for name in imports)}
-    return [] if missed_package.is_set() else [package for package, words in table["likely"].items() if used.isdisjoint(words)]
+    return (
+        []
+        if missed_package.is_set()
+        else [package for package, words in table["likely"].items() if used.isdisjoint(words)]
+    )
 
 
-def unreachable_packages(table: Mapping[str, Any], names: Iterable[str], modules: Files, files: Iterable[str]) -> list[str]:
+def unreachable_packages(
+    table: Mapping[str, Any], names: Iterable[str], modules: Files, files: Iterable[str]
+) -> list[str]:
     """
     Returns the packages that a job cannot import. The choice does not depend on earlier jobs.
 
@@ -31,15 +37,31 @@ def unreachable_packages(table: Mapping[str, Any], names: Iterable[str], modules
     :param files: the paths of its files, other than those of `modules`
     """
     sources = {path: file for path, file in modules.items() if path.endswith(".py")}
-    if any(re.search(table["codeFile"], path, re.IGNORECASE) for path in (*files, *(modules.keys() - sources.keys()))):
+    if any(
+        re.search(table["codeFile"], path, re.IGNORECASE)
+        for path in (*files, *(modules.keys() - sources.keys()))
+    ):
         return []
-    texts = [*names, *((file if isinstance(file, bytes) else file.read_bytes()).decode(errors="replace") for file in sources.values())]
+    texts = [
+        *names,
+        *(
+            (file if isinstance(file, bytes) else file.read_bytes()).decode(errors="replace")
+            for file in sources.values()
+        ),
+    ]
     used = {word for text in texts for word in re.findall(r"\w+", text)}
-    return [package for package, words in table["possible"].items() if not any(used.issuperset(word.split(".")) for word in words)]
+    return [
+        package
+        for package, words in table["possible"].items()
+        if not any(used.issuperset(word.split(".")) for word in words)
+    ]
 
 
 def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> list[str]:
     """Returns the options of `askee runtime --store`."""
     # Each initial memory is another module, and a job's first task may have no snapshot yet.
-    is_large = any(name.partition(".")[0] == "sklearn" for name in imports) or added_memory(files) > _LARGE_SNAPSHOT_BYTES
+    is_large = (
+        any(name.partition(".")[0] == "sklearn" for name in imports)
+        or added_memory(files) > _LARGE_SNAPSHOT_BYTES
+    )
     return [*(["--omit", *omitted] if omitted else []), *(["--initial-memory-mb", "256"] if is_large else [])]

@@ -56,9 +56,13 @@ class Tasks:
     def run_locally(self, batch: Batch) -> tuple[dict[str, bytes], str]:
         """Returns the files that the task made, and the command's messages."""
         options = [*self.job.options.for_command(), f"--ok-exit={CALL_RAISED}"]
-        return self.runtime.run_locally(self._sandbox_files(batch.parcel.values), batch.parcel.pickled, options)
+        return self.runtime.run_locally(
+            self._sandbox_files(batch.parcel.values), batch.parcel.pickled, options
+        )
 
-    def submit(self, submitter: Submitter, batches: Sequence[Batch], omitted: list[str], group: Group | None) -> Campaign:
+    def submit(
+        self, submitter: Submitter, batches: Sequence[Batch], omitted: list[str], group: Group | None
+    ) -> Campaign:
         """
         Submits one campaign.
 
@@ -71,20 +75,34 @@ class Tasks:
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 
         def task(submitter: Submitter, parcel: Parcel) -> dict[str, Any]:
-            own = {name: submitter.content(read_input(shipment.values[name])) for name in sorted(parcel.values) if name not in shared}
+            own = {
+                name: submitter.content(read_input(shipment.values[name]))
+                for name in sorted(parcel.values)
+                if name not in shared
+            }
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
         def send(submitter: Submitter, group: Group | None, refresh: bool) -> Any:
-            stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring)
+            stored = runtime.store(
+                submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring
+            )
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(submitter, batch.parcel) for batch in batches]
             work = [self._identify_program(batches, omitted), [batch.parcel.digest for batch in batches]]
             positions = [[item.index for item in batch.items] for batch in batches]
             names = list(map(format_positions, positions))
-            fields: dict[str, Any] = {"program": program, "label": label, "args": [*runtime.args, SCRIPT], "env": runtime.env, "tasks": tasks}
+            fields: dict[str, Any] = {
+                "program": program,
+                "label": label,
+                "args": [*runtime.args, SCRIPT],
+                "env": runtime.env,
+                "tasks": tasks,
+            }
             with job.submitting:
                 post = functools.partial(submitter.submit, work, job.id, names, **fields)
-                response = post() if group is None else job.continuation.submit(submitter, group, positions, post)
+                response = (
+                    post() if group is None else job.continuation.submit(submitter, group, positions, post)
+                )
                 job.id = job.id or response["id"]
             return response
 
@@ -108,4 +126,9 @@ class Tasks:
         files = self.shared_files(values)
         if not self.job.options.snapshot:
             return files
-        return {**files, **snapshot_files(self.runtime, self.shipment.modules.imports, self.names, files, self.may_skip_snapshot)}
+        return {
+            **files,
+            **snapshot_files(
+                self.runtime, self.shipment.modules.imports, self.names, files, self.may_skip_snapshot
+            ),
+        }

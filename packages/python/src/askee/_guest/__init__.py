@@ -20,4 +20,18 @@ from .rebuild import (
 )
 
 #: Pickled calls refer to these functions by the name of this package.
-__all__ = ["call_all", "fill_class", "fill_dispatcher", "fill_function", "load_value", "make_cached", "make_class", "make_function", "make_module", "make_path", "make_warning", "module_value", "patch_classes"]
+__all__ = [
+    "call_all",
+    "fill_class",
+    "fill_dispatcher",
+    "fill_function",
+    "load_value",
+    "make_cached",
+    "make_class",
+    "make_function",
+    "make_module",
+    "make_path",
+    "make_warning",
+    "module_value",
+    "patch_classes",
+]

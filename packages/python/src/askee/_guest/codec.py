@@ -89,7 +89,9 @@ def loads(message: bytes, classes: Mapping[str, type] | None = None) -> Any:
     """
     end = 8 + int.from_bytes(message[:8], "little")
     try:
-        return Decoder(memoryview(message)[end:], {} if classes is None else classes).decode(json.loads(message[8:end]))
+        return Decoder(memoryview(message)[end:], {} if classes is None else classes).decode(
+            json.loads(message[8:end])
+        )
     except ImportError:
         raise
     except Exception as error:
@@ -169,12 +171,20 @@ class Encoder:
                 return self.node("timezone", offset)
         if is_a(value, "fractions", "Fraction"):
             return self.node("fraction", value.numerator, value.denominator)
-        for tag, module, name in (("decimal", "decimal", "Decimal"), ("uuid", "uuid", "UUID"), ("path", "pathlib", "PurePath")):
+        for tag, module, name in (
+            ("decimal", "decimal", "Decimal"),
+            ("uuid", "uuid", "UUID"),
+            ("path", "pathlib", "PurePath"),
+        ):
             if is_a(value, module, name):
                 return [tag, str(value)]
         if names := field_names(type(value)):
             fields = {name: getattr(value, name) for name in (*names, *getattr(value, "_extra_fields", ()))}
-            return self.node("record", len(value), fields) if isinstance(value, tuple) else self.encode(Bunch(fields))
+            return (
+                self.node("record", len(value), fields)
+                if isinstance(value, tuple)
+                else self.encode(Bunch(fields))
+            )
         if isinstance(value, (list, tuple, type({}.keys()), type({}.values()), type({}.items()))):
             return self.node("tuple" if isinstance(value, tuple) else "list", *value)
         raise NotData(f"{type(value).__module__}.{type(value).__qualname__} is not data")
@@ -191,14 +201,18 @@ def field_names(kind: type) -> list[str]:
 
 def classes_of(module: Any) -> dict[str, type]:
     """Returns the classes that a module defines, by their names in `CLASS_KEYS`."""
-    found = [one for one in vars(module).values() if isinstance(one, type) and one.__module__ == module.__name__]
+    found = [
+        one for one in vars(module).values() if isinstance(one, type) and one.__module__ == module.__name__
+    ]
     return {f"{module.__name__}:{one.__qualname__}": one for one in found}
 
 
 def _is_plain_class(kind: type, own: Container[type]) -> bool:
     """Whether an instance is only its attributes, and runs no code when it is discarded."""
     bases = [base for base in kind.__mro__[:-1] if base.__module__ not in ("abc", "typing")]
-    return all(base in own and "__slots__" not in vars(base) for base in bases) and not hasattr(kind, "__del__")
+    return all(base in own and "__slots__" not in vars(base) for base in bases) and not hasattr(
+        kind, "__del__"
+    )
 
 
 def may_set(kind: type, name: Any) -> bool:
@@ -344,7 +358,9 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
     "range": range,
     "slice": slice,
     "date": datetime.date.fromisoformat,
-    "datetime": lambda text, zone, fold: datetime.datetime.fromisoformat(text).replace(tzinfo=zone, fold=fold),
+    "datetime": lambda text, zone, fold: datetime.datetime.fromisoformat(text).replace(
+        tzinfo=zone, fold=fold
+    ),
     "time": lambda text, zone, fold: datetime.time.fromisoformat(text).replace(tzinfo=zone, fold=fold),
     "timedelta": datetime.timedelta,
     "timezone": datetime.timezone,

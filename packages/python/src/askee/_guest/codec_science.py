@@ -36,22 +36,33 @@ def encode_science(encoder: Encoder, value: Any) -> list[Any] | None:
     if (sparse := sys.modules.get("scipy.sparse")) and sparse.issparse(value):
         rows = value if value.format == "csc" else value.tocsr()
         name = f"{rows.format}_{'matrix' if isinstance(value, sparse.spmatrix) else 'array'}"
-        return encoder.node("sparse", name, tuple(map(int, rows.shape)), rows.data, rows.indices, rows.indptr, value.format)
+        return encoder.node(
+            "sparse", name, tuple(map(int, rows.shape)), rows.data, rows.indices, rows.indptr, value.format
+        )
     return _encode_pandas(encoder, value) if "pandas" in sys.modules else None
 
 
 def _encode_array(encoder: Encoder, array: Any) -> list[Any]:
     dtype = array.dtype
     if dtype.names is not None:
-        return encoder.node("structured", array.shape, {name: np.asarray(array[name]) for name in dtype.names})
+        return encoder.node(
+            "structured", array.shape, {name: np.asarray(array[name]) for name in dtype.names}
+        )
     if dtype.kind in "OT":
         return encoder.node("objects", array.shape, array.ravel().tolist())
     # A long double has another format on each processor.
-    portable = {"g": "f8", "G": "c16"}.get(dtype.char, "U1" if dtype.str == "<U0" else "S1" if dtype.str == "|S0" else dtype)
+    portable = {"g": "f8", "G": "c16"}.get(
+        dtype.char, "U1" if dtype.str == "<U0" else "S1" if dtype.str == "|S0" else dtype
+    )
     array = array.astype(portable, copy=False)
     if not _PLAIN_DTYPE.fullmatch(array.dtype.str):
         raise NotData(f"an array of {dtype} is not data")
-    return ["array", array.dtype.str, encoder.encode(array.shape), ["bytearray", encoder.buffer(array.tobytes())]]
+    return [
+        "array",
+        array.dtype.str,
+        encoder.encode(array.shape),
+        ["bytearray", encoder.buffer(array.tobytes())],
+    ]
 
 
 def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
@@ -68,18 +79,31 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
     if isinstance(value, pd.Interval):
         return encoder.node("interval", value.left, value.right, value.closed)
     if isinstance(value, pd.DataFrame):
-        return encoder.node("frame", value.attrs, value.index if value.shape[1] else _listed(value.index), value.columns, *(_values_of(column) for _, column in value.items()))
+        return encoder.node(
+            "frame",
+            value.attrs,
+            value.index if value.shape[1] else _listed(value.index),
+            value.columns,
+            *(_values_of(column) for _, column in value.items()),
+        )
     if isinstance(value, pd.Series):
         return encoder.node("series", value.index, value.name, _values_of(value), value.attrs)
     if isinstance(value, pd.RangeIndex):
         return encoder.node("range-index", range(value.start, value.stop, value.step), value.name)
     if isinstance(value, pd.MultiIndex):
-        return encoder.node("multi-index", [*map(_listed, value.levels)], [np.asarray(codes) for codes in value.codes], list(value.names))
+        return encoder.node(
+            "multi-index",
+            [*map(_listed, value.levels)],
+            [np.asarray(codes) for codes in value.codes],
+            list(value.names),
+        )
     if isinstance(value, pd.Index):
         frequency = value.freqstr if isinstance(value, (pd.DatetimeIndex, pd.TimedeltaIndex)) else None
         return encoder.node("index", _values_of(value), value.name, frequency)
     if isinstance(value, pd.Categorical):
-        return encoder.node("categorical", np.asarray(value.codes), _listed(value.categories), bool(value.ordered))
+        return encoder.node(
+            "categorical", np.asarray(value.codes), _listed(value.categories), bool(value.ordered)
+        )
     if isinstance(value, pd.arrays.IntervalArray):
         return encoder.node("intervals", value.left, value.right, value.closed)
     if isinstance(value, pd.arrays.PeriodArray):
@@ -89,13 +113,19 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
     if not isinstance(value, pd.api.extensions.ExtensionArray):
         return None
     if _NULLABLE_DTYPE.fullmatch(value.dtype.name):
-        return encoder.node("nullable", value.dtype.name, value.to_numpy(dtype=object, na_value=None).tolist())
+        return encoder.node(
+            "nullable", value.dtype.name, value.to_numpy(dtype=object, na_value=None).tolist()
+        )
     return _encode_array(encoder, np.asarray(value))
 
 
 def _listed(index: Any) -> Any:
     """Expands a RangeIndex to explicit labels, for use where the decoder does not accept a RangeIndex."""
-    return _pandas().Index(index.to_numpy(), name=index.name) if isinstance(index, _pandas().RangeIndex) else index
+    return (
+        _pandas().Index(index.to_numpy(), name=index.name)
+        if isinstance(index, _pandas().RangeIndex)
+        else index
+    )
 
 
 def _values_of(column: Any) -> Any:
@@ -109,7 +139,11 @@ def _matching(pattern: re.Pattern[str], text: str) -> str:
 
 
 def _shape(shape: Any, size: int) -> tuple[int, ...]:
-    if any(expect(length, int) < 0 for length in expect(shape, tuple)) or len(shape) > 32 or math.prod(shape) != size:
+    if (
+        any(expect(length, int) < 0 for length in expect(shape, tuple))
+        or len(shape) > 32
+        or math.prod(shape) != size
+    ):
         raise ValueError("the shape does not fit the data")
     return tuple(shape)
 
@@ -127,9 +161,13 @@ def _objects(shape: Any, items: list[Any]) -> Any:
 
 
 def _structured(shape: Any, fields: dict[str, Any]) -> Any:
-    if not expect(fields, dict) or any(_plain(field).shape[: len(shape)] != shape for field in fields.values()):
+    if not expect(fields, dict) or any(
+        _plain(field).shape[: len(shape)] != shape for field in fields.values()
+    ):
         raise ValueError("the shape does not fit the fields")
-    array = np.empty(shape, [(expect(name, str), field.dtype, field.shape[len(shape) :]) for name, field in fields.items()])
+    array = np.empty(
+        shape, [(expect(name, str), field.dtype, field.shape[len(shape) :]) for name, field in fields.items()]
+    )
     for name, field in fields.items():
         array[name] = field
     return array
@@ -142,14 +180,21 @@ def _plain(array: Any) -> Any:
 def _sparse(name: str, shape: Any, data: Any, indices: Any, pointers: Any, layout: str = "csr") -> Any:
     from scipy import sparse
 
-    kinds = {kind.__name__: kind for kind in (sparse.csr_array, sparse.csc_array, sparse.csr_matrix, sparse.csc_matrix)}
+    kinds = {
+        kind.__name__: kind
+        for kind in (sparse.csr_array, sparse.csc_array, sparse.csr_matrix, sparse.csc_matrix)
+    }
     # SciPy's compiled code trusts the indices, and its own check misses pointers that end at zero.
     if np.any(_plain(pointers)[1:] < pointers[:-1]):
         raise ValueError("the index pointers decrease")
     matrix = kinds[name]((_plain(data), _plain(indices), pointers), shape=expect(shape, tuple))
     matrix.check_format(full_check=True)
     # Converting to other formats could take far more memory than the message has.
-    return matrix.asformat(layout) if matrix.format == "csr" and expect(layout, str) in ("coo", "lil", "dok") else matrix
+    return (
+        matrix.asformat(layout)
+        if matrix.format == "csr" and expect(layout, str) in ("coo", "lil", "dok")
+        else matrix
+    )
 
 
 def _pandas() -> Any:
@@ -180,7 +225,9 @@ def _labels(index: Any, length: int | None = None) -> Any:
 
 
 def _series(index: Any, name: Any, values: Any, attrs: Any = None) -> Any:
-    series = _pandas().Series(_column(values), index=_labels(index, len(values)), name=name, dtype=values.dtype)
+    series = _pandas().Series(
+        _column(values), index=_labels(index, len(values)), name=name, dtype=values.dtype
+    )
     series.attrs = expect(attrs or {}, dict)
     return series
 
@@ -218,7 +265,10 @@ def _nullable(dtype: str, items: list[Any]) -> Any:
     # Before pandas 3, plain text was stored as objects.
     if dtype == "str" and int(pd.__version__.partition(".")[0]) < 3:
         return _objects((len(items),), [math.nan if item is None else item for item in items])
-    return pd.array([expect(item, str, int, float, bool, type(None)) for item in expect(items, list)], dtype=_matching(_NULLABLE_DTYPE, dtype))
+    return pd.array(
+        [expect(item, str, int, float, bool, type(None)) for item in expect(items, list)],
+        dtype=_matching(_NULLABLE_DTYPE, dtype),
+    )
 
 
 def _time_zone(zone: Any) -> Any:
@@ -247,7 +297,9 @@ BUILDERS: dict[str, Callable[..., Any]] = {
     "NaT": lambda: _pandas().NaT,
     "timestamp": _timestamp,
     "duration": lambda length: _pandas().Timedelta(expect(length, np.timedelta64)),
-    "period": lambda ordinal, frequency: _pandas().Period(ordinal=expect(ordinal, int), freq=_period_frequency(frequency)),
+    "period": lambda ordinal, frequency: _pandas().Period(
+        ordinal=expect(ordinal, int), freq=_period_frequency(frequency)
+    ),
     "interval": lambda left, right, closed: _pandas().Interval(left, right, expect(closed, str)),
     "frame": _frame,
     "series": _series,
@@ -259,11 +311,17 @@ BUILDERS: dict[str, Callable[..., Any]] = {
         names=expect(names, list),
         verify_integrity=True,
     ),
-    "categorical": lambda codes, names, ordered: _pandas().Categorical.from_codes(_plain(codes), _labels(names), expect(ordered, bool)),
-    "intervals": lambda left, right, closed: _pandas().arrays.IntervalArray.from_arrays(_labels(left), _labels(right), expect(closed, str)),
+    "categorical": lambda codes, names, ordered: _pandas().Categorical.from_codes(
+        _plain(codes), _labels(names), expect(ordered, bool)
+    ),
+    "intervals": lambda left, right, closed: _pandas().arrays.IntervalArray.from_arrays(
+        _labels(left), _labels(right), expect(closed, str)
+    ),
     "periods": lambda ordinals, frequency: _pandas().arrays.PeriodArray(
         _column(ordinals), dtype=_pandas().PeriodDtype(_period_frequency(frequency))
     ),
-    "zoned": lambda instants, zone: _pandas().DatetimeIndex(_column(instants)).tz_localize("UTC").tz_convert(_time_zone(zone)).array,
+    "zoned": lambda instants, zone: (
+        _pandas().DatetimeIndex(_column(instants)).tz_localize("UTC").tz_convert(_time_zone(zone)).array
+    ),
     "nullable": _nullable,
 }

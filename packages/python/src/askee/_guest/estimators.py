@@ -23,7 +23,11 @@ def remake_estimator(kind: Any, changed: dict[str, Any], defaults: dict[str, Any
     for name, value in defaults.items():
         if _is_marker(value, "deprecated", "warn"):
             continue
-        if name in own and (name in stated or not _is_marker(own[name], "deprecated")) and _is_valid(kind, name, value):
+        if (
+            name in own
+            and (name in stated or not _is_marker(own[name], "deprecated"))
+            and _is_valid(kind, name, value)
+        ):
             kept[name] = value
         elif name in stated:
             instead = f"uses {own[name]!r}" if name in own else "has no such parameter"
@@ -41,7 +45,9 @@ def _is_valid(kind: Any, name: str, value: Any) -> bool:
     from sklearn.utils._param_validation import validate_parameter_constraints
 
     try:
-        validate_parameter_constraints(getattr(kind, "_parameter_constraints", {}), {name: value}, kind.__name__)
+        validate_parameter_constraints(
+            getattr(kind, "_parameter_constraints", {}), {name: value}, kind.__name__
+        )
     except ValueError:
         return False
     return True

@@ -10,7 +10,9 @@ from typing import Any
 CALLS_FOLDER = ".askee-calls"
 #: The audit events that change files, with the positions of the arguments that are the changed paths.
 CHANGES = {
-    **dict.fromkeys(("open", "os.mkdir", "os.remove", "os.rmdir", "os.truncate", "shutil.rmtree", "sqlite3.connect"), (0,)),
+    **dict.fromkeys(
+        ("open", "os.mkdir", "os.remove", "os.rmdir", "os.truncate", "shutil.rmtree", "sqlite3.connect"), (0,)
+    ),
     "os.link": (1,),
     "os.symlink": (1,),
     "os.rename": (0, 1),
@@ -22,7 +24,11 @@ def changed_paths(event: str, args: Any) -> list[str]:
     if event not in CHANGES or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)):
         return []
     paths = [os.fsdecode(args[at]) for at in CHANGES[event] if not isinstance(args[at], int)]
-    return [path for path in paths if path not in (os.devnull, "") and not (event == "os.mkdir" and os.path.isdir(path))]
+    return [
+        path
+        for path in paths
+        if path not in (os.devnull, "") and not (event == "os.mkdir" and os.path.isdir(path))
+    ]
 
 
 class FileTracker:

@@ -96,7 +96,11 @@ class Batch:
         if len(self._indexes) > 1:
             sys.addaudithook(self._audit)
         self._snapshot = Snapshot()
-        hook = stand_ins.ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
+        hook = stand_ins.ImportHook(
+            lambda name: name == "numpy.random" or name.partition(".")[0] in self._own,
+            self._importing,
+            self._imported,
+        )
         sys.meta_path.insert(0, hook)
         stand_ins.own_scopes = self._scopes
         parts = load_parts(body)
@@ -141,7 +145,11 @@ class Batch:
 
     def _importing(self, module: Any) -> None:
         # An import runs once, so its effects must last. Those of the call before it must not.
-        if self._index is not None and module.__name__ != "numpy.random" and self._is_outermost_import(module):
+        if (
+            self._index is not None
+            and module.__name__ != "numpy.random"
+            and self._is_outermost_import(module)
+        ):
             self._snapshot.mark()
 
     def _imported(self, module: Any) -> None:
@@ -149,7 +157,9 @@ class Batch:
             self._entropy.seed_numpy()
             return
         self._modules.append(module)
-        codec.CLASS_KEYS.update({kind: key for key, kind in codec.classes_of(module).items() if key in self._classes})
+        codec.CLASS_KEYS.update(
+            {kind: key for key, kind in codec.classes_of(module).items() if key in self._classes}
+        )
         for path, value in self._assignments.get(module.__name__, ()):
             # The owner is read-only, or exists only on the researcher's platform.
             with contextlib.suppress(AttributeError):
@@ -164,7 +174,9 @@ class Batch:
                 self._start_generators(self._index)
 
     def _is_outermost_import(self, module: Any) -> bool:
-        others = [name for name in sys.modules if name.partition(".")[0] in self._own and name != module.__name__]
+        others = [
+            name for name in sys.modules if name.partition(".")[0] in self._own and name != module.__name__
+        ]
         return not any(getattr(sys.modules[name].__spec__, "_initializing", False) for name in others)
 
     def _scopes(self) -> list[Any]:
@@ -195,7 +207,10 @@ class Batch:
 
         def getpid() -> int:
             # Logging asks for the id too, but only for its own records.
-            self._entropy.has_drawn |= sys._getframe(1).f_globals.get("__name__") in ("__main__", *(one.__name__ for one in self._modules))
+            self._entropy.has_drawn |= sys._getframe(1).f_globals.get("__name__") in (
+                "__main__",
+                *(one.__name__ for one in self._modules),
+            )
             return _FIRST_PID + index
 
         def new_seed() -> int:
@@ -214,8 +229,14 @@ class Batch:
         """
         self._started: dict[int, tuple[Any, int]] = {}
         folder = os.getcwd()
-        streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
-        with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]), _recorded_warnings() as warned:
+        streams = [
+            io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)
+        ]
+        with (
+            contextlib.redirect_stdout(streams[0]),
+            contextlib.redirect_stderr(streams[1]),
+            _recorded_warnings() as warned,
+        ):
             try:
                 (function, args, kwargs), passed = copy_call(call)
                 apply_filters(self._filters)
@@ -230,18 +251,38 @@ class Batch:
         self._index = None
         os.chdir(folder)
         reset_precision(self._precision)
-        drawn = {key: before for key, (generator, before) in self._started.items() if fingerprint(generator) != before}
+        drawn = {
+            key: before
+            for key, (generator, before) in self._started.items()
+            if fingerprint(generator) != before
+        }
         for name in (self._named[key][1] for key in drawn if key in self._named and index > 0):
             text = f"each item draws from its own stream of the global generator {name}, so the numbers are not those of a loop"
-            warned[(("builtins:UserWarning",), f"{text}. Create it in the function, with a seed for each item", "askee", 0)] = None
+            warned[
+                (
+                    ("builtins:UserWarning",),
+                    f"{text}. Create it in the function, with a seed for each item",
+                    "askee",
+                    0,
+                )
+            ] = None
         for iterator in self._snapshot.used_iterators():
             text = f"each item gets the same values from a global iterator ({type(iterator).__name__}), and needs a task of its own"
             warned[(("builtins:UserWarning",), f"{text}. Pass its values as items", "askee", 0)] = None
-        stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
+        stdout, stderr = (
+            "" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams
+        )
         has_drawn = self._entropy.finish()
-        draws = SHARED_DRAWS if self._has_shared_draws else OWN_DRAWS * (has_drawn or not drawn.keys().isdisjoint(self._named))
+        draws = (
+            SHARED_DRAWS
+            if self._has_shared_draws
+            else OWN_DRAWS * (has_drawn or not drawn.keys().isdisjoint(self._named))
+        )
         unseeded = "{0}.seed() in your script does not reach a task, where each item draws from its own stream. Call it in the function"
-        for text in (*problems, *(unseeded.format(name) for name in self._seeded if name in self._entropy.used_modules)):
+        for text in (
+            *problems,
+            *(unseeded.format(name) for name in self._seeded if name in self._entropy.used_modules),
+        ):
             warned[(("builtins:UserWarning",), text, "askee", 0)] = None
         return outcome, stdout, stderr, list(warned), list(drawn.values()), draws, index
 
@@ -250,7 +291,9 @@ class Batch:
 def _recorded_warnings() -> Iterator[dict[tuple[Any, ...], None]]:
     warned: dict[tuple[Any, ...], None] = {}
 
-    def show(message: Any, category: Any, filename: str, lineno: int, file: Any = None, line: Any = None) -> None:
+    def show(
+        message: Any, category: Any, filename: str, lineno: int, file: Any = None, line: Any = None
+    ) -> None:
         sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, ""))
         if len(warned) < MAX_WARNINGS:
             warned[_class_keys(category), str(message), filename, lineno] = None
@@ -288,9 +331,16 @@ def describe(error: BaseException) -> dict[str, Any]:
         # Python's search for similar names fails in a frame whose variables are no dict, as in a model formula.
         summary = f"{type(error).__name__}: {error}"
         text = "".join(["Traceback (most recent call last):\n", *traceback.format_tb(frames), summary])
-    built_in = {name: getattr(error, name) for name in ("errno", "strerror", "filename") if isinstance(error, OSError)}
+    built_in = {
+        name: getattr(error, name) for name in ("errno", "strerror", "filename") if isinstance(error, OSError)
+    }
     attributes = {}
     for name, value in {**vars(error), **built_in, "args": error.args}.items():
         with contextlib.suppress(codec.NotData):
             attributes[name] = codec.dumps(value)
-    return {"bases": _class_keys(type(error)), "summary": summary, "traceback": text, "attributes": attributes}
+    return {
+        "bases": _class_keys(type(error)),
+        "summary": summary,
+        "traceback": text,
+        "attributes": attributes,
+    }

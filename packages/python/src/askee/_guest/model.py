@@ -43,7 +43,9 @@ class Model:
     def load(self) -> Any:
         """Returns the fitted object in a task. Raises `PermissionError` anywhere else."""
         if sys.platform != "wasi":
-            raise PermissionError("an askee.Model is loaded only in the sandbox. Use its predict() or call(), or pass it to askee.map")
+            raise PermissionError(
+                "an askee.Model is loaded only in the sandbox. Use its predict() or call(), or pass it to askee.map"
+            )
         # joblib may compress its pickle, and stores arrays between the pickle's instructions.
         if self._pickled[:1] in _COMPRESSED or b"joblib.numpy_pickle" in self._pickled:
             import joblib
@@ -60,7 +62,9 @@ class Model:
         starmap = getattr(sys.modules["askee"], "starmap", None)
         if starmap is None:
             return _call(self, method, args, kwargs)
-        return starmap(_call, [(self, method, args, kwargs)], local=True, compare="off", progress=False).values()[0]
+        return starmap(
+            _call, [(self, method, args, kwargs)], local=True, compare="off", progress=False
+        ).values()[0]
 
 
 def _call(model: Model, method: str, args: Any, kwargs: Any) -> Any:

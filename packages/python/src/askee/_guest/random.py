@@ -39,7 +39,9 @@ class Entropy:
 
         def seed_from_stream(generator: Any, a: Any = None, version: int = 2) -> None:
             self._settle(generator)
-            _seed_generator(generator, int.from_bytes(self._read(16, generator), "little") if a is None else a, version)
+            _seed_generator(
+                generator, int.from_bytes(self._read(16, generator), "little") if a is None else a, version
+            )
 
         random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
         vars(random).update(_urandom=self._read, seed=vars(random)["_inst"].seed)
@@ -81,7 +83,9 @@ class Entropy:
 
     def _settle(self, generator: Any) -> None:
         # A subclass may not be hashable.
-        if any(generator is one for one in self._unseeded) and self._unseeded.pop(generator) != _comparable_state(generator):
+        if any(generator is one for one in self._unseeded) and self._unseeded.pop(
+            generator
+        ) != _comparable_state(generator):
             self.has_drawn = True
             self.used_modules.add("random" if isinstance(generator, random.Random) else "numpy.random")
 
@@ -108,12 +112,17 @@ class Entropy:
         return self._stream.randbytes(size)
 
     def _read_for_import(self, name: str, size: int) -> bytes:
-        return self._imports.setdefault(name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))).randbytes(size)
+        return self._imports.setdefault(
+            name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))
+        ).randbytes(size)
 
 
 def is_generator(value: Any) -> bool:
     kind = type(value)
-    return kind.__name__ in ("Random", "RandomState", "Generator") and kind.__module__.partition(".")[0] in ("random", "numpy")
+    return kind.__name__ in ("Random", "RandomState", "Generator") and kind.__module__.partition(".")[0] in (
+        "random",
+        "numpy",
+    )
 
 
 def is_global_generator(value: Any) -> bool:
@@ -127,7 +136,9 @@ def get_state(generator: Any) -> Any:
 
 
 def _comparable_state(generator: Any) -> Any:
-    return generator.getstate() if isinstance(generator, random.Random) else pickle.dumps(get_state(generator))
+    return (
+        generator.getstate() if isinstance(generator, random.Random) else pickle.dumps(get_state(generator))
+    )
 
 
 def set_state(generator: Any, state: Any) -> None:
@@ -148,4 +159,6 @@ def reseed(generator: Any, seed: int) -> None:
         generator.seed(seed)
     else:
         # This also resets the sequence that `spawn` uses.
-        (generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator).__init__(seed)
+        (
+            generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator
+        ).__init__(seed)

@@ -46,7 +46,9 @@ def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> Any:
 
 
 @pickled_as("askee._guest")
-def make_function(location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]) -> Any:
+def make_function(
+    location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]
+) -> Any:
     """
     Compiles a `def` or a lambda without evaluating its decorators and default arguments.
 
@@ -61,13 +63,19 @@ def make_function(location: tuple[Any, ...], owner: str | None, free: list[str],
     # Without `global`, a function would find its own name or that of its class in the wrapper.
     bound = owner or name
     declaration = f"global {bound}" if bound.isidentifier() and bound not in free else "pass"
-    outer: Any = ast.parse(f"def _({', '.join(free)}):\n {declaration}\n {f'class {owner}: pass' if owner else ''}")
+    outer: Any = ast.parse(
+        f"def _({', '.join(free)}):\n {declaration}\n {f'class {owner}: pass' if owner else ''}"
+    )
     (outer.body[0].body[1] if owner else outer.body[0]).body.append(statement)
     code = compile_tree(outer, location[1])
     for wanted in ("_", *([owner] if owner else []), name):
         inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
         generic = [one for one in inner if one.co_name == f"<generic parameters of {wanted}>"]
-        code = [one for one in (generic[0].co_consts if generic else inner) if getattr(one, "co_name", "") == wanted][-1]
+        code = [
+            one
+            for one in (generic[0].co_consts if generic else inner)
+            if getattr(one, "co_name", "") == wanted
+        ][-1]
     scope.setdefault("__builtins__", __builtins__)
     return types.FunctionType(code, scope, closure=tuple(types.CellType() for _ in code.co_freevars))
 
@@ -86,7 +94,9 @@ def fill_function(function: Any, state: tuple[dict[str, Any], dict[str, Any], di
 
 
 @pickled_as("askee._guest")
-def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used: dict[str, Any], flags: int) -> Any:
+def make_class(
+    text: str, filename: str, line: int, scope: dict[str, Any], used: dict[str, Any], flags: int
+) -> Any:
     """
     Creates a class by running its `class` statement.
 
@@ -113,7 +123,9 @@ def fill_class(kind: type, state: tuple[Any, ...]) -> None:
             old, code = method.__defaults__ or (), method.__code__
             names = code.co_varnames[code.co_argcount - len(old) : code.co_argcount]
             method.__defaults__ = tuple(given.get(one, default) for one, default in zip(names, old))
-            method.__kwdefaults__ = {one: given.get(one, default) for one, default in (method.__kwdefaults__ or {}).items()}
+            method.__kwdefaults__ = {
+                one: given.get(one, default) for one, default in (method.__kwdefaults__ or {}).items()
+            }
     codec.CLASS_KEYS[kind] = key
     scopes[id(scope)] = scope
     definitions.append(kind)

@@ -35,19 +35,28 @@ def _attributes(module: str, owner: Callable[[Any], Any], **defaults: Any) -> Gr
     def write(loaded: Any, key: str, value: Any) -> None:
         setattr(owner(loaded), key, value)
 
-    return Group(module, lambda loaded: {key: getattr(owner(loaded), key) for key in defaults}, lambda _: defaults, write)
+    return Group(
+        module,
+        lambda loaded: {key: getattr(owner(loaded), key) for key in defaults},
+        lambda _: defaults,
+        write,
+    )
 
 
 def _accessors(module: str, getter: str, setter: str, default: Any) -> Group:
     def write(loaded: Any, _: str, value: Any) -> None:
         getattr(loaded, setter)(value)
 
-    return Group(module, lambda loaded: {setter: getattr(loaded, getter)()}, lambda _: {setter: default}, write)
+    return Group(
+        module, lambda loaded: {setter: getattr(loaded, getter)()}, lambda _: {setter: default}, write
+    )
 
 
 def _flattened(options: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
     for key, value in options.items():
-        yield from _flattened(value, f"{prefix}{key}.") if isinstance(value, dict) else [(prefix + key, value)]
+        yield from (
+            _flattened(value, f"{prefix}{key}.") if isinstance(value, dict) else [(prefix + key, value)]
+        )
 
 
 def _write_field_limit(csv: Any, _: str, limit: int) -> None:
@@ -62,9 +71,26 @@ def _write_rc_param(mpl: Any, key: str, value: Any) -> None:
     mpl.rcParams[key] = value
 
 
-_PRINT_OPTIONS = {"edgeitems": 3, "threshold": 1000, "floatmode": "maxprec", "precision": 8, "suppress": False, "linewidth": 75}
+_PRINT_OPTIONS = {
+    "edgeitems": 3,
+    "threshold": 1000,
+    "floatmode": "maxprec",
+    "precision": 8,
+    "suppress": False,
+    "linewidth": 75,
+}
 _PRINT_OPTIONS |= {"nanstr": "nan", "infstr": "inf", "sign": "-", "formatter": None, "legacy": False}
-_DECIMAL_SIGNALS = ("Clamped", "DivisionByZero", "FloatOperation", "Inexact", "InvalidOperation", "Overflow", "Rounded", "Subnormal", "Underflow")
+_DECIMAL_SIGNALS = (
+    "Clamped",
+    "DivisionByZero",
+    "FloatOperation",
+    "Inexact",
+    "InvalidOperation",
+    "Overflow",
+    "Rounded",
+    "Subnormal",
+    "Underflow",
+)
 
 GROUPS = {
     "the recursion limit": Group(
@@ -76,14 +102,27 @@ GROUPS = {
     ),
     "the limit of digits": _accessors("sys", "get_int_max_str_digits", "set_int_max_str_digits", 4300),
     "calendar": _accessors("calendar", "firstweekday", "setfirstweekday", 0),
-    "csv": _accessors("csv", "field_size_limit", "field_size_limit", 131_072)._replace(write=_write_field_limit),
+    "csv": _accessors("csv", "field_size_limit", "field_size_limit", 131_072)._replace(
+        write=_write_field_limit
+    ),
     "decimal": _attributes(
-        "decimal", lambda decimal: decimal.getcontext(), prec=28, rounding="ROUND_HALF_EVEN", Emin=-999_999, Emax=999_999, capitals=1, clamp=0
+        "decimal",
+        lambda decimal: decimal.getcontext(),
+        prec=28,
+        rounding="ROUND_HALF_EVEN",
+        Emin=-999_999,
+        Emax=999_999,
+        capitals=1,
+        clamp=0,
     ),
     "decimal's traps": Group(
         "decimal",
-        lambda decimal: {signal.__name__: bool(is_set) for signal, is_set in decimal.getcontext().traps.items()},
-        lambda _: {name: name in ("DivisionByZero", "InvalidOperation", "Overflow") for name in _DECIMAL_SIGNALS},
+        lambda decimal: {
+            signal.__name__: bool(is_set) for signal, is_set in decimal.getcontext().traps.items()
+        },
+        lambda _: {
+            name: name in ("DivisionByZero", "InvalidOperation", "Overflow") for name in _DECIMAL_SIGNALS
+        },
         lambda decimal, key, is_set: decimal.getcontext().traps.__setitem__(getattr(decimal, key), is_set),
     ),
     "mpmath": _attributes("mpmath", lambda mpmath: mpmath.mp, prec=53, pretty=False, trap_complex=False),
@@ -92,7 +131,9 @@ GROUPS = {
         lambda np: np.get_printoptions(),
         lambda _: _PRINT_OPTIONS,
         # Each call resets the formatter.
-        lambda np, key, value: np.set_printoptions(**{"formatter": np.get_printoptions()["formatter"], key: value}),
+        lambda np, key, value: np.set_printoptions(
+            **{"formatter": np.get_printoptions()["formatter"], key: value}
+        ),
     ),
     "np.seterr": Group(
         "numpy",
@@ -109,7 +150,9 @@ GROUPS = {
     "pandas": Group(
         "pandas",
         lambda _: dict(_flattened(sys.modules["pandas._config.config"]._global_config)),
-        lambda _: {key: one.defval for key, one in sys.modules["pandas._config.config"]._registered_options.items()},
+        lambda _: {
+            key: one.defval for key, one in sys.modules["pandas._config.config"]._registered_options.items()
+        },
         lambda pd, key, value: pd.set_option(key, value),
     ),
     "scikit-learn": Group(
@@ -118,12 +161,22 @@ GROUPS = {
         lambda sklearn: sklearn._config._global_config,
         lambda sklearn, key, value: sklearn.set_config(**{key: value}),
     ),
-    "SymPy": _attributes("sympy.core.parameters", lambda module: module.global_parameters, evaluate=True, distribute=True, exp_is_pow=False),
+    "SymPy": _attributes(
+        "sympy.core.parameters",
+        lambda module: module.global_parameters,
+        evaluate=True,
+        distribute=True,
+        exp_is_pow=False,
+    ),
     "Matplotlib": Group(
         "matplotlib",
         # Reading the backend through `rcParams` would load it.
         lambda mpl: dict(dict.items(mpl.rcParams)),
-        lambda mpl: {key: one for key, one in dict.items(mpl.rcParamsDefault) if key not in ("backend", "backend_fallback", "interactive")},
+        lambda mpl: {
+            key: one
+            for key, one in dict.items(mpl.rcParamsDefault)
+            if key not in ("backend", "backend_fallback", "interactive")
+        },
         _write_rc_param,
     ),
 }
@@ -141,7 +194,11 @@ def read_changes(names: Iterable[str] = GROUPS) -> Changes:
         # Another version may lack these settings, or another thread may be importing the module.
         with contextlib.suppress(AttributeError, KeyError, TypeError, RuntimeError):
             values = group.read(module)
-            if changed := {key: values[key] for key, one in group.defaults(module).items() if not is_equal(values.get(key, one), one)}:
+            if changed := {
+                key: values[key]
+                for key, one in group.defaults(module).items()
+                if not is_equal(values.get(key, one), one)
+            }:
                 changes[name] = changed
     return changes
 
@@ -194,7 +251,9 @@ def _reporting(setting: str) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        problems.append(f"your setting {setting} does not apply in a task, so results may differ: {type(error).__name__}: {error}")
+        problems.append(
+            f"your setting {setting} does not apply in a task, so results may differ: {type(error).__name__}: {error}"
+        )
 
 
 def category_name(kind: type) -> str:

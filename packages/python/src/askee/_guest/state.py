@@ -59,7 +59,9 @@ class Snapshot:
 
     def mark(self) -> None:
         """Keeps the changes so far out of the next `update`."""
-        self._marked = {id(one.value): _save(one.value) for one in self._watched + self._others if one.has_changed()}
+        self._marked = {
+            id(one.value): _save(one.value) for one in self._watched + self._others if one.has_changed()
+        }
 
     def update(self, objects: Iterable[Any]) -> None:
         """Saves the objects that are new, or have changed since `mark`."""
@@ -93,7 +95,9 @@ class Snapshot:
 
     def used_iterators(self) -> list[Any]:
         """Returns the iterators that may have advanced. Python cannot rewind them."""
-        return [one for one, position in self._iterators.items() if position == -1 or position != _position(one)]
+        return [
+            one for one, position in self._iterators.items() if position == -1 or position != _position(one)
+        ]
 
     def clear_caches(self) -> None:
         """A cached function may have made the changes that were undone, and must then run again."""
@@ -105,10 +109,14 @@ class Snapshot:
 
 def is_iterator(value: Any) -> bool:
     """Whether the value is an iterator of the standard library, which includes a file that is open only for reading."""
-    if type(value).__module__ not in ("builtins", "itertools", "csv", "_csv", "_io") or not hasattr(type(value), "__next__"):
+    if type(value).__module__ not in ("builtins", "itertools", "csv", "_csv", "_io") or not hasattr(
+        type(value), "__next__"
+    ):
         return False
     with contextlib.suppress(ValueError):
-        return not isinstance(value, io.IOBase) or (value not in (sys.stdin, sys.stdin.buffer) and not value.writable())
+        return not isinstance(value, io.IOBase) or (
+            value not in (sys.stdin, sys.stdin.buffer) and not value.writable()
+        )
     return False
 
 
@@ -129,8 +137,14 @@ def _position(iterator: Any) -> Any:
         if hasattr(iterator, "__length_hint__"):
             return operator.length_hint(iterator, -1)
         # One such as `zip` or `cycle` advances with the iterators that it holds.
-        held = [one for part in gc.get_referents(iterator) for one in (part if type(part) is tuple else [part])]
-        positions = [_position(one) if is_iterator(one) or isinstance(one, io.IOBase) else -1 for one in held if isinstance(one, Iterator)]
+        held = [
+            one for part in gc.get_referents(iterator) for one in (part if type(part) is tuple else [part])
+        ]
+        positions = [
+            _position(one) if is_iterator(one) or isinstance(one, io.IOBase) else -1
+            for one in held
+            if isinstance(one, Iterator)
+        ]
         if positions and -1 not in positions:
             return positions
     return -1
@@ -171,7 +185,9 @@ def _children(value: Any, scopes: set[int]) -> Iterable[Any]:
     if _is_own_class(kind):
         return [getattr(value, "__dict__", None), *_instance_elements(value)]
     # `get_params` marks an estimator of scikit-learn, `tocsr` a sparse matrix, and `adjacency` a graph of NetworkX.
-    if kind.__name__ in ("SimpleNamespace", "Namespace") or any(hasattr(kind, name) for name in ("get_params", "tocsr", "adjacency")):
+    if kind.__name__ in ("SimpleNamespace", "Namespace") or any(
+        hasattr(kind, name) for name in ("get_params", "tocsr", "adjacency")
+    ):
         return [getattr(value, "__dict__", None)]
     return ()
 
@@ -195,29 +211,62 @@ def _save(value: Any) -> _Saved | None:
         content = _elements(value, kind)
         return _Saved(value, content, len(content), _has_elements, _set_elements)
     if kind is types.CellType and _cell_content(value):
-        return _Saved(value, _cell_content(value), 1, _compared_by(_cell_content), lambda cell, old: setattr(cell, "cell_contents", old[0]))
+        return _Saved(
+            value,
+            _cell_content(value),
+            1,
+            _compared_by(_cell_content),
+            lambda cell, old: setattr(cell, "cell_contents", old[0]),
+        )
     if _is_own_class(value):
         content = _attributes(value)
-        return _Saved(value, content, len(content), lambda one, old: _are_same(_attributes(one).values(), old.values()), _set_attributes)
+        return _Saved(
+            value,
+            content,
+            len(content),
+            lambda one, old: _are_same(_attributes(one).values(), old.values()),
+            _set_attributes,
+        )
     if _is_own_class(kind) and any(_layout(value.__class__)):
         content = _instance_elements(value)
         return _Saved(value, content, len(content), _compared_by(_instance_elements), _set_instance_elements)
     if kind is bytearray or codec.is_a(value, "array", "array"):
-        return _Saved(value, value[:], len(value) // 100, lambda a, b: bytes(a) == bytes(b), lambda a, b: operator.setitem(a, slice(None), b))
+        return _Saved(
+            value,
+            value[:],
+            len(value) // 100,
+            lambda a, b: bytes(a) == bytes(b),
+            lambda a, b: operator.setitem(a, slice(None), b),
+        )
     if is_generator(value) and not is_global_generator(value):
         before = fingerprint(value)
         return _Saved(value, get_state(value), 100, lambda one, _: fingerprint(one) == before, set_state)
     if codec.is_a(value, "numpy", "ndarray") and value.flags.writeable:
         view = sys.modules["numpy"].asarray(value).view()
-        return _Saved(value, view.copy(), view.size // 100, lambda _, b: _has_same_bytes(view, b), lambda _, b: operator.setitem(view, ..., b))
+        return _Saved(
+            value,
+            view.copy(),
+            view.size // 100,
+            lambda _, b: _has_same_bytes(view, b),
+            lambda _, b: operator.setitem(view, ..., b),
+        )
     if codec.is_a(value, "pandas", "DataFrame") or codec.is_a(value, "pandas", "Series"):
-        return _Saved(value, value.copy(), 500 + value.size // 100, kind.equals, lambda one, old: one._update_inplace(old.copy()))
+        return _Saved(
+            value,
+            value.copy(),
+            500 + value.size // 100,
+            kind.equals,
+            lambda one, old: one._update_inplace(old.copy()),
+        )
     return None
 
 
 def _has_same_bytes(array: Any, other: Any) -> bool:
     step = 1 << 16
-    return all(array.flat[at : at + step].tobytes() == other.flat[at : at + step].tobytes() for at in range(0, array.size, step))
+    return all(
+        array.flat[at : at + step].tobytes() == other.flat[at : at + step].tobytes()
+        for at in range(0, array.size, step)
+    )
 
 
 def _attributes(kind: type) -> dict[str, Any]:
@@ -297,7 +346,10 @@ def _reference(index: int) -> Any:
 
 class _Copier(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
-        is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION)) and value is not _reference
+        is_code = (
+            isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
+            and value is not _reference
+        )
         if is_code or type(value) is object or (is_generator(value) and is_global_generator(value)):
             _references.append(value)
         elif is_generator(value) or codec.is_a(value, "numpy", "ndarray"):

@@ -23,7 +23,11 @@ def _is_clock(node: ast.AST) -> bool:
     if isinstance(node, ast.Attribute):
         # Such as `default_factory=time.time`.
         owner = getattr(node.value, "id", getattr(node.value, "attr", ""))
-        return node.attr in CLOCKS and owner in ("time", "datetime", "date") and (owner, node.attr) != ("datetime", "time")
+        return (
+            node.attr in CLOCKS
+            and owner in ("time", "datetime", "date")
+            and (owner, node.attr) != ("datetime", "time")
+        )
     if not isinstance(node, ast.Call):
         return False
     name = getattr(node.func, "attr", getattr(node.func, "id", ""))
@@ -31,4 +35,6 @@ def _is_clock(node: ast.AST) -> bool:
     if name == "strftime":
         return count == 1 and getattr(getattr(node.func, "value", None), "id", "time") == "time"
     # Such as `np.datetime64("today")`.
-    return count <= CLOCKS.get(name, -1) or any(getattr(one, "value", None) in ("now", "today") for one in node.args)
+    return count <= CLOCKS.get(name, -1) or any(
+        getattr(one, "value", None) in ("now", "today") for one in node.args
+    )

@@ -27,7 +27,10 @@ def reduce_sklearn(value: Any, modules: Modules, stated: frozenset[str]) -> Any:
     kind, here, there = type(value), sys.modules["sklearn"].__version__, modules.version_of("scikit_learn")
     if kind.__name__ in ("KDTree", "BallTree") and sys.maxsize > 2**32:
         advice = 'Fit the model in the function, or with algorithm="brute"'
-        raise AskeeError("askee/cannot-send", f"a fitted {kind.__name__} has 64-bit indexes, which a task cannot load. {advice}")
+        raise AskeeError(
+            "askee/cannot-send",
+            f"a fitted {kind.__name__} has 64-bit indexes, which a task cannot load. {advice}",
+        )
     if there is None or _release(here) == _release(there) or isinstance(value, dict):
         return NotImplemented
     python = "" if sys.version_info >= _MIN_PYTHON else " in Python {}.{} or later".format(*_MIN_PYTHON)
@@ -46,11 +49,19 @@ def _by_parameters(estimator: Any, stated: frozenset[str]) -> Any:
     """Reduces an unfitted estimator as `sklearn.clone` copies it, and adds the attributes that were set later, as by `set_output`."""
     kind, given = type(estimator), estimator.get_params(deep=False)
     own = {name: one.default for name, one in inspect.signature(kind).parameters.items()}
-    defaults = {name: one for name, one in given.items() if type(one) is type(own.get(name)) and repr(one) == repr(own.get(name))}
+    defaults = {
+        name: one
+        for name, one in given.items()
+        if type(one) is type(own.get(name)) and repr(one) == repr(own.get(name))
+    }
     changed = {name: one for name, one in given.items() if name not in defaults}
     constructed = vars(kind(**given))
     added = {name: one for name, one in vars(estimator).items() if name not in constructed}
-    return guest_estimators.remake_estimator, (kind, changed, defaults, sorted(stated & defaults.keys())), added or None
+    return (
+        guest_estimators.remake_estimator,
+        (kind, changed, defaults, sorted(stated & defaults.keys())),
+        added or None,
+    )
 
 
 def _release(version: str) -> list[int]:

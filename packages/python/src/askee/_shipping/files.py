@@ -46,7 +46,14 @@ def item_path(file: Path) -> str:
     folder = file.parent.resolve() if ".." in file.parts else file.parent
     # Hash only what distinguishes the folders: a volunteer could test guessed paths against it, and a moved project keeps its paths.
     bases = {".": Path.cwd(), "~": Path(os.path.expanduser("~"))}
-    place = next((f"{mark}/{folder.relative_to(base).as_posix()}" for mark, base in bases.items() if folder.is_relative_to(base)), folder)
+    place = next(
+        (
+            f"{mark}/{folder.relative_to(base).as_posix()}"
+            for mark, base in bases.items()
+            if folder.is_relative_to(base)
+        ),
+        folder,
+    )
     # The command skips the folders of version control, and a task's paths are in UTF-8 and have no backslash.
     name = re.sub(r"[\\\x00-\x1f\ud800-\udfff]|^\.(?=(git|hg|svn)$)", "_", folder.name) or "_"
     return f".askee-items/{hashlib.sha256(os.fsencode(place)).hexdigest()[:16]}/{name}/{file.name}"
@@ -55,9 +62,15 @@ def item_path(file: Path) -> str:
 def item_digest(file: Path) -> str:
     """Returns the digest of a `File`'s content. Raises `AskeeError` if the file cannot be sent."""
     if not file.is_file():
-        raise AskeeError("askee/cannot-read", f"cannot read {file}: {'it is not a regular file' if file.exists() else 'there is no such file'}")
+        raise AskeeError(
+            "askee/cannot-read",
+            f"cannot read {file}: {'it is not a regular file' if file.exists() else 'there is no such file'}",
+        )
     if size_of(file) > _MAX_ITEM_MIB * 2**20:
-        raise AskeeError("askee/cannot-send", f"{file} has more than {_MAX_ITEM_MIB} MiB. Split it, or send it to all volunteers with files=")
+        raise AskeeError(
+            "askee/cannot-send",
+            f"{file} has more than {_MAX_ITEM_MIB} MiB. Split it, or send it to all volunteers with files=",
+        )
     return hashlib.sha256(read_file(file)).hexdigest()[:32]
 
 
@@ -100,7 +113,10 @@ def _walk(path: Path, allowed: set[Path], above: tuple[Path, ...]) -> Iterator[P
                 continue
             if child.is_symlink() and child.exists() and not stays_inside(child, allowed):
                 text = f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named"
-                raise AskeeError("askee/outside-link", f"{text}. To send that too, add the link to files=. Nothing was sent")
+                raise AskeeError(
+                    "askee/outside-link",
+                    f"{text}. To send that too, add the link to files=. Nothing was sent",
+                )
             yield from _walk(child, allowed, (*above, real))
 
 

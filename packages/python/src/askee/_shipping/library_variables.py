@@ -56,7 +56,9 @@ def scan_script() -> Script:
     for name, scans in _own_modules():
         aliases = {alias: path for scan in scans for alias, path in scan.aliases.items()}
         found = (one for scan in scans for one in scan.sites if one.path[0] in aliases)
-        sites[name] = list(dict.fromkeys(one._replace(path=aliases[one.path[0]] + one.path[1:]) for one in found))
+        sites[name] = list(
+            dict.fromkeys(one._replace(path=aliases[one.path[0]] + one.path[1:]) for one in found)
+        )
         words.update(*(scan.words for scan in scans))
         written.update(*(scan.written for scan in scans))
     return Script(sites, frozenset(words), frozenset(written))
@@ -65,10 +67,15 @@ def scan_script() -> Script:
 def _own_modules() -> Iterator[tuple[str, list[_Scan]]]:
     # Packages elsewhere may be large, as after an editable installation, and their statements are not the researcher's settings.
     script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "notebook")
-    folders = tuple(os.path.join(one, "") for one in (os.getcwd(), os.path.dirname(script), os.path.dirname(os.path.realpath(script))))
+    folders = tuple(
+        os.path.join(one, "")
+        for one in (os.getcwd(), os.path.dirname(script), os.path.dirname(os.path.realpath(script)))
+    )
     for name, module in list(sys.modules.items()):
         # Any other access would load a lazy module.
-        scope = object.__getattribute__(module, "__dict__") if issubclass(type(module), types.ModuleType) else {}
+        scope = (
+            object.__getattribute__(module, "__dict__") if issubclass(type(module), types.ModuleType) else {}
+        )
         file = scope.get("__file__")
         if name == "__main__" and type(scope.get("_ih")) is list:
             # IPython's history has the cells that have run.
@@ -79,7 +86,9 @@ def _own_modules() -> Iterator[tuple[str, list[_Scan]]]:
 
 @functools.cache
 def _is_own(name: str, file: str) -> bool:
-    return file.endswith(".py") and not (is_standard(file) or is_installed(Path(file)) or name.partition(".")[0] in ("askee", "__mp_main__"))
+    return file.endswith(".py") and not (
+        is_standard(file) or is_installed(Path(file)) or name.partition(".")[0] in ("askee", "__mp_main__")
+    )
 
 
 def is_standard(file: str) -> bool:
@@ -103,13 +112,17 @@ def _scan(source: str | bytes) -> _Scan:
     while pending:
         node, is_in_function = pending.pop()
         is_function = isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda))
-        pending += ((child, is_in_function or is_function) for child in reversed(list(ast.iter_child_nodes(node))))
+        pending += (
+            (child, is_in_function or is_function) for child in reversed(list(ast.iter_child_nodes(node)))
+        )
         if isinstance(node, ast.Import):
             for one in node.names:
                 parts = tuple(one.name.split("."))
                 aliases[one.asname or parts[0]] = parts if one.asname else parts[:1]
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            aliases.update({one.asname or one.name: (*node.module.split("."), one.name) for one in node.names})
+            aliases.update(
+                {one.asname or one.name: (*node.module.split("."), one.name) for one in node.names}
+            )
         elif isinstance(node, ast.keyword) and node.arg:
             words.add(node.arg)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str) and len(node.value) < 100:
@@ -127,7 +140,11 @@ def _change(node: Any) -> tuple[str, tuple[Any, ...]] | None:
         name = getattr(node.args[1], "value", None)
         action, node = "assign", ast.Attribute(node.args[0], name) if isinstance(name, str) else None
     elif isinstance(node, ast.Call):
-        action, node = ("mutate", node.func.value) if getattr(node.func, "attr", "") in _MUTATORS else ("call", node.func)  # type: ignore[attr-defined]
+        action, node = (
+            ("mutate", node.func.value)  # type: ignore[attr-defined]
+            if getattr(node.func, "attr", "") in _MUTATORS
+            else ("call", node.func)
+        )
     else:
         return None
     steps: list[Any] = []
@@ -160,7 +177,9 @@ def set_by_call(path: tuple[Any, ...]) -> list[tuple[str, tuple[Any, ...]]]:
     called = resolve(path)[2]
     if isinstance(called, types.MethodType) and not isinstance(called.__self__, type):
         return [("assign", (*path[:-1], name)) for name in vars(called.__self__)]
-    pending = [*vars(called).values()] if isinstance(called, type) else [getattr(called, "__wrapped__", called)]
+    pending = (
+        [*vars(called).values()] if isinstance(called, type) else [getattr(called, "__wrapped__", called)]
+    )
     changes: dict[tuple[Any, ...], str] = {}
     # A setter often leaves the work to a private function.
     for _ in range(2):

@@ -14,7 +14,9 @@ from .source import has_source
 _DESCRIPTORS = (staticmethod, classmethod, property, functools.cached_property, functools.partialmethod)
 
 
-def changed_members(kind: type, statement: ast.ClassDef, own: Collection[str], can_send: Callable[[Any], bool]) -> dict[str, Any]:
+def changed_members(
+    kind: type, statement: ast.ClassDef, own: Collection[str], can_send: Callable[[Any], bool]
+) -> dict[str, Any]:
     """
     Returns the methods and other callables of a class that running its statement again may not reproduce.
 
@@ -30,7 +32,11 @@ def changed_members(kind: type, statement: ast.ClassDef, own: Collection[str], c
             continue
         nodes = definitions.get(name, [])
         is_decorated = any(node.decorator_list for node in nodes)
-        functions = [one for one in _functions(value) if _is_own(one, {*own, kind.__module__}) and (nodes or not _is_generated(one))]
+        functions = [
+            one
+            for one in _functions(value)
+            if _is_own(one, {*own, kind.__module__}) and (nodes or not _is_generated(one))
+        ]
         written = [one for one in functions if any(_is_defined_by(one, node, kind) for node in nodes)]
         if isinstance(value, type) and nodes:
             is_changed = value.__qualname__ != f"{kind.__qualname__}.{nodes[-1].name}" and not is_decorated
@@ -51,14 +57,20 @@ def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
     """Returns the names that the statement defines and the class no longer has."""
     if issubclass(kind, (enum.Enum, tuple)):
         return []
-    methods = [node.name for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]
+    methods = [
+        node.name for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))
+    ]
     names = (_mangled(name, statement) for name in (*methods, *_assigned_names(statement)))
     return [name for name in names if name not in vars(kind)]
 
 
 def patched_members(kind: type) -> dict[str, Any]:
     """Returns the members of an imported class that consist of code from the researcher's script or notebook."""
-    members = ((name, value) for name, value in vars(kind).items() if isinstance(value, (types.FunctionType, *_DESCRIPTORS)))
+    members = (
+        (name, value)
+        for name, value in vars(kind).items()
+        if isinstance(value, (types.FunctionType, *_DESCRIPTORS))
+    )
     return {name: value for name, value in members if any(_is_own(one, ()) for one in _functions(value))}
 
 
@@ -71,7 +83,9 @@ def _definitions(statement: ast.AST) -> Iterator[Any]:
 
 
 def _mangled(name: str, statement: ast.ClassDef) -> str:
-    return f"_{statement.name.lstrip('_')}{name}" if name.startswith("__") and not name.endswith("__") else name
+    return (
+        f"_{statement.name.lstrip('_')}{name}" if name.startswith("__") and not name.endswith("__") else name
+    )
 
 
 def _functions(value: Any, depth: int = 5) -> Iterator[types.FunctionType]:
@@ -79,7 +93,11 @@ def _functions(value: Any, depth: int = 5) -> Iterator[types.FunctionType]:
     if isinstance(value, types.FunctionType):
         yield value
     if depth > 0 and value is not None and not isinstance(value, type):
-        for name in ("__func__", "func", "fget", "fset", "fdel", "fn") if not isinstance(value, types.FunctionType) else ():
+        for name in (
+            ("__func__", "func", "fget", "fset", "fdel", "fn")
+            if not isinstance(value, types.FunctionType)
+            else ()
+        ):
             yield from _functions(getattr(value, name, None), depth - 1)
         if not hasattr(value, "__func__"):
             yield from _functions(getattr(value, "__wrapped__", None), depth - 1)
@@ -101,9 +119,18 @@ def _is_defined_by(function: types.FunctionType, node: Any, kind: type) -> bool:
     code = function.__code__
     lines = [one.lineno for one in (node, *node.decorator_list)]
     # The line may be that of another notebook cell, so the names must match too.
-    return code.co_name == node.name and code.co_firstlineno == min(lines) and function.__qualname__ == f"{kind.__qualname__}.{node.name}"
+    return (
+        code.co_name == node.name
+        and code.co_firstlineno == min(lines)
+        and function.__qualname__ == f"{kind.__qualname__}.{node.name}"
+    )
 
 
 def _assigned_names(statement: ast.ClassDef) -> list[str]:
-    nodes = (one for node in statement.body if isinstance(node, (ast.Assign, ast.AnnAssign)) for one in ast.walk(node))
+    nodes = (
+        one
+        for node in statement.body
+        if isinstance(node, (ast.Assign, ast.AnnAssign))
+        for one in ast.walk(node)
+    )
     return [one.id for one in nodes if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)]

@@ -27,7 +27,15 @@ _COMPILED = (".so", ".pyd", ".dylib", ".dll")
 #: The syntax nodes whose parts may never run.
 _CONDITIONAL = ("Try", "If", "IfExp", "BoolOp", "Match", "Lambda", "FunctionDef", "AsyncFunctionDef")
 #: Functions that use the local time zone, unless they get more than this number of arguments.
-_LOCAL_TIME = {"now": 0, "today": 0, "astimezone": 0, "fromtimestamp": 1, "localtime": 1, "mktime": 1, "ctime": 1}
+_LOCAL_TIME = {
+    "now": 0,
+    "today": 0,
+    "astimezone": 0,
+    "fromtimestamp": 1,
+    "localtime": 1,
+    "mktime": 1,
+    "ctime": 1,
+}
 #: Functions and keywords that take a seed.
 _SEEDING = ("seed", "default_rng", "Random", "RandomState", "SeedSequence", "random_state")
 
@@ -72,7 +80,9 @@ class Modules:
         self._satisfied: set[str] = set()
         self._named: set[str] = set()
         self._known = {"askee", "__main__", *provided}
-        self._packages = Packages(lambda top: top in ("askee", "__main__", *provided) or runtime.has(top), runtime.limits)
+        self._packages = Packages(
+            lambda top: top in ("askee", "__main__", *provided) or runtime.has(top), runtime.limits
+        )
 
     def is_available(self, name: str) -> bool:
         top = name.partition(".")[0]
@@ -123,7 +133,9 @@ class Modules:
         self.imports |= self._packages.imports
         if len(self._packages.files) > self._taken:
             self._taken = len(self._packages.files)
-            self.files.update({path: file for path, file in self._packages.files.items() if path not in self.files})
+            self.files.update(
+                {path: file for path, file in self._packages.files.items() if path not in self.files}
+            )
 
     def announce(self) -> None:
         """Says which installed packages are sent."""
@@ -132,15 +144,23 @@ class Modules:
 
     def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
         if (time.timezone or time.daylight) and not is_optional and (call := _local_time_call(tree)):
-            warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
+            warnings.warn(
+                f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))",
+                stacklevel=2,
+            )
         if not is_optional and _seeds_from_seconds(tree):
-            warnings.warn(f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item", stacklevel=2)
+            warnings.warn(
+                f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item",
+                stacklevel=2,
+            )
         # A module that this session has not loaded may still be imported by a call.
         self.reads_clock |= is_optional and reads_clock(tree)
         for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
         for name in _imported_by_name(tree):
-            if not self._runtime.has(top := name.partition(".")[0]) and any(map(is_installed, _roots_of(top))):
+            if not self._runtime.has(top := name.partition(".")[0]) and any(
+                map(is_installed, _roots_of(top))
+            ):
                 self.require(name, user, True)
         if not is_optional:
             self._check_pitfalls(tree, user)
@@ -155,20 +175,43 @@ class Modules:
                     warn_without_raising(f"{user} has `{line}`. {advice}")
             # Other classes than those of pandas may have methods with these names.
             called = {getattr(node.func, "attr", "") for node in ast.walk(tree) if isinstance(node, ast.Call)}
-            for top in sorted({top for method, top in self.limits.methods.items() if method in called and not self.is_available(top)}):
-                warn_without_raising(f"{user} needs {top}, which the volunteers' Python does not have. {self.limits.compiled.get(top, '')}")
+            for top in sorted(
+                {
+                    top
+                    for method, top in self.limits.methods.items()
+                    if method in called and not self.is_available(top)
+                }
+            ):
+                warn_without_raising(
+                    f"{user} needs {top}, which the volunteers' Python does not have. {self.limits.compiled.get(top, '')}"
+                )
 
     def check_types(self, values: Iterable[Any]) -> None:
         """Warns if a variable or argument may be the dtype `int`, which the source text does not show."""
-        parts = (part for one in values for part in (itertools.islice(one.values(), 1000) if isinstance(one, dict) else [one]))
-        if any(name.startswith(("numpy", "pandas")) for name in self.imports) and any(part is int for part in parts):
+        parts = (
+            part
+            for one in values
+            for part in (itertools.islice(one.values(), 1000) if isinstance(one, dict) else [one])
+        )
+        if any(name.startswith(("numpy", "pandas")) for name in self.imports) and any(
+            part is int for part in parts
+        ):
             for _, advice in self.limits.pitfalls("dtype=int"):
                 warn_without_raising(f"the function gets `int`, perhaps as a dtype. {advice}")
 
     def check_integers(self, names: Iterable[str]) -> None:
         """:param names: the names that the pickled code uses"""
-        sources = {path: source.decode(errors="replace") for path, source in self.files.items() if isinstance(source, bytes)}
-        own = {"askee", "__main__", *self._packages.tops, *(_module_name(path).partition(".")[0] for path in sources)}
+        sources = {
+            path: source.decode(errors="replace")
+            for path, source in self.files.items()
+            if isinstance(source, bytes)
+        }
+        own = {
+            "askee",
+            "__main__",
+            *self._packages.tops,
+            *(_module_name(path).partition(".")[0] for path in sources),
+        }
         libraries = {name.partition(".")[0] for name in self.imports} | self._packages.libraries
         self.limits.check_integers([*names, *sources.values()], libraries - own)
 
@@ -183,7 +226,13 @@ class Modules:
         roots = _roots_of(top)
         if roots and not any(map(_is_installed, roots)):
             self._add_local(top, roots, "modules=")
-            self.files.update({path: file for path, file in _sendable(roots).items() if file.suffix not in (".py", *_COMPILED)})
+            self.files.update(
+                {
+                    path: file
+                    for path, file in _sendable(roots).items()
+                    if file.suffix not in (".py", *_COMPILED)
+                }
+            )
             return
         try:
             self._packages.add_named(name)
@@ -192,7 +241,9 @@ class Modules:
         self._known.discard(top)
         self._named.add(top)
         # A task need not import every module that this session has loaded.
-        loaded = [one for one in list(sys.modules) if one.startswith(f"{top}.") and top in self._packages.tops]
+        loaded = [
+            one for one in list(sys.modules) if one.startswith(f"{top}.") and top in self._packages.tops
+        ]
         for module in loaded:
             if (obstacle := self._packages.obstacle(module)) and " imports " in str(obstacle):
                 warn_without_raising(f"a task fails if it imports {module}{obstacle}")
@@ -203,7 +254,9 @@ class Modules:
     def _add_local(self, top: str, roots: list[Path], user: str = "your code") -> None:
         if _is_compiled(roots, needs_all=True):
             advice = self.limits.compiled.get(top, "`askee runtime` lists the volunteers' packages")
-            raise _missing(top, user, Unavailable(f", which cannot run on volunteers: it has compiled code. {advice}"))
+            raise _missing(
+                top, user, Unavailable(f", which cannot run on volunteers: it has compiled code. {advice}")
+            )
         self._packages.add_own(top, is_named=user == "modules=")
         self._take_packages()
         self._known.add(top)
@@ -239,7 +292,9 @@ class Modules:
 
 
 def _missing(name: str, user: str, error: Unavailable) -> AskeeError:
-    return AskeeError("askee/missing-module", f"{user} needs {name.partition('.')[0]}{error}. Nothing was sent")
+    return AskeeError(
+        "askee/missing-module", f"{user} needs {name.partition('.')[0]}{error}. Nothing was sent"
+    )
 
 
 @functools.cache
@@ -257,7 +312,9 @@ def _imports(tree: Any, is_optional: bool) -> Iterator[tuple[str, bool]]:
             yield from ((alias.name, may_be_missing) for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.level == 0:
             yield from ((f"{node.module}.{alias.name}", may_be_missing) for alias in node.names)
-        may_be_missing |= node is not tree and (type(node).__name__ in _CONDITIONAL or _suppresses_errors(node))
+        may_be_missing |= node is not tree and (
+            type(node).__name__ in _CONDITIONAL or _suppresses_errors(node)
+        )
         pending += reversed([(child, may_be_missing) for child in ast.iter_child_nodes(node)])
 
 
@@ -267,8 +324,17 @@ def _suppresses_errors(node: ast.AST) -> bool:
 
 
 def _imported_by_name(tree: ast.AST) -> list[str]:
-    calls = (node for node in ast.walk(tree) if isinstance(node, ast.Call) and _called(node) in ("import_module", "__import__"))
-    return [one.value for call in calls for one in call.args[:1] if isinstance(one, ast.Constant) and isinstance(one.value, str)]
+    calls = (
+        node
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Call) and _called(node) in ("import_module", "__import__")
+    )
+    return [
+        one.value
+        for call in calls
+        for one in call.args[:1]
+        if isinstance(one, ast.Constant) and isinstance(one.value, str)
+    ]
 
 
 def _module_name(path: str) -> str:
@@ -289,8 +355,12 @@ def _seeds_from_seconds(tree: ast.AST) -> bool:
     """Whether the code seeds a generator, and rounds the time to whole seconds."""
     calls = [node for node in ast.walk(tree) if isinstance(node, ast.Call)]
     rounded = [call.args[0] for call in calls if _called(call) in ("int", "round") and len(call.args) == 1]
-    is_seeding = any(_called(call) in _SEEDING or any(one.arg in _SEEDING for one in call.keywords) for call in calls)
-    return is_seeding and any(isinstance(one, ast.Call) and _called(one) in ("time", "timestamp") for one in rounded)
+    is_seeding = any(
+        _called(call) in _SEEDING or any(one.arg in _SEEDING for one in call.keywords) for call in calls
+    )
+    return is_seeding and any(
+        isinstance(one, ast.Call) and _called(one) in ("time", "timestamp") for one in rounded
+    )
 
 
 def _called(call: ast.Call) -> str:
@@ -308,11 +378,16 @@ def _is_installed(root: Path) -> bool:
 
 
 def _files(roots: list[Path]) -> dict[str, Path]:
-    found = {file.relative_to(root.parent): file for root in roots for file in (sorted(root.rglob("*")) if root.is_dir() else [root])}
+    found = {
+        file.relative_to(root.parent): file
+        for root in roots
+        for file in (sorted(root.rglob("*")) if root.is_dir() else [root])
+    }
     return {
         path.as_posix(): file
         for path, file in found.items()
-        if file.is_file() and not any(part in ("__pycache__", "tests") or part.startswith(".") for part in path.parts[1:])
+        if file.is_file()
+        and not any(part in ("__pycache__", "tests") or part.startswith(".") for part in path.parts[1:])
     }
 
 
@@ -343,12 +418,23 @@ def _is_optional(extension: Path, files: Iterable[Path]) -> bool:
     for source in (file.read_bytes() for file in files if file.suffix == ".py"):
         with contextlib.suppress(SyntaxError):
             nodes = list(ast.walk(ast.parse(source))) if name.encode() in source else []
-            imports = {one for one in nodes if isinstance(one, (ast.Import, ast.ImportFrom)) and name in re.split(r"\W", ast.unparse(one))}
-            if imports - {one for node in nodes if isinstance(node, ast.Try) and _tolerates_errors(node) for one in node.body}:
+            imports = {
+                one
+                for one in nodes
+                if isinstance(one, (ast.Import, ast.ImportFrom)) and name in re.split(r"\W", ast.unparse(one))
+            }
+            if imports - {
+                one
+                for node in nodes
+                if isinstance(node, ast.Try) and _tolerates_errors(node)
+                for one in node.body
+            }:
                 return False
             is_imported |= bool(imports)
     return is_imported
 
 
 def _tolerates_errors(block: ast.Try) -> bool:
-    return bool(block.handlers) and not any(isinstance(node, ast.Raise) for handler in block.handlers for node in ast.walk(handler))
+    return bool(block.handlers) and not any(
+        isinstance(node, ast.Raise) for handler in block.handlers for node in ast.walk(handler)
+    )

@@ -18,7 +18,9 @@ def reduce_numba(value: Any, modules: Modules) -> Any:
     numba = sys.modules["numba"]
     kinds = {kind.__name__ for kind in type(value).__mro__}
     if type(value).__module__.startswith("numba.cuda"):
-        text = "the function uses numba.cuda, but a task has no GPU. Use numba.njit or NumPy. Nothing was sent"
+        text = (
+            "the function uses numba.cuda, but a task has no GPU. Use numba.njit or NumPy. Nothing was sent"
+        )
         raise AskeeError("askee/unsupported", text)
     modules.require("numba", "the function")
     modules.imports.add("numpy")
@@ -39,13 +41,24 @@ def reduce_numba(value: Any, modules: Modules) -> Any:
         return None
     builder = getattr(value, "gufunc_builder", None)
     function = (builder or getattr(value, "_dispatcher", value)).py_func
-    if function.__module__ != "__main__" and getattr(sys.modules.get(function.__module__), function.__name__, None) is value:
+    if (
+        function.__module__ != "__main__"
+        and getattr(sys.modules.get(function.__module__), function.__name__, None) is value
+    ):
         modules.require(function.__module__, function.__name__)
         return rebuild.module_value, (function.__module__, function.__name__)
     if builder is not None:
-        return guest_numba.make_ufunc, (function, [] if value.is_dynamic else list(map(_describe, builder._sigs)), builder.signature)
+        return guest_numba.make_ufunc, (
+            function,
+            [] if value.is_dynamic else list(map(_describe, builder._sigs)),
+            builder.signature,
+        )
     if "DUFunc" in kinds:
-        signatures = [_describe(one.signature) for one in value._dispatcher.overloads.values()] if value._frozen else []
+        signatures = (
+            [_describe(one.signature) for one in value._dispatcher.overloads.values()]
+            if value._frozen
+            else []
+        )
         return guest_numba.make_ufunc, (function, signatures, None)
     options = {name: value.targetoptions[name] for name in _OPTIONS if name in value.targetoptions}
     declared = None if value._can_compile else list(map(_describe, value.nopython_signatures))

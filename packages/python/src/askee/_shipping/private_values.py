@@ -33,7 +33,11 @@ def may_be_private(package: str, steps: tuple[Any, ...], value: Any, written: fr
     for names, text in _texts(value, steps):
         if _NAME.search(str(names)) or _ADDRESS.search(text):
             return True
-        unknown.update(word for word in words_in(text) - written if not (word.isdigit() and len(word) <= _MAX_PLAIN_DIGITS))
+        unknown.update(
+            word
+            for word in words_in(text) - written
+            if not (word.isdigit() and len(word) <= _MAX_PLAIN_DIGITS)
+        )
     # A container may still hold the library's defaults.
     for file in _loaded_files(package):
         if not unknown:
@@ -61,7 +65,11 @@ def _decoded(text: str | bytes) -> str:
 
 
 def _loaded_files(package: str) -> Iterable[str]:
-    modules = (module for name, module in list(sys.modules.items()) if module is not None and name.partition(".")[0] == package)
+    modules = (
+        module
+        for name, module in list(sys.modules.items())
+        if module is not None and name.partition(".")[0] == package
+    )
     # Any other access would load a lazy module.
     files = (object.__getattribute__(module, "__dict__").get("__file__") for module in modules)
     return (file for file in files if type(file) is str and file.endswith(".py"))

@@ -21,12 +21,27 @@ Assignment = tuple[str, tuple[str, ...], Any]
 
 #: Functions that evaluate text with their caller's variables.
 _EVALUATORS = {"dmatrix", "dmatrices", "model_matrix", "eval"}
-_FORMULA_USERS = {*_EVALUATORS, "query", "from_formula", "ols", "wls", "gls", "glm", "gee", "rlm", "mixedlm", "quantreg", "phreg"}
+_FORMULA_USERS = {
+    *_EVALUATORS,
+    "query",
+    "from_formula",
+    "ols",
+    "wls",
+    "gls",
+    "glm",
+    "gee",
+    "rlm",
+    "mixedlm",
+    "quantreg",
+    "phreg",
+}
 _FORMULA_USERS |= {"logit", "probit", "mnlogit", "poisson", "negativebinomial"}
 _COMPUTED, _CONDITIONAL = object(), object()
 
 
-def assignments(modules: Sequence[tuple[Any, bytes]], names: set[str], can_send: Callable[[Any], bool]) -> Iterator[Assignment]:
+def assignments(
+    modules: Sequence[tuple[Any, bytes]], names: set[str], can_send: Callable[[Any], bool]
+) -> Iterator[Assignment]:
     """
     Yields the present values of the variables in the researcher's modules, such as `config.N` after `config.N = 7`.
 
@@ -39,7 +54,9 @@ def assignments(modules: Sequence[tuple[Any, bytes]], names: set[str], can_send:
     while pending:
         name = pending.pop()
         functions = [one for module, _ in modules for one in functions_in(vars(module).get(name), own)]
-        found = {used for one in functions for code in codes_in(one.__code__) for used in code.co_names} - names
+        found = {
+            used for one in functions for code in codes_in(one.__code__) for used in code.co_names
+        } - names
         names |= found
         pending += found
     for module, source in modules:
@@ -51,7 +68,9 @@ def _module_values(
     module: Any, source: bytes, names: set[str], own: set[str], can_send: Callable[[Any], bool]
 ) -> Iterator[tuple[tuple[str, ...], Any]]:
     written, rebound = _written_values(source)
-    used = {name: value for name, value in vars(module).items() if name in names and not name.startswith("__")}
+    used = {
+        name: value for name, value in vars(module).items() if name in names and not name.startswith("__")
+    }
     # Functions that set globals, such as a connection and its flag, must find all of them or none.
     is_complete = all(can_send(used[name]) for name in rebound & used.keys())
     for name, value in used.items():
@@ -93,11 +112,20 @@ def _written_values(source: bytes) -> tuple[dict[str, Any], set[str]]:
             value = _COMPUTED
             with contextlib.suppress(ValueError, TypeError):
                 value = ast.literal_eval(statement.value)
-        elif isinstance(statement, ast.Try) or (isinstance(statement, ast.If) and re.search("platform|version|os.name", ast.unparse(statement.test))):
+        elif isinstance(statement, ast.Try) or (
+            isinstance(statement, ast.If)
+            and re.search("platform|version|os.name", ast.unparse(statement.test))
+        ):
             value = _CONDITIONAL
         else:
             continue
-        written.update({node.id: value for node in ast.walk(statement) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)})
+        written.update(
+            {
+                node.id: value
+                for node in ast.walk(statement)
+                if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
+            }
+        )
     return written, {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
 
 
@@ -108,9 +136,19 @@ def functions_in(value: Any, modules: set[str], depth: int = 4) -> Iterator[Any]
     if type(value) in (dict, list, tuple):
         parts = filter(callable, value.values() if type(value) is dict else value)
     elif kind.__module__ in modules:
-        parts = [one for base in kind.__mro__ if base.__module__ in modules for one in vars(base).values() if not isinstance(one, kind)]
+        parts = [
+            one
+            for base in kind.__mro__
+            if base.__module__ in modules
+            for one in vars(base).values()
+            if not isinstance(one, kind)
+        ]
     elif kind.__module__ in ("builtins", "functools") and not isinstance(value, (type, types.ModuleType)):
-        parts = [getattr(value, name) for name in ("__wrapped__", "__func__", "func", "fget") if hasattr(value, name)]
+        parts = [
+            getattr(value, name)
+            for name in ("__wrapped__", "__func__", "func", "fget")
+            if hasattr(value, name)
+        ]
     if isinstance(value, types.FunctionType) and value.__globals__.get("__name__") in modules:
         yield value
         parts = [*parts, *filter(callable, closure_of(value).values())]
@@ -131,13 +169,20 @@ def is_portable(value: Any, depth: int = 10) -> bool:
     """Whether a value is plain data that means the same on another machine."""
     kind = type(value)
     if kind in (list, tuple, set, frozenset, dict):
-        return depth > 0 and all(is_portable(one, depth - 1) for one in (itertools.chain(value, value.values()) if kind is dict else value))
+        return depth > 0 and all(
+            is_portable(one, depth - 1)
+            for one in (itertools.chain(value, value.values()) if kind is dict else value)
+        )
     if kind is str:
         return not os.path.isabs(value)
     package = kind.__module__.partition(".")[0]
     if package in ("numpy", "pandas"):
         return hasattr(value, "shape") and not callable(value)
-    return kind in (int, float, complex, bool, bytes, range, type(None)) or package in ("datetime", "decimal", "fractions")
+    return kind in (int, float, complex, bool, bytes, range, type(None)) or package in (
+        "datetime",
+        "decimal",
+        "fractions",
+    )
 
 
 def formula_names(codes: Sequence[types.CodeType], values: Any) -> list[str]:

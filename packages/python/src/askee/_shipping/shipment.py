@@ -66,7 +66,9 @@ class Parcel:
 class Shipment:
     """The modules, large values and classes that the tasks of one campaign need."""
 
-    def __init__(self, modules: Modules, settings: Settings, initializer: tuple[Any, tuple[Any, ...]] | None = None) -> None:
+    def __init__(
+        self, modules: Modules, settings: Settings, initializer: tuple[Any, tuple[Any, ...]] | None = None
+    ) -> None:
         #: Seeds the unseeded random numbers of each call, together with its index.
         self.seed = 0
         self.initializer = initializer
@@ -97,7 +99,9 @@ class Shipment:
             self._first_index = min(calls)
         pickled = pickle.dumps((self._now, self._first_index, self.seed, list(calls), body), 4)
         digest = hashlib.sha256(repr((self.seed, list(calls))).encode() + body).hexdigest()
-        return Parcel(pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned), digest)
+        return Parcel(
+            pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned), digest
+        )
 
     def derive_seed(self, calls: list[Call]) -> int:
         return int.from_bytes(hashlib.sha256(self._pickle(calls)[0]).digest()[:16], "little")
@@ -117,8 +121,14 @@ class Shipment:
             pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.settings, self._state.seeded])
         except _PICKLING_ERRORS as error:
             advice = "Create it inside the function, or in an initializer"
-            used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))}). {advice}" if pickler.names else ""
-            raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
+            used = (
+                f" (the function uses {', '.join(dict.fromkeys(pickler.names))}). {advice}"
+                if pickler.names
+                else ""
+            )
+            raise AskeeError(
+                "askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}"
+            ) from error
         return file.getvalue(), pickler
 
     def dump(self, pickler: CallPickler, value: Any) -> None:
@@ -168,7 +178,9 @@ class Shipment:
 
     def allow(self, kind: type) -> str:
         """Lets answers hold instances of a class, and returns its key."""
-        known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
+        known = next(
+            (key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}"
+        )
         self.classes[known] = kind
         return known
 
@@ -193,14 +205,18 @@ class CallPickler(pickle.Pickler):
         self._scopes: dict[int, dict[str, Any]] = {}
 
     def reducer_override(self, value: Any) -> Any:
-        if str(type(value).__module__).startswith("numba.") and (reduced := reduce_numba(value, self._modules)):
+        if str(type(value).__module__).startswith("numba.") and (
+            reduced := reduce_numba(value, self._modules)
+        ):
             return reduced
         if isinstance(value, functools.partial):
             self.variables += [*value.args, *value.keywords.values()]
         if isinstance(value, types.FunctionType):
             self.code.add(value.__code__)
         elif callable(value):
-            self.code.add(id(value) if isinstance(value, type) else (type(value), str(getattr(value, "__name__", ""))))
+            self.code.add(
+                id(value) if isinstance(value, type) else (type(value), str(getattr(value, "__name__", "")))
+            )
         if isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)):
             return self._definition(value)
         if callable(value):
@@ -268,10 +284,28 @@ class CallPickler(pickle.Pickler):
             self.mentioned.update(value.__qualname__.split("."))
             bases = [base for base in value.__mro__ if _is_importable(base)] if is_class else []
             if patches := [(base, members) for base in bases if (members := patched_members(base))]:
-                return rebuild.module_value, (module, value.__qualname__), patches, None, None, rebuild.patch_classes
+                return (
+                    rebuild.module_value,
+                    (module, value.__qualname__),
+                    patches,
+                    None,
+                    None,
+                    rebuild.patch_classes,
+                )
             return NotImplemented
-        if not is_class and hasattr(value, "dispatch") and getattr(value, "__globals__", None) is vars(functools):
-            return functools.singledispatch, (value.__wrapped__,), dict(value.registry), None, None, rebuild.fill_dispatcher
+        if (
+            not is_class
+            and hasattr(value, "dispatch")
+            and getattr(value, "__globals__", None) is vars(functools)
+        ):
+            return (
+                functools.singledispatch,
+                (value.__wrapped__,),
+                dict(value.registry),
+                None,
+                None,
+                rebuild.fill_dispatcher,
+            )
         if isinstance(value, CACHED_FUNCTION):
             return rebuild.make_cached, (value.__wrapped__, value.cache_parameters())
         return self._class(value) if is_class else self._function(value)
@@ -280,13 +314,21 @@ class CallPickler(pickle.Pickler):
         code = function.__code__
         source = function_source(code, function.__globals__)
         self._modules.require_imports(source.node, function.__name__)
-        attributes = {name: getattr(function, name) for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")}
+        attributes = {
+            name: getattr(function, name)
+            for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")
+        }
         used = self._used(list(codes_in(code)), function.__globals__)
         self.variables += [*used.values(), *closure_of(function).values()]
         state = used, closure_of(function), {**attributes, **vars(function)}
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
-        args = self._locate(source), owner if owner.isidentifier() else None, free, self._scope(function.__globals__)
+        args = (
+            self._locate(source),
+            owner if owner.isidentifier() else None,
+            free,
+            self._scope(function.__globals__),
+        )
         return rebuild.make_function, args, state, None, None, rebuild.fill_function
 
     def _class(self, kind: Any) -> Any:
@@ -295,17 +337,32 @@ class CallPickler(pickle.Pickler):
         source = class_source(kind, scope)
         if source is None and issubclass(kind, tuple) and hasattr(kind, "_fields"):
             make = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind), patched_members(kind), {}, []), None, None, rebuild.fill_class
+            return (
+                make,
+                (kind.__name__, kind._fields),
+                ({}, {}, self._shipment.allow(kind), patched_members(kind), {}, []),
+                None,
+                None,
+                rebuild.fill_class,
+            )
         if source is None:
             text = f"volunteers need the source text of the class {kind.__qualname__}: define it in a file or a notebook"
             raise AskeeError("askee/no-source", text)
         self._modules.require_imports(source.node, kind.__name__)
-        flags = __future__.annotations.compiler_flag if scope.get("annotations") is __future__.annotations else 0
+        flags = (
+            __future__.annotations.compiler_flag if scope.get("annotations") is __future__.annotations else 0
+        )
         codes = list(codes_in(rebuild.compile_tree(ast.Module([source.node], []), source.filename, flags)))
         # Methods run later, and may use the class itself.
-        is_deferred = [bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.endswith(("comp>", "expr>")) for code in codes]
+        is_deferred = [
+            bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.endswith(("comp>", "expr>"))
+            for code in codes
+        ]
         visible = collections.ChainMap(*map(closure_of, methods), scope)
-        now, later = (self._used([code for code, one in zip(codes, is_deferred) if one is wanted], visible) for wanted in (False, True))
+        now, later = (
+            self._used([code for code, one in zip(codes, is_deferred) if one is wanted], visible)
+            for wanted in (False, True)
+        )
         now = {name: value for name, value in now.items() if value is not kind}
         now.update({base.__name__: base for base in kind.__bases__ if base.__name__ in codes[0].co_names})
         # A class of a function must not change the globals of its module.
@@ -316,7 +373,14 @@ class CallPickler(pickle.Pickler):
         can_send = self._shipment.can_send if self._calls is not None else lambda _: False
         changed = changed_members(kind, source.node, self._modules.own, can_send)
         defaults = {name: one for name, one in defaults.items() if name not in changed}
-        state = shared, later, self._shipment.allow(kind), {**values, **changed}, defaults, deleted_members(kind, source.node)
+        state = (
+            shared,
+            later,
+            self._shipment.allow(kind),
+            {**values, **changed},
+            defaults,
+            deleted_members(kind, source.node),
+        )
         return rebuild.make_class, args, state, None, None, rebuild.fill_class
 
     def _locate(self, source: Source) -> tuple[Any, ...]:
@@ -328,15 +392,26 @@ class CallPickler(pickle.Pickler):
     def _used(self, codes: Sequence[types.CodeType], scope: Any) -> dict[str, Any]:
         """The globals that the code reads."""
         attributes = {name for code in codes for name in code.co_names}
-        names = [name for code in codes for name in global_names(code) if name in scope and name not in ("__name__", "__annotations__")]
+        names = [
+            name
+            for code in codes
+            for name in global_names(code)
+            if name in scope and name not in ("__name__", "__annotations__")
+        ]
         if self._calls is not None:
             quoted = formula_names(codes, [self._calls, [scope[name] for name in names]])
             attributes.update(quoted)
-            names += [name for name in quoted if name in scope and not name.startswith("_") and self._shipment.can_send(scope[name])]
+            names += [
+                name
+                for name in quoted
+                if name in scope and not name.startswith("_") and self._shipment.can_send(scope[name])
+            ]
         self.mentioned |= attributes
         self.names.extend(names)
         return {
-            name: _Import(value.__name__, list(_submodules(value.__name__, attributes))) if isinstance(value, types.ModuleType) else value
+            name: _Import(value.__name__, list(_submodules(value.__name__, attributes)))
+            if isinstance(value, types.ModuleType)
+            else value
             for name, value in ((name, scope[name]) for name in names)
         }
 
@@ -357,11 +432,20 @@ def _class_state(kind: type) -> tuple[dict[str, Any], dict[str, Any]]:
     values = {
         name: value
         for name, value in members
-        if not (name.endswith("__") or name.startswith(("_abc_", "_is_", "_sklearn_")) or callable(value) or hasattr(value, "__get__"))
+        if not (
+            name.endswith("__")
+            or name.startswith(("_abc_", "_is_", "_sklearn_"))
+            or callable(value)
+            or hasattr(value, "__get__")
+        )
     }
     # A dataclass marks a default that a factory makes with an object which it compares by identity.
     defaults = {
-        name: {key: one.default for key, one in inspect.signature(method, follow_wrapped=False).parameters.items() if _is_default(one)}
+        name: {
+            key: one.default
+            for key, one in inspect.signature(method, follow_wrapped=False).parameters.items()
+            if _is_default(one)
+        }
         for name, method in members
         if isinstance(method, types.FunctionType)
     }

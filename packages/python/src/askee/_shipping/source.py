@@ -32,7 +32,11 @@ class Source:
     @property
     def span(self) -> tuple[int, int] | None:
         """The byte offsets at which a lambda starts in its first line and ends in its last. None for other code."""
-        return (self.node.col_offset, self.node.end_col_offset or 0) if isinstance(self.node, ast.Lambda) else None
+        return (
+            (self.node.col_offset, self.node.end_col_offset or 0)
+            if isinstance(self.node, ast.Lambda)
+            else None
+        )
 
 
 def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
@@ -42,7 +46,11 @@ def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
         # The module may have been reloaded since its text was cached.
         linecache.checkcache(code.co_filename)
         text = _text_of(code.co_filename, scope)
-    found = [] if is_outdated(code, scope, text) else _definitions(text).get((code.co_name, code.co_firstlineno), [])
+    found = (
+        []
+        if is_outdated(code, scope, text)
+        else _definitions(text).get((code.co_name, code.co_firstlineno), [])
+    )
     if len(found) > 1:
         found = [node for node in found if _is_source_of(node, code)]
     if found:
@@ -52,7 +60,9 @@ def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
         why = f"{code.co_filename} has changed since it was loaded. Load it again"
     else:
         why = "Python keeps none for code from a pipe, the basic prompt or exec. Define it in a file or a notebook"
-    raise AskeeError("askee/no-source", f"volunteers need the source text of the function {code.co_name}, but {why}")
+    raise AskeeError(
+        "askee/no-source", f"volunteers need the source text of the function {code.co_name}, but {why}"
+    )
 
 
 def has_source(code: CodeType, scope: dict[str, Any]) -> bool:
@@ -63,16 +73,25 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
     """Finds the newest `class` statement of `kind`: in the files of its methods, then its module, then the notebook's cells."""
     # A method that was assigned later may be in a file or cell that has another class of this name.
     members = [one for one in vars(kind).values() if hasattr(one, "__code__")]
-    methods = [one.__code__ for one in members if getattr(one, "__qualname__", "").startswith(f"{kind.__qualname__}.")]
+    methods = [
+        one.__code__
+        for one in members
+        if getattr(one, "__qualname__", "").startswith(f"{kind.__qualname__}.")
+    ]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
     for filename in (*(code.co_filename for code in methods), _file_of(scope) or "<string>", *cells):
         text = _text_of(filename, scope)
         found = _definitions(text).get((kind.__name__, None), [])
         lines = [code.co_firstlineno for code in methods if code.co_filename == filename]
-        found = [node for node in found if any(node.lineno <= line <= node.end_lineno for line in lines)] or found
+        found = [
+            node for node in found if any(node.lineno <= line <= node.end_lineno for line in lines)
+        ] or found
         if found:
             if any(code.co_filename == filename and is_outdated(code, scope, text) for code in methods):
-                raise AskeeError("askee/no-source", f"{filename} has changed since the class {kind.__name__} was loaded. Load it again")
+                raise AskeeError(
+                    "askee/no-source",
+                    f"{filename} has changed since the class {kind.__name__} was loaded. Load it again",
+                )
             return _source(text, filename, found[-1])
     return None
 
@@ -80,7 +99,10 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
 def is_outdated(code: CodeType, scope: dict[str, Any], text: str | bytes) -> bool:
     """Whether the present text of a file defines a function differently from its loaded code."""
     # Notebooks and import hooks, such as that of pytest, compile something other than the file's text.
-    if code.co_filename != _file_of(scope) or type(scope.get("__loader__")).__name__ not in ("SourceFileLoader", "NoneType"):
+    if code.co_filename != _file_of(scope) or type(scope.get("__loader__")).__name__ not in (
+        "SourceFileLoader",
+        "NoneType",
+    ):
         return False
     return _differs(code, text)
 
@@ -92,7 +114,9 @@ def _differs(code: CodeType, text: str | bytes) -> bool:
     except SyntaxError:
         return True
     # Reloading a module does not remove the functions that were deleted from its file.
-    return written is not None and code not in written and _instructions(code) not in map(_instructions, written)
+    return (
+        written is not None and code not in written and _instructions(code) not in map(_instructions, written)
+    )
 
 
 @functools.lru_cache(maxsize=32)
@@ -107,13 +131,17 @@ def _compiled(text: str | bytes, flags: int) -> dict[str, list[CodeType]]:
 
 def _instructions(code: CodeType) -> Any:
     """Returns what a function does, without its line numbers and the optimizations that depend on the code around it."""
-    kept = [one for one in dis.get_instructions(code) if one.opname not in ("NOP", "PUSH_NULL", "EXTENDED_ARG")]
+    kept = [
+        one for one in dis.get_instructions(code) if one.opname not in ("NOP", "PUSH_NULL", "EXTENDED_ARG")
+    ]
     offsets = [one.offset for one in kept]
 
     def operand(one: dis.Instruction) -> Any:
         if one.opcode in (*dis.hasjrel, *dis.hasjabs):
             return bisect.bisect_left(offsets, one.argval)
-        return _instructions(one.argval) if isinstance(one.argval, CodeType) else (type(one.argval), one.argval)
+        return (
+            _instructions(one.argval) if isinstance(one.argval, CodeType) else (type(one.argval), one.argval)
+        )
 
     return code.co_varnames, [(one.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand(one)) for one in kept]
 
@@ -148,7 +176,9 @@ def _timed_text(code: CodeType) -> str:
     for cell in reversed(sys.modules["IPython"].get_ipython().history_manager.input_hist_raw):
         for text in re.findall(r"\A\s*%%time.*\n+((?s:.*))", cell) + re.findall(r"%time +(.*)", cell):
             with contextlib.suppress(SyntaxError):
-                if _signature(code) in map(_signature, codes_in(compile(text, "", "exec", dont_inherit=True))):
+                if _signature(code) in map(
+                    _signature, codes_in(compile(text, "", "exec", dont_inherit=True))
+                ):
                     return str(text)
     return ""
 
@@ -188,7 +218,11 @@ def _is_source_of(node: Any, code: CodeType) -> bool:
 
 
 def _signature(code: CodeType) -> Any:
-    constants = [_signature(one) if isinstance(one, CodeType) else repr(one) for one in code.co_consts if "<lambda>" not in str(one)[-12:]]
+    constants = [
+        _signature(one) if isinstance(one, CodeType) else repr(one)
+        for one in code.co_consts
+        if "<lambda>" not in str(one)[-12:]
+    ]
     return code.co_code, code.co_names, code.co_varnames, constants
 
 

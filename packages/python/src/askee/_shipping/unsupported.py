@@ -28,12 +28,23 @@ def refuse_unsupported(function: Any, table: Iterable[Mapping[str, Any]]) -> Non
         return
     names = set(function.__code__.co_names)
     aliases = {name: function.__globals__[name] for name in names & function.__globals__.keys()}
-    failing = {name: kind for kind in table for name in (*kind["calls"], *(f"{one}().start" for one in kind["starts"]))}
-    imported = {alias: name for alias, value in aliases.items() for name in failing if _is_named(value, name.removesuffix("().start"))}
+    failing = {
+        name: kind
+        for kind in table
+        for name in (*kind["calls"], *(f"{one}().start" for one in kind["starts"]))
+    }
+    imported = {
+        alias: name
+        for alias, value in aliases.items()
+        for name in failing
+        if _is_named(value, name.removesuffix("().start"))
+    }
     if not imported and names.isdisjoint(name.rpartition(".")[2] for name in failing):
         return
     meanings = {alias: name.removesuffix("().start") for alias, name in imported.items()}
-    meanings.update({alias: value.__name__ for alias, value in aliases.items() if isinstance(value, types.ModuleType)})
+    meanings.update(
+        {alias: value.__name__ for alias, value in aliases.items() if isinstance(value, types.ModuleType)}
+    )
     try:
         node = function_source(function.__code__, function.__globals__).node
     except AskeeError:
@@ -43,7 +54,11 @@ def refuse_unsupported(function: Any, table: Iterable[Mapping[str, Any]]) -> Non
             prefix = f"{statement.module}." if isinstance(statement, ast.ImportFrom) else ""
             meanings.update({one.asname or one.name: prefix + one.name for one in statement.names})
             continue
-        value = statement.context_expr if isinstance(statement, ast.withitem) else getattr(statement, "value", None)
+        value = (
+            statement.context_expr
+            if isinstance(statement, ast.withitem)
+            else getattr(statement, "value", None)
+        )
         for call in _chain(value):
             if kind := failing.get(_name_of(call.func, meanings)):
                 text = f"{function.__name__} runs `{ast.unparse(call)[:120]}`. {kind['advice']}. Nothing was sent"
@@ -74,7 +89,11 @@ def _chain(node: Any) -> Iterator[ast.Call]:
 def _name_of(node: Any, meanings: Mapping[str, str]) -> str:
     if isinstance(node, ast.Attribute):
         return f"{_name_of(node.value, meanings)}.{node.attr}"
-    return f"{_name_of(node.func, meanings)}()" if isinstance(node, ast.Call) else meanings.get(getattr(node, "id", None) or "?", "?")
+    return (
+        f"{_name_of(node.func, meanings)}()"
+        if isinstance(node, ast.Call)
+        else meanings.get(getattr(node, "id", None) or "?", "?")
+    )
 
 
 def _is_named(value: Any, name: str) -> bool:

@@ -26,7 +26,19 @@ from ..._shipping.library_variables import is_standard
 from .native_main import main
 
 #: The packages in which threads wait: those of the standard library, of notebooks and of progress bars.
-_WAITING = {"askee", "asyncio", "concurrent", "http", "multiprocessing", "queue", "selectors", "socket", "ssl", "subprocess", "threading"}
+_WAITING = {
+    "askee",
+    "asyncio",
+    "concurrent",
+    "http",
+    "multiprocessing",
+    "queue",
+    "selectors",
+    "socket",
+    "ssl",
+    "subprocess",
+    "threading",
+}
 _WAITING |= {"IPython", "ipykernel", "joblib", "tqdm", "zmq"}
 
 
@@ -94,12 +106,18 @@ def fork_process() -> Fork | None:
 
 def _has_busy_thread() -> bool:
     """A fork can hang both processes if another thread is inside OpenBLAS, or holds a library's lock."""
-    return not all(_is_harmless(frame) for thread, frame in sys._current_frames().items() if thread != threading.get_ident())
+    return not all(
+        _is_harmless(frame)
+        for thread, frame in sys._current_frames().items()
+        if thread != threading.get_ident()
+    )
 
 
 def _is_harmless(frame: Any) -> bool:
     """Whether a thread with this innermost frame is waiting, or does the work of Askee itself."""
-    while _package(frame) not in _WAITING and is_standard(frame.f_code.co_filename) and frame.f_back is not None:
+    while (
+        _package(frame) not in _WAITING and is_standard(frame.f_code.co_filename) and frame.f_back is not None
+    ):
         frame = frame.f_back
     return _package(frame) in _WAITING
 
@@ -152,7 +170,11 @@ def _detach_files(kept: int) -> None:
             continue
         with contextlib.suppress(OSError):
             # The link's own mode shows how the file was opened.
-            if stat.S_ISREG(os.fstat(descriptor).st_mode) and os.lstat(link).st_mode & stat.S_IRUSR and descriptor > 2:
+            if (
+                stat.S_ISREG(os.fstat(descriptor).st_mode)
+                and os.lstat(link).st_mode & stat.S_IRUSR
+                and descriptor > 2
+            ):
                 replacement = os.open(link, os.O_RDONLY)
                 os.lseek(replacement, os.lseek(descriptor, 0, os.SEEK_CUR), os.SEEK_SET)
         os.dup2(replacement, descriptor, inheritable=descriptor <= 2)

@@ -38,7 +38,10 @@ def main(seed_offset: int, seconds: float) -> None:
 
     def refuse_pickles(event: str, _: Any) -> None:
         """Stops a function before a pickle can run code, because an earlier round's volunteer may have made it."""
-        if event == "pickle.find_class" and sys._getframe(1).f_code not in (load_parts.__code__, copy_call.__code__):
+        if event == "pickle.find_class" and sys._getframe(1).f_code not in (
+            load_parts.__code__,
+            copy_call.__code__,
+        ):
             stop("the function loads a pickle, which is safe only in the sandbox")
 
     class MarkedBatch(Batch):

@@ -67,9 +67,20 @@ class Comparison:
     def is_due(self, function: Any) -> bool:
         """Whether `select` may sample the function's next group."""
         key = _key(function)
-        return self.options.compare != "off" and not self._obstacle and self._groups[key] + 1 >= self._next_group.get(key, 1)
+        return (
+            self.options.compare != "off"
+            and not self._obstacle
+            and self._groups[key] + 1 >= self._next_group.get(key, 1)
+        )
 
-    def select(self, function: Any, history: History, is_new: bool, arguments: Sequence[Any], sampling: Mapping[str, Any] | None) -> list[int]:
+    def select(
+        self,
+        function: Any,
+        history: History,
+        is_new: bool,
+        arguments: Sequence[Any],
+        sampling: Mapping[str, Any] | None,
+    ) -> list[int]:
         """
         Returns the positions of the calls of a group that the command's `sampling` selects.
 
@@ -81,16 +92,22 @@ class Comparison:
         if not is_due:
             return []
         if sampling is None and self.options.compare == "error":
-            raise AskeeError("askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}")
+            raise AskeeError(
+                "askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}"
+            )
         if sampling is None:
-            logging.getLogger("askee").warning("The results are not compared with your own Python, because %s", _TOO_OLD)
+            logging.getLogger("askee").warning(
+                "The results are not compared with your own Python, because %s", _TOO_OLD
+            )
         if sampling is None or self.seconds_left <= 0:
             self._obstacle = "compare_seconds= is used up" if sampling else _TOO_OLD
             return []
         self._next_group[key] = self._groups[key] * sampling["groupFactor"]
         if self._groups[key] == 1:
             history.jobs += 1
-            is_due = history.jobs <= _SAMPLED_JOBS or history.jobs in (sampling["groupFactor"] ** power for power in range(32))
+            is_due = history.jobs <= _SAMPLED_JOBS or history.jobs in (
+                sampling["groupFactor"] ** power for power in range(32)
+            )
             if not (is_due or is_new or history.outcomes != {False} or self.options.compare == "error"):
                 self._is_repetition = True
                 return []
@@ -106,8 +123,16 @@ class Comparison:
             summary += _NEW_PROCESS if self.lacks_state else ""
             summary += f" That is fewer items than planned: {why}." if why else ""
         else:
-            default = "the comparison is switched off" if self.options.compare == "off" else "no sampled item has a result"
-            default = "earlier rounds of this function, with values as large, were compared" if self._is_repetition else default
+            default = (
+                "the comparison is switched off"
+                if self.options.compare == "off"
+                else "no sampled item has a result"
+            )
+            default = (
+                "earlier rounds of this function, with values as large, were compared"
+                if self._is_repetition
+                else default
+            )
             summary = f"Not compared with your own Python: {why or default}."
         return {"compared": compared, "differing": differing, "summary": summary}
 
@@ -123,7 +148,14 @@ class Sample:
     That run is in a copy of the script's process if there is one. New processes, which have only what a task gets, explain a difference.
     """
 
-    def __init__(self, comparison: Comparison, parcel: Parcel, files: Files, classes: Mapping[str, type], fork: Fork | None) -> None:
+    def __init__(
+        self,
+        comparison: Comparison,
+        parcel: Parcel,
+        files: Files,
+        classes: Mapping[str, type],
+        fork: Fork | None,
+    ) -> None:
         self._comparison, self._parcel, self._files, self._classes = comparison, parcel, files, classes
         self._first = _NativeRun(parcel.pickled, files, 0, comparison.seconds_left, fork=fork)
         self._has_fork = fork is not None
@@ -163,8 +195,12 @@ class Sample:
             return result
         text += f" Likely cause: {self._cause(result, verdict, difference)}"
         if comparison.options.compare == "error" and result._value:
-            return dataclasses.replace(result, error=text, _value=(), _exception=ResultDiffers("askee/result-differs", text))
-        return dataclasses.replace(result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0)))
+            return dataclasses.replace(
+                result, error=text, _value=(), _exception=ResultDiffers("askee/result-differs", text)
+            )
+        return dataclasses.replace(
+            result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0))
+        )
 
     def _compare(self, result: Result) -> tuple[Any, Difference]:
         if not result._is_own_failure:
@@ -176,7 +212,9 @@ class Sample:
         verdict, difference = judge(*outcomes)
         if forked and verdict["type"] == "repeat":
             outcomes[1] = self._native(result.index, 0)
-            verdict, difference = _explain(outcomes[0], forked, outcomes[1], self._native(result.index, 1, seed_offset=1))
+            verdict, difference = _explain(
+                outcomes[0], forked, outcomes[1], self._native(result.index, 1, seed_offset=1)
+            )
         elif verdict["type"] == "repeat":
             outcomes.append(self._native(result.index, 1, seed_offset=1))
             verdict, difference = judge(*outcomes)
@@ -184,7 +222,9 @@ class Sample:
         if verdict["type"] != "unknown":
             return verdict, difference
         reasons = {
-            "both-failed": "the function raises an exception" if result._exception else "the call fails on both sides",
+            "both-failed": "the function raises an exception"
+            if result._exception
+            else "the call fails on both sides",
             "killed": f"its process ended with {outcomes[-1][0]}",
             "nothing": "the function returns nothing",
             "too-large": "the result is too large",
@@ -196,7 +236,9 @@ class Sample:
         if verdict.get("isUnsent"):
             return _UNSENT
         with contextlib.suppress(Exception):
-            if (env := verdict.get("withoutFma")) and judge(_outcome(result), self._native(result.index, 2, env=env))[0]["type"] == "same":
+            if (env := verdict.get("withoutFma")) and judge(
+                _outcome(result), self._native(result.index, 2, env=env)
+            )[0]["type"] == "same":
                 return _FMA
         if result.index in self._runs[0].crashes:
             return "a fault in compiled code, or a call of os._exit, in your own Python"
@@ -212,16 +254,28 @@ class Sample:
                 raise
         return None
 
-    def _native(self, index: int, number: int, seed_offset: int = 0, env: Mapping[str, str] | None = None) -> tuple[str, Any]:
+    def _native(
+        self, index: int, number: int, seed_offset: int = 0, env: Mapping[str, str] | None = None
+    ) -> tuple[str, Any]:
         """Returns a call's outcome in the new process with this number, which starts on first use."""
         if number == len(self._runs):
-            self._runs.append(_NativeRun(self._parcel.pickled, self._files, seed_offset, self._comparison.options.compare_seconds, env))
+            self._runs.append(
+                _NativeRun(
+                    self._parcel.pickled,
+                    self._files,
+                    seed_offset,
+                    self._comparison.options.compare_seconds,
+                    env,
+                )
+            )
         answer = self._runs[number].answer(index)
         return answer if isinstance(answer, tuple) else self._decode(index, answer)
 
     def _decode(self, index: int, answer: bytes) -> tuple[str, Any]:
         (result,) = read_answers({ANSWER_FILE: answer}, [(index, None)], self._classes)
-        if result.error and (result._exception is None or isinstance(result._exception, (ImportError, MemoryError, OSError))):
+        if result.error and (
+            result._exception is None or isinstance(result._exception, (ImportError, MemoryError, OSError))
+        ):
             raise _NotComparable(result.error)
         return _outcome(result)
 
@@ -236,7 +290,11 @@ def _explain(task: tuple[str, Any], forked: tuple[str, Any], *new: tuple[str, An
 
 
 def _outcome(result: Result) -> tuple[str, Any]:
-    return ("failure", result.error) if result.error else ("nothing" if result.value is None else "value", result.value)
+    return (
+        ("failure", result.error)
+        if result.error
+        else ("nothing" if result.value is None else "value", result.value)
+    )
 
 
 class _NotComparable(Exception):
@@ -247,7 +305,13 @@ class _NativeRun:
     """A child process that runs a batch in a temporary folder."""
 
     def __init__(
-        self, pickled: bytes, files: Files, seed_offset: int, seconds: float, env: Mapping[str, str] | None = None, fork: Fork | None = None
+        self,
+        pickled: bytes,
+        files: Files,
+        seed_offset: int,
+        seconds: float,
+        env: Mapping[str, str] | None = None,
+        fork: Fork | None = None,
     ) -> None:
         """:param fork: runs the batch instead of a new process"""
         self._env, self._fork = env or {}, fork
@@ -263,7 +327,12 @@ class _NativeRun:
         self._ended = threading.Event()
         atexit.register(self.stop)
         try:
-            threading.Thread(target=self._run, args=(pickled, files, seed_offset, seconds), name="askee-compare", daemon=True).start()
+            threading.Thread(
+                target=self._run,
+                args=(pickled, files, seed_offset, seconds),
+                name="askee-compare",
+                daemon=True,
+            ).start()
         except RuntimeError:
             # Early releases of Python 3.12 start no thread once the script has ended.
             self._run(pickled, files, seed_offset, seconds)
@@ -282,9 +351,16 @@ class _NativeRun:
     def _run(self, pickled: bytes, files: Files, seed_offset: int, seconds: float) -> None:
         started = time.monotonic()
         try:
-            if sum(file.stat().st_size for file in files.values() if isinstance(file, Path)) > _MAX_COPIED_BYTES:
+            if (
+                sum(file.stat().st_size for file in files.values() if isinstance(file, Path))
+                > _MAX_COPIED_BYTES
+            ):
                 raise _NotComparable("its files are too large to copy")
-            child = {f"{CODE_FOLDER}/askee/_client/comparison/native_main.py": Path(__file__).with_name("native_main.py")}
+            child = {
+                f"{CODE_FOLDER}/askee/_client/comparison/native_main.py": Path(__file__).with_name(
+                    "native_main.py"
+                )
+            }
             with staged({**files, **child}, may_link=False) as (folder, _):
                 process = _start(folder, pickled, seed_offset, seconds, self._env, self._fork)
                 try:
@@ -318,12 +394,19 @@ class _NativeRun:
                     raise _NotComparable((scratch / "reason").read_text("utf-8"))
                 name = next((one.name for one in signal.Signals if one == -code), None)
                 text = f"its process ended with {name or f'code {code}'}"
-                self.crashes = {int(marker.stem): (name or "failure", text) for marker in scratch.glob("*.running")}
+                self.crashes = {
+                    int(marker.stem): (name or "failure", text) for marker in scratch.glob("*.running")
+                }
                 raise _NotComparable(text)
 
 
 def _start(
-    folder: Path, pickled: bytes, seed_offset: int, seconds: float, settings: Mapping[str, str], fork: Fork | None
+    folder: Path,
+    pickled: bytes,
+    seed_offset: int,
+    seconds: float,
+    settings: Mapping[str, str],
+    fork: Fork | None,
 ) -> subprocess.Popen[bytes] | Fork:
     temporary = folder.with_name("tmp")
     temporary.mkdir()
@@ -336,7 +419,16 @@ def _start(
     flags = ["-S"] * sys.flags.no_site + ["-B"] * sys.dont_write_bytecode
     # In a session of its own, the child survives a Ctrl-C after which the loop is resumed.
     return subprocess.Popen(
-        [sys.executable, *flags, "-c", _CHILD, str(seed_offset), str(seconds), *path, *map(os.path.abspath, sys.path)],
+        [
+            sys.executable,
+            *flags,
+            "-c",
+            _CHILD,
+            str(seed_offset),
+            str(seconds),
+            *path,
+            *map(os.path.abspath, sys.path),
+        ],
         cwd=folder,
         env={**os.environ, **env},
         stdin=subprocess.DEVNULL,

@@ -57,7 +57,9 @@ class Group:
 
     def unsent(self) -> list[int]:
         """Returns the positions of the items that no earlier campaign has."""
-        sent = {position for one in self.reused for positions in one.wanted.values() for position in positions}
+        sent = {
+            position for one in self.reused for positions in one.wanted.values() for position in positions
+        }
         return [position for position in self.digests if position not in sent]
 
 
@@ -76,7 +78,9 @@ class _Earlier:
 class Reused:
     """Reads the results that a group needs from an earlier campaign."""
 
-    def __init__(self, agent: Agent, earlier: _Earlier, wanted: Mapping[int, Positions], seed: int, runs_function: bool) -> None:
+    def __init__(
+        self, agent: Agent, earlier: _Earlier, wanted: Mapping[int, Positions], seed: int, runs_function: bool
+    ) -> None:
         #: The present positions of each task's items.
         self.wanted = wanted
         #: The positions of the items that must be sent again.
@@ -102,16 +106,25 @@ class Reused:
                 task = self.campaign.next_update()
         if task is None:
             self.campaign._stop_following()
-            self.rejected += [one for index in sorted(self._awaited) for one in self.wanted[index] if one is not None]
+            self.rejected += [
+                one for index in sorted(self._awaited) for one in self.wanted[index] if one is not None
+            ]
             self._awaited.clear()
             if self._has_raised:
                 # The calls that raised are sent again or no longer wanted, so the queue must not count their tasks as failed.
                 with contextlib.suppress(AskeeError):
-                    self._agent.ask("POST", f"/v1/campaigns/{self._earlier.id}/annotate", {"job": {"okExit": [CALL_RAISED]}})
+                    self._agent.ask(
+                        "POST",
+                        f"/v1/campaigns/{self._earlier.id}/annotate",
+                        {"job": {"okExit": [CALL_RAISED]}},
+                    )
             return None
         self._awaited.discard(task.index)
         self._has_raised |= self._runs_function and task._exit_code == CALL_RAISED
-        positions, sent_as = self.wanted[task.index], [position for _, position in self._earlier.part.tasks[task.index]]
+        positions, sent_as = (
+            self.wanted[task.index],
+            [position for _, position in self._earlier.part.tasks[task.index]],
+        )
         # Somebody has ended the job since this run began, and wants nothing more to be sent.
         is_final = self.is_running and not task._is_own_failure
         results = []
@@ -128,7 +141,9 @@ class Reused:
         """Unseeded numbers depend on the position and on all items. A script that changes its items expects new ones."""
         if not result._draws:
             return True
-        return result.index == before and (self.has_same_seed or (self._earlier.is_extended and result._draws != SHARED_DRAWS))
+        return result.index == before and (
+            self.has_same_seed or (self._earlier.is_extended and result._draws != SHARED_DRAWS)
+        )
 
 
 class Continuation:
@@ -176,23 +191,37 @@ class Continuation:
                     tasks[task] = [None] * len(earlier.part.tasks[task])
                 tasks[task][place] = position
         for earlier, tasks in wanted.values():
-            if kept := {task: positions for task, positions in tasks.items() if self._place(earlier.id, task, positions)}:
+            if kept := {
+                task: positions
+                for task, positions in tasks.items()
+                if self._place(earlier.id, task, positions)
+            }:
                 group.reused.append(Reused(submitter.agent, earlier, kept, group.seed, self._runs_function))
         group.reused.sort(key=lambda one: one.is_running)
         self._rename(submitter.agent, list(self._layouts if is_first else wanted))
         if is_first and self.id is not None:
             count = len(group.keys)
             sent = f"{count - len(group.unsent())} of {f'{count} items' if self._is_whole_job else f'the first {count} calls'}"
-            notify(f"Continuing job {self.id[:12]}: {sent} were sent before. For a new job, pass resume=False")
+            notify(
+                f"Continuing job {self.id[:12]}: {sent} were sent before. For a new job, pass resume=False"
+            )
 
-    def submit(self, submitter: Submitter, group: Group, tasks: Sequence[Sequence[int]], send: Callable[[Callable[[str], None]], Any]) -> Any:
+    def submit(
+        self,
+        submitter: Submitter,
+        group: Group,
+        tasks: Sequence[Sequence[int]],
+        send: Callable[[Callable[[str], None]], Any],
+    ) -> Any:
         """
         Records a submission, whose items replace those at the same positions. Returns the agent's response.
 
         :param tasks: the positions of each task's items
         :param send: submits the tasks. It calls its argument with their idempotency key first
         """
-        replaced = [self._places.pop(position) for task in tasks for position in task if position in self._places]
+        replaced = [
+            self._places.pop(position) for task in tasks for position in task if position in self._places
+        ]
         for campaign, task, place in replaced:
             self._layouts[campaign][task][place] = None
         self._rename(submitter.agent, {campaign for campaign, _, _ in replaced})
@@ -200,14 +229,22 @@ class Continuation:
         def record(key: str) -> None:
             # If a file has changed, the tasks are not what the keys stand for.
             is_intact = all(path.exists() and state_of(path) == state for path, state in group.states.items())
-            items = [[(group.keys[position] if is_intact else "", position) for position in task] for task in tasks]
+            items = [
+                [(group.keys[position] if is_intact else "", position) for position in task] for task in tasks
+            ]
             self._append("part", vars(Part(key, items, self._limits, group.seed, self._listed)))
 
         response = send(record)
         self._append("campaign", [response["idempotencyKey"], response["id"]])
         self.id = self.id or response["id"]
         self._layouts[response["id"]] = [list(task) for task in tasks]
-        self._places.update({one: (response["id"], task, at) for task, positions in enumerate(tasks) for at, one in enumerate(positions)})
+        self._places.update(
+            {
+                one: (response["id"], task, at)
+                for task, positions in enumerate(tasks)
+                for at, one in enumerate(positions)
+            }
+        )
         return response
 
     def finish(self) -> None:
@@ -219,7 +256,10 @@ class Continuation:
 
     def _open(self, submitter: Submitter, group: Group) -> None:
         terms, limits = self._options.for_identity()
-        self._work = name_work(digest_of(self._script, submitter.node, terms, self._is_whole_job, group.context, group.function), group.runtime)
+        self._work = name_work(
+            digest_of(self._script, submitter.node, terms, self._is_whole_job, group.context, group.function),
+            group.runtime,
+        )
         self._limits = digest_of(limits, [submitter.plan[name] for name in ("purpose", "kind", "memoryMb")])
         keys = list(group.keys.values())
         self._listed = (len(keys), digest_of(keys)) if self._is_whole_job else None
@@ -229,16 +269,25 @@ class Continuation:
             return self._give_up(error)
         if ledger is None:
             if self._options.resume and open_ledgers().has_runtime_changed(self._work):
-                notify("Starting a new job, because Askee or its Python runtime has changed. `askee jobs` shows whether the earlier job still runs")
+                notify(
+                    "Starting a new job, because Askee or its Python runtime has changed. `askee jobs` shows whether the earlier job still runs"
+                )
             return None
         if group.reads_clock and ledger.is_received:
-            return notify("The function reads the clock, so the results of the script's last run are not reused")
-        extended = {count: digest_of(keys[:count]) for count in {part.listed[0] for part in ledger.parts if part.listed}}
+            return notify(
+                "The function reads the clock, so the results of the script's last run are not reused"
+            )
+        extended = {
+            count: digest_of(keys[:count])
+            for count in {part.listed[0] for part in ledger.parts if part.listed}
+        }
         for earlier, usable in self._inspect(submitter.agent, ledger.parts):
             listed, tasks = earlier.part.listed, earlier.part.tasks
             earlier.is_extended = listed is not None and extended[listed[0]] == listed[1]
             self._layouts[earlier.id] = [[None] * len(task) for task in tasks]
-            self._pool.update({key: (earlier, task, at) for task in usable for at, (key, _) in enumerate(tasks[task])})
+            self._pool.update(
+                {key: (earlier, task, at) for task in usable for at, (key, _) in enumerate(tasks[task])}
+            )
         if self.id is not None:
             self._ledger, self.is_continued = ledger, True
         else:
@@ -266,7 +315,11 @@ class Continuation:
             usable = [
                 task["index"]
                 for task in view["tasks"]
-                if (task["result"]["trap"] is None if task["result"] else is_running and task["state"] != "undecidable")
+                if (
+                    task["result"]["trap"] is None
+                    if task["result"]
+                    else is_running and task["state"] != "undecidable"
+                )
             ]
             yield _Earlier(campaign, part, labels.get("format", "program"), is_running), usable
 
@@ -276,7 +329,9 @@ class Continuation:
         if len(format_positions(merged) or "") > MAX_NAME_LENGTH:
             return False
         self._layouts[campaign][task] = merged
-        self._places.update({position: (campaign, task, at) for at, position in enumerate(positions) if position is not None})
+        self._places.update(
+            {position: (campaign, task, at) for at, position in enumerate(positions) if position is not None}
+        )
         return True
 
     def _rename(self, agent: Agent, campaigns: Iterable[str]) -> None:
@@ -296,7 +351,9 @@ class Continuation:
 
     def _give_up(self, error: OSError) -> None:
         self._is_broken = True
-        notify(f"Running the script again will not continue this job, because Askee's cache cannot be written: {error}")
+        notify(
+            f"Running the script again will not continue this job, because Askee's cache cannot be written: {error}"
+        )
 
 
 def notify(text: str) -> None:
@@ -310,5 +367,9 @@ def notify_rejected(count: int) -> None:
 def _cancel(agent: Agent, campaign: str) -> Any:
     """Ends a campaign whose unfinished tasks are sent again. Returns its overview."""
     with ignoring("compute/over"):
-        agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": "replaced by a later run of its script", "outputs": "omitted"})
+        agent.ask(
+            "POST",
+            f"/v1/campaigns/{campaign}/cancel",
+            {"reason": "replaced by a later run of its script", "outputs": "omitted"},
+        )
     return agent.ask("GET", f"/v1/campaigns/{campaign}/overview")

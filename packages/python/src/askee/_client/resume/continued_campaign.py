@@ -17,7 +17,14 @@ from .continuation import Continuation, Group, Reused, notify_rejected
 class ContinuedCampaign(Campaign):
     """Yields the results of the earlier campaigns, and then those of the inputs that are sent now."""
 
-    def __init__(self, agent: Agent, job: Continuation, group: Group, inputs: Sequence[Input], send: Callable[[list[int]], Campaign]) -> None:
+    def __init__(
+        self,
+        agent: Agent,
+        job: Continuation,
+        group: Group,
+        inputs: Sequence[Input],
+        send: Callable[[list[int]], Campaign],
+    ) -> None:
         """:param send: submits the inputs at these positions"""
         # Its parts report their own interruptions.
         super().__init__(agent, {"id": job.id, "kind": "program", "advice": {}}, inputs, only=())

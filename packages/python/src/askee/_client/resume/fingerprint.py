@@ -30,7 +30,10 @@ def digest_of(*parts: Any) -> str:
 
 def digest_files(files: Files, remakes_estimators: bool = False) -> str:
     """Returns the digest of the files' paths and contents."""
-    digests = {path: _digest_file(one, state_of(one)) if isinstance(one, Path) else state_of(one) for path, one in files.items()}
+    digests = {
+        path: _digest_file(one, state_of(one)) if isinstance(one, Path) else state_of(one)
+        for path, one in files.items()
+    }
     if remakes_estimators:
         digests.update(identify_remade_estimators())
     return digest_of(sorted(digests.items()))
@@ -64,9 +67,17 @@ def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
     """Covers the places of `findRuntime` in packages/jobs/src/program/python-runtime.ts."""
     folder = path if path.is_dir() else path.parent
     home = folder.parent if folder.name == "bin" else folder
-    places = [(folder, "python*.wasm"), (folder, "python*.zip"), (folder, "bin/python*"), (home, "lib/**/*"), (home, "usr/local/lib/**/*")]
+    places = [
+        (folder, "python*.wasm"),
+        (folder, "python*.zip"),
+        (folder, "bin/python*"),
+        (home, "lib/**/*"),
+        (home, "usr/local/lib/**/*"),
+    ]
     files = filter(Path.is_file, [path, *(file for root, pattern in places for file in root.glob(pattern))])
-    return digest_files({str(file) if with_paths else file.relative_to(home).as_posix(): file for file in files})
+    return digest_files(
+        {str(file) if with_paths else file.relative_to(home).as_posix(): file for file in files}
+    )
 
 
 class CallDigests:
@@ -79,7 +90,10 @@ class CallDigests:
 
     def of_call(self, call: Call) -> str:
         function, args, kwargs = call
-        if not kwargs and all((type(one) is int and one.bit_length() < 1000) or (type(one) is str and not _is_large(one)) for one in args):
+        if not kwargs and all(
+            (type(one) is int and one.bit_length() < 1000) or (type(one) is str and not _is_large(one))
+            for one in args
+        ):
             return digest_of(self.of_shared(function), args)
         file = io.BytesIO()
         _Canonical(file, self._shipment, self._calls, self).dump((args, kwargs))
@@ -96,7 +110,9 @@ class CallDigests:
 
 
 class _Canonical(CallPickler):
-    def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests | None) -> None:
+    def __init__(
+        self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests | None
+    ) -> None:
         """:param digests: supplies the digests that stand for code and large values. None pickles those in full"""
         super().__init__(file, shipment, calls)
         self._digests = digests
@@ -107,7 +123,9 @@ class _Canonical(CallPickler):
         kind = type(value)
         if kind is int or kind is float:
             return None
-        if self._digests is not None and (isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)) or _is_large(value)):
+        if self._digests is not None and (
+            isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)) or _is_large(value)
+        ):
             number = 0 if kind in _ATOMS else self._seen.setdefault(id(value), len(self._seen))
             return b"%d:%b" % (number, self._digests.of_shared(value))
         if kind is str:
@@ -132,7 +150,9 @@ def _is_large(value: Any) -> bool:
         return len(value) >= 16 * _LARGE_LENGTH
     if type(value) in (list, tuple, dict, set, frozenset):
         return len(value) >= _LARGE_LENGTH
-    return type(value).__module__.partition(".")[0] in ("numpy", "pandas", "scipy") and bool(getattr(value, "shape", ()))
+    return type(value).__module__.partition(".")[0] in ("numpy", "pandas", "scipy") and bool(
+        getattr(value, "shape", ())
+    )
 
 
 def _is_plain(value: Any) -> bool:

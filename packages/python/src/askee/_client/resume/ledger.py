@@ -68,7 +68,9 @@ class Ledger:
                 kind, value = json.loads(line)
                 if kind == "part":
                     part = Part(**value)
-                    part.tasks = [[(str(key), int(position)) for key, position in task] for task in part.tasks]
+                    part.tasks = [
+                        [(str(key), int(position)) for key, position in task] for task in part.tasks
+                    ]
                     parts[part.key], self.is_received = part, False
                 elif kind == "campaign":
                     parts[value[0]].campaign = str(value[1])
@@ -131,8 +133,12 @@ class Ledgers:
                 with contextlib.suppress(OSError):
                     self._index(work, Ledger(path).read())
             jobs = self._jobs.get(work, {})
-            shared = collections.Counter(one for key in keys for one in itertools.islice(reversed(jobs.get(key, {})), _MAX_CANDIDATES))
-            for ledger in sorted(shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True):
+            shared = collections.Counter(
+                one for key in keys for one in itertools.islice(reversed(jobs.get(key, {})), _MAX_CANDIDATES)
+            )
+            for ledger in sorted(
+                shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True
+            ):
                 if shared[ledger] <= ledger.used:
                     continue
                 for key in ledger.keys:

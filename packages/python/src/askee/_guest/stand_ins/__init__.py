@@ -20,7 +20,11 @@ if TYPE_CHECKING:
 #: The modules that exist only as stand-ins. packages/jobs/src/program/python-launcher.ts has the same list.
 ADDED_MODULES = ("fcntl", "grp", "numba", "pwd", "readline", "resource", "syslog", "termios")
 #: The modules that the library has but cannot import, each with the compiled part that it lacks.
-_INCOMPLETE = {"ssl": "_ssl", "multiprocessing.synchronize": "_multiprocessing", "multiprocessing.shared_memory": "_posixshmem"}
+_INCOMPLETE = {
+    "ssl": "_ssl",
+    "multiprocessing.synchronize": "_multiprocessing",
+    "multiprocessing.shared_memory": "_posixshmem",
+}
 #: The function that changes each of these modules after its import.
 _POOLS = {
     "concurrent.futures.process": "executors.patch_process",
@@ -35,7 +39,12 @@ _NETWORK = {"http.client": "network.patch_http", "socket": "network.patch_socket
 class ImportHook:
     """Calls `importing` before the code of each wanted module runs, and `imported` afterwards."""
 
-    def __init__(self, is_wanted: Callable[[str], bool], importing: Callable[[Any], None], imported: Callable[[Any], None]) -> None:
+    def __init__(
+        self,
+        is_wanted: Callable[[str], bool],
+        importing: Callable[[Any], None],
+        imported: Callable[[Any], None],
+    ) -> None:
         self._is_wanted, self._importing, self._imported = is_wanted, importing, imported
         self._loaders: dict[str, Any] = {}
 
@@ -78,7 +87,10 @@ def _script_scopes() -> list[dict[str, Any]]:
     libraries = ("/usr/", os.path.dirname(__file__), os.path.dirname(getattr(os, "__file__", "/usr/")))
     scopes = [getattr(module, "__dict__", {}) for module in list(sys.modules.values())]
     sources = [scope for scope in scopes if type(scope.get("__loader__")).__name__ == "SourceFileLoader"]
-    return [vars(sys.modules["__main__"]), *(scope for scope in sources if not scope.get("__file__", "/usr/").startswith(libraries))]
+    return [
+        vars(sys.modules["__main__"]),
+        *(scope for scope in sources if not scope.get("__file__", "/usr/").startswith(libraries)),
+    ]
 
 
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.

@@ -15,7 +15,16 @@ from typing import Any
 from .shared import Shared
 
 CACHED_FUNCTION = type(functools.lru_cache(len))
-_CODE = (type, types.FunctionType, types.ModuleType, types.CodeType, CACHED_FUNCTION, property, staticmethod, classmethod)
+_CODE = (
+    type,
+    types.FunctionType,
+    types.ModuleType,
+    types.CodeType,
+    CACHED_FUNCTION,
+    property,
+    staticmethod,
+    classmethod,
+)
 #: The packages whose objects stand for something outside of the process, or register themselves when they are unpickled.
 _SHARED_PACKAGES = ("logging", "tempfile", "tqdm", "threading")
 
@@ -83,7 +92,11 @@ def _is_library_object(value: Any) -> bool:
 def _library_objects(module: str) -> dict[int, Any]:
     from . import own_scopes
 
-    scopes = [vars(sys.modules[name]) for name in (module, module.partition(".")[0]) if name in sys.modules and name != "__main__"]
+    scopes = [
+        vars(sys.modules[name])
+        for name in (module, module.partition(".")[0])
+        if name in sys.modules and name != "__main__"
+    ]
     own = set(map(id, own_scopes()))
     return {id(value): value for scope in scopes if id(scope) not in own for value in list(scope.values())}
 
@@ -110,7 +123,11 @@ class _Pickler(pickle.Pickler):
         if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
             return self._refer(value.copy("A"))
         try:
-            reduced = copyreg.dispatch_table[kind](value) if kind in copyreg.dispatch_table else value.__reduce_ex__(4)
+            reduced = (
+                copyreg.dispatch_table[kind](value)
+                if kind in copyreg.dispatch_table
+                else value.__reduce_ex__(4)
+            )
         except (TypeError, ValueError, RuntimeError, pickle.PicklingError):
             return self._refer(value)
         return self._refer(value) if isinstance(reduced, str) else reduced

@@ -43,7 +43,14 @@ class _Future(Future, Shared):  # type: ignore[type-arg]
 class _Executor(Executor, Shared):
     _broken_type: type[Exception] = BrokenExecutor
 
-    def __init__(self, max_workers: int | None, has_processes: bool, initializer: Any, initargs: Any, max_calls: int | None = None) -> None:
+    def __init__(
+        self,
+        max_workers: int | None,
+        has_processes: bool,
+        initializer: Any,
+        initargs: Any,
+        max_calls: int | None = None,
+    ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
         # A task has one CPU, so `cpu_count() - 1` must be accepted.
@@ -74,7 +81,13 @@ class _Executor(Executor, Shared):
 
 
 class ThreadPoolExecutor(_Executor):
-    def __init__(self, max_workers: int | None = None, thread_name_prefix: str = "", initializer: Any = None, initargs: Any = ()) -> None:
+    def __init__(
+        self,
+        max_workers: int | None = None,
+        thread_name_prefix: str = "",
+        initializer: Any = None,
+        initargs: Any = (),
+    ) -> None:
         super().__init__(max_workers, False, initializer, initargs)
 
 
@@ -90,10 +103,19 @@ class ProcessPoolExecutor(_Executor):
     ) -> None:
         super().__init__(max_workers, True, initializer, initargs, max_tasks_per_child)
 
-    def map(self, fn: Any, *iterables: Iterable[Any], timeout: float | None = None, chunksize: int = 1, **options: Any) -> Iterator[Any]:
+    def map(
+        self,
+        fn: Any,
+        *iterables: Iterable[Any],
+        timeout: float | None = None,
+        chunksize: int = 1,
+        **options: Any,
+    ) -> Iterator[Any]:
         if chunksize < 1:
             raise ValueError("chunksize must be >= 1.")
-        return itertools.chain.from_iterable(super().map(run_chunk, itertools.repeat(fn), chunks_of(zip(*iterables), chunksize), **options))
+        return itertools.chain.from_iterable(
+            super().map(run_chunk, itertools.repeat(fn), chunks_of(zip(*iterables), chunksize), **options)
+        )
 
     def terminate_workers(self) -> None:
         self.shutdown()

@@ -16,10 +16,16 @@ def find_spec(name: str, path: Any, is_incomplete: bool) -> Any:
     """:param is_incomplete: whether the runtime's library has a file for the module"""
     top, part, *_ = *name.split("."), ""
     if top == "numba" and part:
-        is_provided = part in _NUMBA_PARTS and isinstance(getattr(sys.modules.get(top), "__loader__", None), _Loader)
+        is_provided = part in _NUMBA_PARTS and isinstance(
+            getattr(sys.modules.get(top), "__loader__", None), _Loader
+        )
     else:
-        found = importlib.machinery.BuiltinImporter.find_spec(name) or importlib.machinery.PathFinder.find_spec(name, path)
-        is_sent = found is not None and not (is_incomplete and str(found.origin).startswith("/usr/local/lib/python"))
+        found = importlib.machinery.BuiltinImporter.find_spec(
+            name
+        ) or importlib.machinery.PathFinder.find_spec(name, path)
+        is_sent = found is not None and not (
+            is_incomplete and str(found.origin).startswith("/usr/local/lib/python")
+        )
         is_provided = not is_sent and not _has_fallback(sys._getframe(2))
     loader: Any = _Loader()
     return importlib.machinery.ModuleSpec(name, loader, is_package=top == "numba") if is_provided else None
@@ -33,7 +39,9 @@ def _has_fallback(frame: Any) -> bool:
         if module == "importlib.util" and is_importer:
             return True
         if not module.startswith(("importlib", "_frozen_importlib", __package__)):
-            if (is_importer or dis.opname[frame.f_code.co_code[frame.f_lasti]] == "IMPORT_NAME") and _is_in_try(frame):
+            if (
+                is_importer or dis.opname[frame.f_code.co_code[frame.f_lasti]] == "IMPORT_NAME"
+            ) and _is_in_try(frame):
                 return True
             is_importer = False
         frame = frame.f_back
@@ -60,7 +68,9 @@ class _Loader:
 
             fill(module)
         else:
-            module.__getattr__ = lambda name: vars(module).setdefault(name, _make_member(module.__name__, name))
+            module.__getattr__ = lambda name: vars(module).setdefault(
+                name, _make_member(module.__name__, name)
+            )
 
 
 class _Context:

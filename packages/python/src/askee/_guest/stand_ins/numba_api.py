@@ -68,7 +68,10 @@ def _cuda_jit(signature_or_function: Any = None, **options: Any) -> Any:
 _NAMES = {
     **TYPES,
     **{one.__name__: one for one in (jit, vectorize, guvectorize, jitclass, List, Dict)},
-    **{f"Numba{name}Warning": type(f"Numba{name}Warning", (Warning,), {}) for name in ("", "Performance", "Deprecation", "PendingDeprecation")},
+    **{
+        f"Numba{name}Warning": type(f"Numba{name}Warning", (Warning,), {})
+        for name in ("", "Performance", "Deprecation", "PendingDeprecation")
+    },
     **dict.fromkeys(("NumbaError", "TypingError"), type("NumbaError", (Exception,), {})),
     **dict.fromkeys(("literally", "literal_unroll"), lambda value: value),
     **dict.fromkeys(("set_num_threads", "set_parallel_chunksize"), lambda count: None),
@@ -97,4 +100,7 @@ def fill(module: Any) -> None:
 
         return refuse
 
-    vars(module).update({"jit": _cuda_jit, "is_available": lambda: False} if module.__name__ == "numba.cuda" else _NAMES, __getattr__=find)
+    vars(module).update(
+        {"jit": _cuda_jit, "is_available": lambda: False} if module.__name__ == "numba.cuda" else _NAMES,
+        __getattr__=find,
+    )

@@ -55,7 +55,12 @@ def _construct(element: Any = None, *args: Any, **kwargs: Any) -> Type:
     return Type(element if isinstance(element, Scalar) else None)
 
 
-_SIZED = [f"{sign}int{bits}" for sign in ("", "u") for bits in (8, 16, 32, 64)] + ["float32", "float64", "complex64", "complex128"]
+_SIZED = [f"{sign}int{bits}" for sign in ("", "u") for bits in (8, 16, 32, 64)] + [
+    "float32",
+    "float64",
+    "complex64",
+    "complex128",
+]
 _ALIASES = {
     **{name: name for name in _SIZED},
     **{f"{name[0]}{np.dtype(name).itemsize}": name for name in _SIZED},
@@ -72,7 +77,22 @@ _ALIASES = {
 TYPES: dict[str, Any] = {
     **{alias: Scalar(name) for alias, name in _ALIASES.items()},
     **dict.fromkeys(("void", "none", "string", "unicode_type", "pyobject", "npy_rng"), Type()),
-    **dict.fromkeys(("Array", "array", "Tuple", "UniTuple", "List", "ListType", "DictType", "Set", "Optional", "optional", "Omitted"), _construct),
+    **dict.fromkeys(
+        (
+            "Array",
+            "array",
+            "Tuple",
+            "UniTuple",
+            "List",
+            "ListType",
+            "DictType",
+            "Set",
+            "Optional",
+            "optional",
+            "Omitted",
+        ),
+        _construct,
+    ),
     **dict.fromkeys(("FunctionType", "CPointer", "typeof", "deferred_type"), _construct),
     "from_dtype": lambda dtype: Scalar(dtype),
 }
@@ -83,7 +103,9 @@ def parse_signatures(given: Any) -> list[Signature]:
     found = []
     for one in [] if given is None else given if isinstance(given, list) else [given]:
         one = eval(one, dict(TYPES)) if isinstance(one, str) else one
-        found.append(one if isinstance(one, Signature) else Signature(None, one if isinstance(one, tuple) else (one,)))
+        found.append(
+            one if isinstance(one, Signature) else Signature(None, one if isinstance(one, tuple) else (one,))
+        )
     return found
 
 
@@ -91,10 +113,16 @@ def select_signature(signatures: list[Signature], args: Any) -> Signature | None
     """Returns the first signature that matches exactly, or else the first that loses nothing, or else the last."""
     fitting = [one for one in signatures if len(one.args) == len(args)]
     if len(fitting) > 1:
-        dtypes = [np.dtype(np.int64) if type(one) is int else getattr(one, "dtype", None) or np.asarray(one).dtype for one in args]
+        dtypes = [
+            np.dtype(np.int64) if type(one) is int else getattr(one, "dtype", None) or np.asarray(one).dtype
+            for one in args
+        ]
         for casting in ("no", "safe"):
             for one in fitting:
                 elements = [getattr(kind, "element", None) for kind in one.args]
-                if all(not isinstance(to, Scalar) or np.can_cast(dtype, to.dtype, casting) for dtype, to in zip(dtypes, elements)):
+                if all(
+                    not isinstance(to, Scalar) or np.can_cast(dtype, to.dtype, casting)
+                    for dtype, to in zip(dtypes, elements)
+                ):
                     return one
     return fitting[-1] if fitting else None

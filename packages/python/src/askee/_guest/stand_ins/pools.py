@@ -11,7 +11,13 @@ from .shared import Runner, Shared
 
 
 def patch_pool(module: Any) -> None:
-    vars(module).update(Pool=Pool, ThreadPool=ThreadPool, AsyncResult=AsyncResult, ApplyResult=AsyncResult, MapResult=AsyncResult)
+    vars(module).update(
+        Pool=Pool,
+        ThreadPool=ThreadPool,
+        AsyncResult=AsyncResult,
+        ApplyResult=AsyncResult,
+        MapResult=AsyncResult,
+    )
     vars(module).update(IMapIterator=IMapIterator, IMapUnorderedIterator=IMapIterator)
 
 
@@ -83,7 +89,12 @@ class Pool(Shared):
     _has_processes = True
 
     def __init__(
-        self, processes: int | None = None, initializer: Any = None, initargs: Any = (), maxtasksperchild: int | None = None, context: Any = None
+        self,
+        processes: int | None = None,
+        initializer: Any = None,
+        initargs: Any = (),
+        maxtasksperchild: int | None = None,
+        context: Any = None,
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
@@ -103,20 +114,36 @@ class Pool(Shared):
     def apply(self, func: Any, args: Any = (), kwds: Any = None) -> Any:
         return self.apply_async(func, args, kwds).get()
 
-    def apply_async(self, func: Any, args: Any = (), kwds: Any = None, callback: Any = None, error_callback: Any = None) -> AsyncResult:
+    def apply_async(
+        self, func: Any, args: Any = (), kwds: Any = None, callback: Any = None, error_callback: Any = None
+    ) -> AsyncResult:
         self._check_running()
         return self._run(apply, func, args, kwds or {}).notify(callback, error_callback)
 
     def map(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
         return self.map_async(func, iterable, chunksize).get()
 
-    def map_async(self, func: Any, iterable: Any, chunksize: int | None = None, callback: Any = None, error_callback: Any = None) -> Any:
+    def map_async(
+        self,
+        func: Any,
+        iterable: Any,
+        chunksize: int | None = None,
+        callback: Any = None,
+        error_callback: Any = None,
+    ) -> Any:
         return self.starmap_async(func, zip(iterable), chunksize, callback, error_callback)
 
     def starmap(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
         return self.starmap_async(func, iterable, chunksize).get()
 
-    def starmap_async(self, func: Any, iterable: Any, chunksize: int | None = None, callback: Any = None, error_callback: Any = None) -> Any:
+    def starmap_async(
+        self,
+        func: Any,
+        iterable: Any,
+        chunksize: int | None = None,
+        callback: Any = None,
+        error_callback: Any = None,
+    ) -> Any:
         self._check_running()
         items = list(iterable)
         if not items:
@@ -125,7 +152,9 @@ class Pool(Shared):
         size = chunksize or -(-len(items) // (4 * self._processes))
         results = [self._run(run_chunk, func, chunk) for chunk in chunks_of(items, size)]
         failed = next((one for one in results if not one.successful()), None)
-        return (failed or AsyncResult([value for one in results for value in one.get()])).notify(callback, error_callback)
+        return (failed or AsyncResult([value for one in results for value in one.get()])).notify(
+            callback, error_callback
+        )
 
     def imap(self, func: Any, iterable: Iterable[Any], chunksize: int = 1) -> IMapIterator:
         self._check_running()

@@ -14,12 +14,34 @@ from .shared import Shared
 
 #: These have 64 bits on the researcher's computer, and 32 in a task.
 _LONG_CODES = {"l": "q", "L": "Q"}
-_SIGNED = {"byte": "b", "short": "h", "int": "i", "long": "q", "longlong": "q", "int8": "b", "int16": "h", "int32": "i", "int64": "q"}
-_CTYPES = {"double": "d", "float": "f", "bool": "b", "size_t": "Q", **_SIGNED, **{f"u{name}": code.upper() for name, code in _SIGNED.items()}}
+_SIGNED = {
+    "byte": "b",
+    "short": "h",
+    "int": "i",
+    "long": "q",
+    "longlong": "q",
+    "int8": "b",
+    "int16": "h",
+    "int32": "i",
+    "int64": "q",
+}
+_CTYPES = {
+    "double": "d",
+    "float": "f",
+    "bool": "b",
+    "size_t": "Q",
+    **_SIGNED,
+    **{f"u{name}": code.upper() for name, code in _SIGNED.items()},
+}
 
 # Objects of `threading` are shared anyway. A second `acquire` of a semaphore raises an error, where that of a lock would abort.
 Lock = threading.BoundedSemaphore
-RLock, Semaphore, BoundedSemaphore, Event = threading.RLock, threading.Semaphore, threading.BoundedSemaphore, threading.Event
+RLock, Semaphore, BoundedSemaphore, Event = (
+    threading.RLock,
+    threading.Semaphore,
+    threading.BoundedSemaphore,
+    threading.Event,
+)
 
 
 class Queue(queue.Queue, Shared):  # type: ignore[type-arg]
@@ -63,7 +85,9 @@ def Array(typecode_or_type: Any, size_or_initializer: Any, *, lock: Any = True) 
     code = _CTYPES.get(name.removeprefix("c_"), _LONG_CODES.get(name, name))
     if code not in tuple("bBhHiIqQfd"):
         raise TypeError(f"a task can share only numbers between processes, not values of the type {name}")
-    return _SharedArray(code, [0] * size_or_initializer if isinstance(size_or_initializer, int) else size_or_initializer)
+    return _SharedArray(
+        code, [0] * size_or_initializer if isinstance(size_or_initializer, int) else size_or_initializer
+    )
 
 
 RawArray = Array
@@ -81,7 +105,11 @@ class _Proxy(Shared):
 
     def __getattr__(self, name: str) -> Any:
         found = getattr(self._target, name)
-        return functools.partial(_call, name, self) if isinstance(found, types.BuiltinMethodType) else copy(found)
+        return (
+            functools.partial(_call, name, self)
+            if isinstance(found, types.BuiltinMethodType)
+            else copy(found)
+        )
 
     def __setattr__(self, name: str, value: Any) -> None:
         setattr(self._target, name, copy(value))
@@ -113,7 +141,14 @@ for _name in ("__len__", "__contains__", "__getitem__", "__setitem__", "__delite
 
 
 class Manager(Shared):
-    Queue, JoinableQueue, Lock, Semaphore, BoundedSemaphore, Event = Queue, Queue, Lock, Semaphore, BoundedSemaphore, Event
+    Queue, JoinableQueue, Lock, Semaphore, BoundedSemaphore, Event = (
+        Queue,
+        Queue,
+        Lock,
+        Semaphore,
+        BoundedSemaphore,
+        Event,
+    )
     RLock = staticmethod(RLock)
 
     def __enter__(self) -> Any:

@@ -18,7 +18,12 @@ class Runner:
     """Runs calls in an imitated process or thread."""
 
     def __init__(self, has_processes: bool, initializer: Any, initargs: Any, max_calls: int | None) -> None:
-        self._has_processes, self._initializer, self._initargs, self._max_calls = has_processes, initializer, initargs, max_calls
+        self._has_processes, self._initializer, self._initargs, self._max_calls = (
+            has_processes,
+            initializer,
+            initargs,
+            max_calls,
+        )
         self._call: Any = _stopped
         if sys.platform == "wasi":
             setattr(threading.Condition, "wait", _wait)  # noqa: B010
@@ -66,7 +71,9 @@ def _stopped(*args: Any) -> NoReturn:
 def _wait(condition: Any, timeout: float | None = None) -> bool:
     """With a single thread nothing can notify the condition, and the real wait would abort the task without a message."""
     if timeout is None:
-        raise RuntimeError("a task runs one call after another, so this call would wait forever for another one")
+        raise RuntimeError(
+            "a task runs one call after another, so this call would wait forever for another one"
+        )
     time.sleep(max(timeout, 0))
     return False
 
@@ -77,9 +84,23 @@ def _refuse_process(*args: Any, **kwargs: Any) -> NoReturn:
 
 def patch_context(module: Any) -> None:
     def forward(name: str) -> Any:
-        return lambda context, *args, **kwargs: getattr(importlib.import_module(".primitives", __package__), name)(*args, **kwargs)
+        return lambda context, *args, **kwargs: getattr(
+            importlib.import_module(".primitives", __package__), name
+        )(*args, **kwargs)
 
-    for name in ("Array", "BoundedSemaphore", "Event", "JoinableQueue", "Lock", "Manager", "Queue", "RLock", "Semaphore", "SimpleQueue", "Value"):
+    for name in (
+        "Array",
+        "BoundedSemaphore",
+        "Event",
+        "JoinableQueue",
+        "Lock",
+        "Manager",
+        "Queue",
+        "RLock",
+        "Semaphore",
+        "SimpleQueue",
+        "Value",
+    ):
         setattr(module.BaseContext, name, forward(name))
     module.BaseContext.RawArray, module.BaseContext.RawValue = forward("RawArray"), forward("Value")
     if sys.platform == "wasi":

@@ -46,16 +46,38 @@ def _describe_process(module: Any) -> Any:
     return process
 
 
-_PROCESS = _Setting("multiprocessing.process", lambda m: m._current_process, lambda m, one: setattr(m, "_current_process", one))
+_PROCESS = _Setting(
+    "multiprocessing.process",
+    lambda m: m._current_process,
+    lambda m, one: setattr(m, "_current_process", one),
+)
 _SETTINGS = (
     _Setting("os", lambda m: m.getcwd(), lambda m, folder: m.chdir(folder)),
     _Setting("os", lambda m: dict(m.environ), _write_environment),
-    _Setting("sys", lambda m: (m.stdout, m.stderr), lambda m, streams: vars(m).update(stdout=streams[0], stderr=streams[1])),
-    _Setting("random", lambda m: m._inst.getstate(), lambda m, state: m._inst.setstate(state), lambda m: m._inst.seed()),
-    _Setting("numpy.random.mtrand", lambda m: m._rand.get_state(), lambda m, state: m._rand.set_state(state), lambda m: m._rand.seed()),
-    _Setting("decimal", lambda m: m.getcontext().copy(), lambda m, context: _copy_context(context, m.getcontext())),
+    _Setting(
+        "sys",
+        lambda m: (m.stdout, m.stderr),
+        lambda m, streams: vars(m).update(stdout=streams[0], stderr=streams[1]),
+    ),
+    _Setting(
+        "random",
+        lambda m: m._inst.getstate(),
+        lambda m, state: m._inst.setstate(state),
+        lambda m: m._inst.seed(),
+    ),
+    _Setting(
+        "numpy.random.mtrand",
+        lambda m: m._rand.get_state(),
+        lambda m, state: m._rand.set_state(state),
+        lambda m: m._rand.seed(),
+    ),
+    _Setting(
+        "decimal", lambda m: m.getcontext().copy(), lambda m, context: _copy_context(context, m.getcontext())
+    ),
     _Setting("mpmath", lambda m: m.mp.prec, lambda m, bits: setattr(m.mp, "prec", bits)),
-    _Setting("matplotlib", lambda m: dict.copy(m.rcParams), lambda m, values: _write_dict(m.rcParams, values)),
+    _Setting(
+        "matplotlib", lambda m: dict.copy(m.rcParams), lambda m, values: _write_dict(m.rcParams, values)
+    ),
     _Setting(
         "matplotlib._pylab_helpers",
         lambda m: m.Gcf.figs,
@@ -73,7 +95,11 @@ def _copy_context(source: Any, target: Any) -> None:
 
 def _read_settings() -> dict[_Setting, Any]:
     # A pool may be created while one of the modules is being imported.
-    loaded = [one for one in _SETTINGS if one.module in sys.modules and not getattr(sys.modules[one.module].__spec__, "_initializing", False)]
+    loaded = [
+        one
+        for one in _SETTINGS
+        if one.module in sys.modules and not getattr(sys.modules[one.module].__spec__, "_initializing", False)
+    ]
     return {one: one.read(sys.modules[one.module]) for one in loaded}
 
 
@@ -188,7 +214,9 @@ class Worker:
             names.update(name for scope in scopes for name in scope)
         names = {name for name in names - self._copied if not name.startswith("__")}
         self._copied |= names
-        places: list[tuple[Any, Any]] = [(scope, name) for scope in scopes for name in scope if name in names] if names else []
+        places: list[tuple[Any, Any]] = (
+            [(scope, name) for scope in scopes for name in scope if name in names] if names else []
+        )
         if first_definition is not None:
             places += [(self._contents, at) for at in range(first_definition, len(self._contents))]
         found: list[Any] = []
@@ -207,21 +235,36 @@ class Worker:
             return copy(value, replace)
         except Exception as error:
             label = name if isinstance(name, str) else "a variable of a class or function"
-            warnings.warn(f"{label} cannot be copied ({error}), so in a task the pool's worker shares it with its parent", stacklevel=2)
+            warnings.warn(
+                f"{label} cannot be copied ({error}), so in a task the pool's worker shares it with its parent",
+                stacklevel=2,
+            )
             return value
 
     def _replace(self, found: list[Any], value: Any) -> Any:
         """:param found: receives the researcher's functions that no module holds, such as lambdas"""
         kind = type(value)
-        if kind is types.FunctionType and id(value.__globals__) in self._scopes and id(value) not in self._known:
+        if (
+            kind is types.FunctionType
+            and id(value.__globals__) in self._scopes
+            and id(value) not in self._known
+        ):
             found.append(value)
             return Clone
         if issubclass(kind, type) and "<locals>" in value.__qualname__:
-            found += [one for one in vars(value).values() if id(getattr(one, "__globals__", None)) in self._scopes]
-        is_cached = kind is CACHED_FUNCTION and id(getattr(value.__wrapped__, "__globals__", None)) in self._scopes
+            found += [
+                one for one in vars(value).values() if id(getattr(one, "__globals__", None)) in self._scopes
+            ]
+        is_cached = (
+            kind is CACHED_FUNCTION and id(getattr(value.__wrapped__, "__globals__", None)) in self._scopes
+        )
         if is_cached or hasattr(kind, "for_worker"):
             if id(value) not in self._replaced:
-                fresh = functools.lru_cache(**value.cache_parameters())(value.__wrapped__) if is_cached else value.for_worker()
+                fresh = (
+                    functools.lru_cache(**value.cache_parameters())(value.__wrapped__)
+                    if is_cached
+                    else value.for_worker()
+                )
                 self._replaced[id(value)] = fresh, value
             return self._replaced[id(value)][0]
         # A copy of a figure would open a second one.
@@ -229,7 +272,12 @@ class Worker:
 
     def _replace_argument(self, found: list[Any], value: Any) -> Any:
         is_array = type(value) is getattr(sys.modules.get("numpy"), "ndarray", None)
-        if is_array and self._mapped_bytes is not None and value.nbytes > self._mapped_bytes and not value.dtype.hasobject:
+        if (
+            is_array
+            and self._mapped_bytes is not None
+            and value.nbytes > self._mapped_bytes
+            and not value.dtype.hasobject
+        ):
             view = value.view()
             view.flags.writeable = False
             return view

@@ -10,7 +10,11 @@ from .selection import Packages, Unavailable
 
 def main() -> None:
     request = json.load(sys.stdin.buffer)
-    packages = Packages(frozenset(request["available"]).__contains__, request["limits"], 'add the line "# askee: modules={}" to the script')
+    packages = Packages(
+        frozenset(request["available"]).__contains__,
+        request["limits"],
+        'add the line "# askee: modules={}" to the script',
+    )
     problems: list[str | None] = []
     for one in request["imports"]:
         try:
@@ -23,4 +27,14 @@ def main() -> None:
             problems.append(str(error))
     files = [(path, str(file)) for path, file in sorted(packages.files.items())]
     # A `.pth` file may have printed something before.
-    print("\n" + json.dumps({"files": files, "problems": problems, "libraries": sorted(packages.libraries), "summary": packages.summary()}))
+    print(
+        "\n"
+        + json.dumps(
+            {
+                "files": files,
+                "problems": problems,
+                "libraries": sorted(packages.libraries),
+                "summary": packages.summary(),
+            }
+        )
+    )

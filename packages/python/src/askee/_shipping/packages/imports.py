@@ -10,7 +10,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 _NOT_CODE = re.compile(
-    "|".join(["#.*", *(rf"{q}{q}{q}[^{q}\\]*(?:(?:\\[\s\S]|{q}(?!{q}{q}))[^{q}\\]*)*{q}{q}{q}|{q}[^{q}\\\n]*(?:\\[\s\S][^{q}\\\n]*)*{q}" for q in "\"'")])
+    "|".join(
+        [
+            "#.*",
+            *(
+                rf"{q}{q}{q}[^{q}\\]*(?:(?:\\[\s\S]|{q}(?!{q}{q}))[^{q}\\]*)*{q}{q}{q}|{q}[^{q}\\\n]*(?:\\[\s\S][^{q}\\\n]*)*{q}"
+                for q in "\"'"
+            ),
+        ]
+    )
 )
 _KEYWORDS = "import|from|raise|try|except|else|elif|finally|if|for|while|with|def|async|class|match|case"
 _LINE = re.compile(rf"^([ \t]*)({_KEYWORDS})\b(?:[ \t]+[\w.]+[ \t]+import[ \t]*\([^)]*)?.*", re.MULTILINE)
@@ -48,7 +56,9 @@ class _Block:
 def imports_of(file: Path, name: str) -> dict[str, When]:
     """Returns the absolute names that the module `name` imports. Those from `from a import b` may be no modules."""
     try:
-        return _read(file, name if file.stem == "__init__" else name.rpartition(".")[0], file.stat().st_mtime_ns)
+        return _read(
+            file, name if file.stem == "__init__" else name.rpartition(".")[0], file.stat().st_mtime_ns
+        )
     except OSError:
         return {}
 
@@ -83,7 +93,9 @@ def _statements(source: str) -> Iterator[tuple[str, _Block]]:
         if keyword == "raise":
             block.raises = True
         elif keyword not in ("import", "from"):
-            block = _Block(keyword, indent, _when(keyword, text), block, raises=bool(re.search(r":\s*raise\b", text)))
+            block = _Block(
+                keyword, indent, _when(keyword, text), block, raises=bool(re.search(r":\s*raise\b", text))
+            )
             if keyword == "try":
                 tries[indent] = block
             elif keyword == "except" and indent in tries:

@@ -24,9 +24,14 @@ LIBRARY = re.compile(r"\.(?:so(?:\.\d+)*|pyd|dylib|dll)$")
 #: The first bytes of programs for Linux and macOS.
 _EXECUTABLE = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 #: The metadata that is sent. Other files, such as `direct_url.json`, may have local paths and passwords.
-_METADATA = re.compile(r"METADATA|PKG-INFO|(?:entry_points|top_level|requires)\.txt|(?i:licen[sc]e|copying|notice).*")
+_METADATA = re.compile(
+    r"METADATA|PKG-INFO|(?:entry_points|top_level|requires)\.txt|(?i:licen[sc]e|copying|notice).*"
+)
 #: A requirement or a project's address with a password or token.
-_CREDENTIAL = re.compile(r"^(?:(?:Requires-Dist|Project-URL|Home-page|Download-URL):.*|\S+ ?@ ?\S+)://(?!git@)[^/\s@]+@", re.MULTILINE)
+_CREDENTIAL = re.compile(
+    r"^(?:(?:Requires-Dist|Project-URL|Home-page|Download-URL):.*|\S+ ?@ ?\S+)://(?!git@)[^/\s@]+@",
+    re.MULTILINE,
+)
 _STANDARD_FOLDERS = Path(sysconfig.get_path("stdlib")), Path(sys.base_prefix, "DLLs")
 
 
@@ -45,7 +50,9 @@ class Module:
 class Distribution:
     """An installed project, or a module in `site-packages` that has no metadata."""
 
-    def __init__(self, site: Path, info: Path | None, root: Path | None = None, is_editable: bool = False) -> None:
+    def __init__(
+        self, site: Path, info: Path | None, root: Path | None = None, is_editable: bool = False
+    ) -> None:
         """
         :param site: the folder that has its top-level modules
         :param root: its only package, if the metadata does not list its files
@@ -113,7 +120,9 @@ class Distribution:
     def paths(self) -> frozenset[str]:
         """All its files below `site`, except for metadata."""
         if self._record:
-            paths: Iterable[str] = (row[0].replace("\\", "/") for row in csv.reader(self._record.splitlines()) if row)
+            paths: Iterable[str] = (
+                row[0].replace("\\", "/") for row in csv.reader(self._record.splitlines()) if row
+            )
         else:
             paths = (file.relative_to(self.site).as_posix() for root in self._roots for file in walk(root))
         return frozenset(path for path in paths if _is_in_module(path))
@@ -121,7 +130,11 @@ class Distribution:
     @functools.cached_property
     def files(self) -> dict[str, Path]:
         """The files to send. A project folder may hold anything, so an editable installation gives only its source."""
-        paths = [path for path in sorted(self.paths) if "tests" not in path.split("/")[:-1] and (path.endswith(".py") or not self.is_editable)]
+        paths = [
+            path
+            for path in sorted(self.paths)
+            if "tests" not in path.split("/")[:-1] and (path.endswith(".py") or not self.is_editable)
+        ]
         files = {path: self.site / path for path in paths if path not in self.compiled}
         return {path: file for path, file in files.items() if file.is_file() and self.contains(path)}
 
@@ -131,7 +144,9 @@ class Distribution:
         if is_installed(self.site) and self._is_linked:
             return True
         target = Path(os.path.realpath(self.site / path))
-        return any(target.is_relative_to(os.path.realpath(one)) for one in (root, Path(sys.base_prefix, "share")))
+        return any(
+            target.is_relative_to(os.path.realpath(one)) for one in (root, Path(sys.base_prefix, "share"))
+        )
 
     @functools.cached_property
     def _is_linked(self) -> bool:
@@ -142,11 +157,17 @@ class Distribution:
         if self.info is None:
             return {}
         files = {file.relative_to(self.info.parent): file for file in walk(self.info)}
-        return {path.as_posix(): file for path, file in files.items() if file == self.info or _METADATA.fullmatch(path.parts[1])}
+        return {
+            path.as_posix(): file
+            for path, file in files.items()
+            if file == self.info or _METADATA.fullmatch(path.parts[1])
+        }
 
     @functools.cached_property
     def compiled(self) -> frozenset[str]:
-        return frozenset(path for path in self.paths if "tests" not in path.split("/") and _is_compiled(self.site, path))
+        return frozenset(
+            path for path in self.paths if "tests" not in path.split("/") and _is_compiled(self.site, path)
+        )
 
     @functools.cached_property
     def entries(self) -> list[str]:
@@ -161,8 +182,14 @@ class Distribution:
 
         If the project has named extensions and can do without all of them, the others are taken to be their parts.
         """
-        libraries = {path: module_name(path) for path in sorted(self.compiled) if LIBRARY.search(path) and "__mypyc" not in path}
-        libraries = {path: name for path, name in libraries.items() if f"{name.replace('.', '/')}.py" not in self.paths}
+        libraries = {
+            path: module_name(path)
+            for path in sorted(self.compiled)
+            if LIBRARY.search(path) and "__mypyc" not in path
+        }
+        libraries = {
+            path: name for path, name in libraries.items() if f"{name.replace('.', '/')}.py" not in self.paths
+        }
         words = {name.rpartition(".")[2].encode() for name in libraries.values()}
         sources = {path: file for path, file in self.files.items() if words and path.endswith(".py")}
         mentions = (path for path, file in sources.items() if any(map(file.read_bytes().__contains__, words)))
@@ -173,7 +200,11 @@ class Distribution:
             return {}
         imported = {name for name, _ in uses}
         packages = {module_name(path) for path in sources if path.endswith("/__init__.py")}
-        owners = {path: [one for one in prefixes(name)[:-1] if one in packages] for path, name in libraries.items() if name not in imported}
+        owners = {
+            path: [one for one in prefixes(name)[:-1] if one in packages]
+            for path, name in libraries.items()
+            if name not in imported
+        }
         return {names[-1]: path for path, names in owners.items() if names}
 
 
@@ -192,7 +223,9 @@ class Environment:
         if name not in self._modules:
             package, _, last = name.rpartition(".")
             parent = self.find(package) if package else None
-            self._modules[name] = self._find_in(parent.folders if parent else (), last) if package else find_top(name)
+            self._modules[name] = (
+                self._find_in(parent.folders if parent else (), last) if package else find_top(name)
+            )
         return self._modules[name]
 
     def _find_in(self, folders: Iterable[Path], name: str) -> Module | None:
@@ -200,7 +233,9 @@ class Environment:
         portions = []
         for folder in folders:
             entries = self._list(folder).get(name, [])
-            if name in entries and (file := _code_among(folder / name, self._list(folder / name).get("__init__", []))):
+            if name in entries and (
+                file := _code_among(folder / name, self._list(folder / name).get("__init__", []))
+            ):
                 return Module(file, (folder / name,))
             if file := _code_among(folder, entries):
                 return Module(file, ())
@@ -213,16 +248,27 @@ class Environment:
         site = site_of(name, file)
         path, top = file.relative_to(site).as_posix(), name.partition(".")[0]
         if (site, top) not in self._candidates:
-            self._candidates[site, top] = [one for one in self._distributions(site) if one.may_have(top) and not one.editable_folder]
+            self._candidates[site, top] = [
+                one for one in self._distributions(site) if one.may_have(top) and not one.editable_folder
+            ]
         candidates = self._candidates[site, top]
         if listed := [one for one in candidates if path in one.paths]:
             return listed
-        root = next((site / one for one in (one.replace(".", "/") for one in prefixes(name)) if is_module(site / one)), file)
+        root = next(
+            (
+                site / one
+                for one in (one.replace(".", "/") for one in prefixes(name))
+                if is_module(site / one)
+            ),
+            file,
+        )
         # A file that was added to a distribution's folder does not make the whole folder a package without metadata.
         if any(f"{root.relative_to(site).as_posix()}/__init__.py" in one.paths for one in candidates):
             return []
         if root not in self._unlisted:
-            self._unlisted[root] = Distribution(site, None, root) if is_installed(root) else self._editable(site, root, top)
+            self._unlisted[root] = (
+                Distribution(site, None, root) if is_installed(root) else self._editable(site, root, top)
+            )
         return list(filter(None, [self._unlisted[root]]))
 
     def project(self, name: str) -> Distribution | None:
@@ -234,7 +280,11 @@ class Environment:
 
     def _editable(self, site: Path, root: Path, top: str) -> Distribution | None:
         for one in self._all():
-            if one.editable_folder and one.info and root.resolve().is_relative_to(one.editable_folder.resolve()):
+            if (
+                one.editable_folder
+                and one.info
+                and root.resolve().is_relative_to(one.editable_folder.resolve())
+            ):
                 # The project's folder may be on `sys.path`, with modules that are no part of it.
                 tops = one.read("top_level.txt").split()
                 if top in tops if tops else root.is_dir() or top == _project_of(one.info):
@@ -246,7 +296,12 @@ class Environment:
 
     def _distributions(self, site: Path) -> list[Distribution]:
         if site not in self._sites:
-            infos = [site / name for names in self._list(site).values() for name in names if name.endswith((".dist-info", ".egg-info"))]
+            infos = [
+                site / name
+                for names in self._list(site).values()
+                for name in names
+                if name.endswith((".dist-info", ".egg-info"))
+            ]
             self._sites[site] = [Distribution(site, one) for one in infos]
         return self._sites[site]
 
@@ -272,7 +327,9 @@ def find_top(top: str) -> Module | None:
     file = Path(os.path.abspath(spec.origin)) if spec.has_location and spec.origin else None
     if file is not None and (source := file.with_name(f"{file.name.partition('.')[0]}.py")).exists():
         file = source
-    return Module(file, tuple(Path(os.path.abspath(folder)) for folder in spec.submodule_search_locations or ()))
+    return Module(
+        file, tuple(Path(os.path.abspath(folder)) for folder in spec.submodule_search_locations or ())
+    )
 
 
 def is_module(root: Path) -> bool:
@@ -291,7 +348,9 @@ def is_in_standard_library(root: Path) -> bool:
 def walk(root: Path) -> list[Path]:
     """Returns the files of a package, without hidden files and bytecode."""
     files = sorted(root.rglob("*")) if root.is_dir() else [root]
-    return [file for file in files if file.is_file() and not any(map(_is_hidden, file.relative_to(root).parts))]
+    return [
+        file for file in files if file.is_file() and not any(map(_is_hidden, file.relative_to(root).parts))
+    ]
 
 
 def site_of(name: str, file: Path) -> Path:
@@ -337,7 +396,9 @@ def _list_folder(folder: Path) -> dict[str, list[str]]:
 
 
 def _code_among(folder: Path, names: list[str]) -> Path | None:
-    found = [name for name in names if name.partition(".")[2] == "py"] or [name for name in names if name.endswith((".so", ".pyd"))]
+    found = [name for name in names if name.partition(".")[2] == "py"] or [
+        name for name in names if name.endswith((".so", ".pyd"))
+    ]
     return folder / found[0] if found else None
 
 

@@ -25,7 +25,20 @@ MAX_BYTES = 100 * 10**6
 #: The most that is sent for one import which a package neither requires nor always runs.
 _MAX_EXTRA_BYTES = 5 * 10**6
 #: Optional imports of these serve notebooks, tests and builds, and never a task.
-_TOOLS = ("IPython", "ipykernel", "ipywidgets", "pytest", "_pytest", "nose", "hypothesis", "sphinx", "setuptools", "pip", "Cython", "mypy")
+_TOOLS = (
+    "IPython",
+    "ipykernel",
+    "ipywidgets",
+    "pytest",
+    "_pytest",
+    "nose",
+    "hypothesis",
+    "sphinx",
+    "setuptools",
+    "pip",
+    "Cython",
+    "mypy",
+)
 _LIST = "`askee runtime` lists the volunteers' packages"
 
 #: The source file of each module, by its name.
@@ -39,7 +52,12 @@ class Unavailable(Exception):
 class Packages:
     """The installed packages of one job."""
 
-    def __init__(self, has: Callable[[str], bool], limits: Mapping[str, Any] | None, naming: str = "pass modules=[{!r}]") -> None:
+    def __init__(
+        self,
+        has: Callable[[str], bool],
+        limits: Mapping[str, Any] | None,
+        naming: str = "pass modules=[{!r}]",
+    ) -> None:
         """
         :param has: whether tasks have a top-level module already
         :param limits: the table of packages/jobs/src/program/python-limits.ts
@@ -98,11 +116,23 @@ class Packages:
             return
         self._named.add(top)
         sources = self._trace(top)
-        files = {path: one.site / path for one in folders for path in one.paths if not LIBRARY.search(path) and "tests" not in path.split("/")[1:]}
-        owners = self._owners({module_name(path): file for path, file in sorted(files.items()) if path.endswith(".py")}) or folders
+        files = {
+            path: one.site / path
+            for one in folders
+            for path in one.paths
+            if not LIBRARY.search(path) and "tests" not in path.split("/")[1:]
+        }
+        owners = (
+            self._owners(
+                {module_name(path): file for path, file in sorted(files.items()) if path.endswith(".py")}
+            )
+            or folders
+        )
         self._whole.update(owners)
         self._commit(sources, self._closure([*owners, *self._owners(sources)], is_named=True), top, None)
-        allowed = {path for one in folders for path in one.paths if is_installed(one.site) or one.contains(path)}
+        allowed = {
+            path for one in folders for path in one.paths if is_installed(one.site) or one.contains(path)
+        }
         self._include({path: files[path] for path in sorted(files.keys() & allowed)})
         self._add_extras(sources)
 
@@ -112,7 +142,12 @@ class Packages:
         owners = self._owners({top: module.file} if module and module.file else {})
         self._whole.update(owners if is_named else ())
         with contextlib.suppress(Unavailable):
-            self._commit({}, self._closure(owners, is_named) if is_named else owners, top, None if is_named else MAX_BYTES)
+            self._commit(
+                {},
+                self._closure(owners, is_named) if is_named else owners,
+                top,
+                None if is_named else MAX_BYTES,
+            )
 
     def obstacle(self, name: str) -> Unavailable | None:
         try:
@@ -123,8 +158,19 @@ class Packages:
 
     def summary(self) -> str | None:
         """Describes what is sent."""
-        parts = sorted((f"{one.label} ({_format_size(size)}{self._omission(one)})" for one, size in self._sizes.items() if size), key=str.lower)
-        missing = f". A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent" if self._left_out else ""
+        parts = sorted(
+            (
+                f"{one.label} ({_format_size(size)}{self._omission(one)})"
+                for one, size in self._sizes.items()
+                if size
+            ),
+            key=str.lower,
+        )
+        missing = (
+            f". A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent"
+            if self._left_out
+            else ""
+        )
         return f"Tasks get these packages from your Python: {', '.join(parts)}{missing}" if parts else None
 
     def _omission(self, distribution: Distribution) -> str:
@@ -138,7 +184,11 @@ class Packages:
     def _is_standard(self, top: str) -> bool:
         module = self._environment.find(top)
         roots = module.roots if module else []
-        return any(map(is_in_standard_library, roots)) if roots else top in getattr(sys, "stdlib_module_names", sys.builtin_module_names)
+        return (
+            any(map(is_in_standard_library, roots))
+            if roots
+            else top in getattr(sys, "stdlib_module_names", sys.builtin_module_names)
+        )
 
     def _trace(self, wanted: str) -> Sources:
         """Returns the new modules that an import always loads. Raises `Unavailable` if a task cannot load one of them."""
@@ -168,11 +218,17 @@ class Packages:
                 raise _absence(self._advice.get(top, "Askee then sends it, if it is pure Python"))
             if file is not None and not (owners or is_installed(file) or top in self._named):
                 if not importer:
-                    raise Unavailable(f", which is no installed package. To send it, {self._naming.format(top)}")
+                    raise Unavailable(
+                        f", which is no installed package. To send it, {self._naming.format(top)}"
+                    )
             elif file is not None:
                 sources[name] = file
                 always = (one for one, when in imports_of(file, name).items() if when is When.ALWAYS)
-                new = [one for one in dict.fromkeys(part for one in always for part in prefixes(one)) if one not in seen]
+                new = [
+                    one
+                    for one in dict.fromkeys(part for one in always for part in prefixes(one))
+                    if one not in seen
+                ]
                 seen.update(new)
                 queue += [(one, name) for one in new]
         if suspicion is not None:
@@ -183,7 +239,11 @@ class Packages:
 
     def _is_known(self, name: str) -> bool:
         """False for a missing part of a namespace package."""
-        return self._is_provided(name.partition(".")[0]) or self._environment.find(name) is not None or not self._loaded.keys().isdisjoint(prefixes(name))
+        return (
+            self._is_provided(name.partition(".")[0])
+            or self._environment.find(name) is not None
+            or not self._loaded.keys().isdisjoint(prefixes(name))
+        )
 
     def _owners(self, sources: Sources) -> list[Distribution]:
         owners = (self._environment.owners(name, file) for name, file in sources.items())
@@ -194,9 +254,16 @@ class Packages:
         found = [one for one in dict.fromkeys(distributions) if is_named or one not in self._sizes]
         seen = set(found)
         for distribution in found:
-            projects = map(self._environment.project, distribution.requirements if is_named or not distribution.is_editable else ())
+            projects = map(
+                self._environment.project,
+                distribution.requirements if is_named or not distribution.is_editable else (),
+            )
             for project in filter(None, projects):
-                new = [one for one in self._usable(project) if one not in seen and one not in self._sizes] if project not in seen else []
+                new = (
+                    [one for one in self._usable(project) if one not in seen and one not in self._sizes]
+                    if project not in seen
+                    else []
+                )
                 seen.update([project, *new])
                 found += new
         return found
@@ -216,11 +283,15 @@ class Packages:
             return []
         return [project, *(one for sources in traces for one in self._owners(sources))]
 
-    def _commit(self, sources: Sources, distributions: list[Distribution], name: str, limit: int | None) -> None:
+    def _commit(
+        self, sources: Sources, distributions: list[Distribution], name: str, limit: int | None
+    ) -> None:
         files = {one: self._files_of(one) for one in distributions if one not in self._sizes}
         sizes = {one: sum(file.stat().st_size or 1 for file in part.values()) for one, part in files.items()}
         total = sum(sizes.values())
-        exposed = [one.label for one, part in files.items() if limit is not None and part and one.has_credential]
+        exposed = [
+            one.label for one, part in files.items() if limit is not None and part and one.has_credential
+        ]
         if exposed:
             raise Unavailable(
                 f", but the metadata of {exposed[0]} has a URL with a password or token, which volunteers could read."
@@ -234,12 +305,19 @@ class Packages:
             )
         self._unnamed_bytes += 0 if limit is None else total
         self._sizes.update(sizes)
-        required = (self._environment.project(one) for part in files if not part.is_editable for one in part.requirements)
+        required = (
+            self._environment.project(one)
+            for part in files
+            if not part.is_editable
+            for one in part.requirements
+        )
         self._left_out.update(one.label for one in required if one and one in self._unusable)
         for part in files.values():
             self._include(part)
         # These may be in a folder of tests, or shared by the projects of a namespace.
-        self._include({file.relative_to(site_of(one, file)).as_posix(): file for one, file in sources.items()})
+        self._include(
+            {file.relative_to(site_of(one, file)).as_posix(): file for one, file in sources.items()}
+        )
         self._loaded.update(sources)
 
     def _include(self, files: Mapping[str, Path]) -> None:
@@ -251,7 +329,11 @@ class Packages:
 
         def is_wanted(top: str) -> bool:
             module = self._environment.find(top)
-            return not self._is_provided(top) and module is not None and any(root.parent == distribution.site for root in module.roots)
+            return (
+                not self._is_provided(top)
+                and module is not None
+                and any(root.parent == distribution.site for root in module.roots)
+            )
 
         tops = {path: path.partition("/")[0].removesuffix(".py") for path in distribution.files}
         wanted = set(filter(is_wanted, set(tops.values())))
@@ -267,7 +349,9 @@ class Packages:
                     extra = self._trace(name)
                     owners = self._owners(extra)
                     if all(one.info for one in owners) or is_editable:
-                        self._commit(extra, self._closure(owners), name, MAX_BYTES if is_editable else _MAX_EXTRA_BYTES)
+                        self._commit(
+                            extra, self._closure(owners), name, MAX_BYTES if is_editable else _MAX_EXTRA_BYTES
+                        )
                         # Their own optional imports are not followed, but count among the runtime's modules that are used.
                         list(self._optional_imports(extra))
 
@@ -286,8 +370,15 @@ class Packages:
                     self.imports.update([name] if when < When.LATER and importer in sources else [])
                     continue
                 modules = ((one, self._environment.find(one)) for one in prefixes(name))
-                files = {one: module.file for one, module in modules if module and module.file and one not in self._explored}
-                if all(file.relative_to(site_of(one, file)).as_posix() in self.files for one, file in files.items()):
+                files = {
+                    one: module.file
+                    for one, module in modules
+                    if module and module.file and one not in self._explored
+                }
+                if all(
+                    file.relative_to(site_of(one, file)).as_posix() in self.files
+                    for one, file in files.items()
+                ):
                     self._explored.update(files)
                     queue += files.items()
                 else:
