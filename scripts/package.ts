@@ -1,10 +1,10 @@
 /**
  * Builds the `lib` folder of the npm package `askee`. It holds the bundled programs of `apps/…/bin`, the assets that
- * they reference as `new URL('…', import.meta.url)`, the manual, the dependencies that cannot be bundled, and this
- * system's native-sandbox binaries.
+ * they reference as `new URL('…', import.meta.url)`, the manual, the Python package's wheel, the dependencies that
+ * cannot be bundled, and this system's native-sandbox binaries.
  */
-import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, isAbsolute, join, relative, sep } from 'node:path'
+import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path'
 import { collectLicenseNotices, findOwningPackages } from '@askee/build-tools'
 import { pathOf } from '@askee/manual'
 import { readSources } from '@askee/manual/files'
@@ -19,6 +19,7 @@ import {
 } from './bundling.ts'
 import { readAddonNotices, writeSandboxNotices } from './notices.ts'
 import { addTransitiveDependencies, PLATFORM_DEPENDENCIES } from './third-party.ts'
+import { buildWheel, PYTHON_PACKAGE } from './wheel.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
 export const STAGING_FOLDER = join(ROOT, `dist/packing-${process.pid}`)
@@ -36,6 +37,8 @@ const output = await bundleWithPlugins(Object.fromEntries(programs), [externaliz
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
 for (const path of [...assets, ...(await listManualFiles())]) copy(path)
+const [wheelName, wheel] = await buildWheel()
+write(`${PYTHON_PACKAGE}/${wheelName}`, wheel)
 const dependencies = addTransitiveDependencies(
   UNBUNDLED_PACKAGES.filter((name) => !(name in PLATFORM_DEPENDENCIES)),
 )
@@ -117,10 +120,16 @@ function copy(path: string): void {
   if (!existsSync(join(ROOT, path))) {
     throw new Error(`${path} is named by the programs and was not built: the package would lack it`)
   }
-  cpSync(join(ROOT, path), join(OUT, path), { recursive: true })
+  cpSync(join(ROOT, path), join(OUT, path), { recursive: true, filter: (from) => !isPythonLeftover(from) })
 }
 
-function write(path: string, content: string): void {
+/** Whether Python or its tools may have left this file or folder among the sources. */
+function isPythonLeftover(path: string): boolean {
+  if (basename(path) === '__pycache__') return true
+  return inCheckout(path).startsWith(`${PYTHON_PACKAGE}/`) && !path.endsWith('.py') && statSync(path).isFile()
+}
+
+function write(path: string, content: string | Uint8Array): void {
   mkdirSync(dirname(join(OUT, path)), { recursive: true })
   writeFileSync(join(OUT, path), content)
 }

@@ -1,4 +1,6 @@
+import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { AGENT_VERSION } from '@askee/agent/version'
 import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
@@ -26,6 +28,7 @@ import { createIntegerParser } from '../options.ts'
 
 interface RuntimeOptions extends ClientOptions {
   readonly runtime?: string
+  readonly pipUrl?: boolean
   readonly store?: boolean
   readonly files?: readonly string[]
   readonly followLinks?: boolean
@@ -39,6 +42,12 @@ export function createRuntimeCommand(): Command {
     .description('download the Python that volunteers run, and list its packages')
     .option('--runtime <path>', 'another Python for WASI: its module or its folder')
     .option('--json', 'print one object')
+    .addOption(
+      new Option('--pip-url', "only print the URL from which pip installs Askee's Python package").conflicts([
+        'json',
+        'store',
+      ]),
+    )
     .addOption(
       new Option('--store', 'store it in the agent, and print its digests for the control API').implies({
         json: true,
@@ -74,7 +83,18 @@ export function createCompareValuesCommand(): Command {
     .action(async (folder: string) => printJson(await compareValues(folder)))
 }
 
+/**
+ * Returns the URL of the wheel that `scripts/package.ts` adds, or in a checkout that of the sources. Unlike a path, a URL is
+ * always ASCII, so Windows shells cannot decode it wrongly.
+ */
+function locatePythonPackage(): string {
+  const folder = new URL('../../../../../packages/python/', import.meta.url)
+  const wheel = new URL(`askee-${AGENT_VERSION}-py3-none-any.whl`, folder)
+  return (existsSync(wheel) ? wheel : folder).href
+}
+
 async function show(options: RuntimeOptions): Promise<void> {
+  if (options.pipUrl === true) return printToStdout(locatePythonPackage(), 'verbatim')
   const context = createTerminalContext()
   const runtime = await findRuntime(options.runtime, context)
   const contents = await listRuntimeContents(runtime)

@@ -78,21 +78,30 @@ def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
 
 
 def find_command() -> list[str]:
-    """Finds the `askee` command: in `ASKEE_COMMAND`, on the PATH, or in the checkout that this package came from."""
+    """Finds `askee` in `ASKEE_COMMAND`, on the PATH, or beside the place that this package came from."""
     named = os.environ.get("ASKEE_COMMAND")
     if found := shutil.which(named or "askee"):
         return [os.path.abspath(found)]
-    node = shutil.which("node")
-    for package in [] if named else _origins():
-        script = package.parent.parent / "apps" / "cli" / "bin" / "askee.js"
-        if node and script.is_file():
-            return [node, str(script)]
-    text = f"there is no command {named or 'askee'}, which Python functions need. Install Askee, or set ASKEE_COMMAND to its path"
-    raise AskeeError("askee/command", text)
+    for origin in [] if named else _origins():
+        # A checkout and an installed Askee both have `apps` beside `packages`.
+        script = origin.parent.parent / "apps" / "cli" / "bin" / "askee.js"
+        if origin.match("packages/python") and script.is_file():
+            # The script finds Askee's own Node, which is not on the PATH.
+            if os.name != "nt" and os.access(script, os.X_OK):
+                return [str(script)]
+            if node := shutil.which("node"):
+                return [node, str(script)]
+    raise AskeeError(
+        "askee/command",
+        f"there is no command {named or 'askee'}, which Python functions need. "
+        "Install Askee, or set ASKEE_COMMAND to its path",
+    )
 
 
 def _origins() -> Iterator[Path]:
+    """Yields the project folder of this file, and then the folder whose sources or wheel pip installed."""
     yield Path(__file__).parents[3]
     with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
         url = json.loads(importlib.metadata.distribution("askee").read_text("direct_url.json") or "")["url"]
-        yield Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))
+        path = Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))
+        yield path.parent if path.suffix == ".whl" else path
