@@ -1,0 +1,172 @@
+"""
+The JSON that the client reads from the agent and from the `askee` command.
+
+Only the fields that the client uses are listed. packages/client/src/api defines the agent's responses, and
+apps/cli/src/commands/programs/runtime.ts the description of a runtime. Python 3.9 has no `NotRequired`, so
+a type with optional fields inherits its required ones from a private base.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Literal, TypedDict, Union
+
+#: `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes.
+OutputFormat = Literal["program", "task"]
+CampaignState = Literal["running", "finished", "expired", "cancelled"]
+#: A message as pieces of text and the options that it names, which `with_keywords` spells for Python.
+Phrase = list[Union[str, dict[str, str]]]
+
+
+class Problem(TypedDict):
+    """An error that the command prints with `--json`."""
+
+    code: str
+    message: str
+
+
+class Status(TypedDict, total=False):
+    """The response to `GET /v1/status`."""
+
+    node: str
+    features: list[str]
+    peers: list[object]
+
+
+class Plan(TypedDict):
+    """The response to `POST /v1/runs/plan`: a job's options, with the agent's defaults and limits."""
+
+    purpose: str
+    kind: str
+    memoryMb: int
+    #: How many volunteers a task needs.
+    replicas: int
+    maxTasks: int
+    #: The maximum size of one content that is sent within a request, and of all of them together.
+    inlineBytes: int
+    inlineTotalBytes: int
+
+
+class _SubmissionRequired(TypedDict):
+    #: The id of the new campaign.
+    id: str
+    kind: OutputFormat
+    warnings: list[str]
+    #: What to show for each trap and each cause of a failure.
+    advice: dict[str, str]
+
+
+class Submission(_SubmissionRequired, total=False):
+    """The response to `POST /v1/runs`."""
+
+    #: Remarks for the user, such as who can read the data.
+    notes: list[Phrase]
+    #: `Submitter` adds the key of its request, if the agent supports such keys.
+    idempotencyKey: str
+
+
+class JobLabels(TypedDict, total=False):
+    """What a campaign records about its job."""
+
+    #: The id of the job's first campaign. Only later campaigns have it.
+    id: str
+    name: str
+    #: The folder to which `askee run` writes the results.
+    outputDir: str
+    format: OutputFormat
+    #: Nonzero exit codes that count as success.
+    okExit: list[int]
+
+
+class _CampaignRequired(TypedDict):
+    id: str
+    purpose: str
+    state: CampaignState
+
+
+class _Campaign(_CampaignRequired, total=False):
+    job: JobLabels
+    held: bool
+    #: Blocks of its program or data that were damaged on the agent's disk.
+    lostBlocks: list[str]
+
+
+class _CampaignSummaryRequired(_Campaign):
+    #: The number of all tasks, of those with a result, and of those that have ended without one.
+    tasks: int
+    accepted: int
+    undecided: int
+
+
+class CampaignSummary(_CampaignSummaryRequired, total=False):
+    """An element of the response to `GET /v1/campaigns`, which lists the newest campaign first."""
+
+    idempotencyKey: str
+    #: The number of tasks with each outcome. Older agents omit it.
+    outcomes: dict[str, int]
+
+
+class TaskResult(TypedDict):
+    #: The trap that ended the task; None if it returned normally.
+    trap: str | None
+
+
+class TaskOverview(TypedDict):
+    index: int
+    state: Literal["pending", "running", "accepted", "undecidable"]
+    result: TaskResult | None
+
+
+class CampaignOverview(_Campaign):
+    """The response to `GET /v1/campaigns/ID/overview`."""
+
+    tasks: list[TaskOverview]
+
+
+class Sampling(TypedDict):
+    """Which calls are compared with a native run."""
+
+    #: The sampled calls of a group, as fractions from 0 (its first call) to 1 (its last).
+    positions: list[float]
+    #: The groups whose number is a power of this are sampled.
+    groupFactor: int
+
+
+class OmittablePackages(TypedDict):
+    """The packages that can be left out of the runtime's library."""
+
+    #: For each package, the words in a job's code that make an import of it likely.
+    likely: dict[str, list[str]]
+    #: For each package, the dotted names without which a job cannot import it.
+    possible: dict[str, list[str]]
+    #: A regular expression for the paths of files that may contain code.
+    codeFile: str
+    #: The exit code of a task that has imported an omitted package.
+    exitCode: int
+
+
+#: What the runtime cannot do. Only `Limits` reads this table.
+LimitsTable = Mapping[str, Any]
+
+
+class _RuntimeDescriptionRequired(TypedDict):
+    args: list[str]
+    env: dict[str, str]
+    modules: list[str] | None
+    packages: dict[str, str]
+
+
+class RuntimeDescription(_RuntimeDescriptionRequired, total=False):
+    """What `askee runtime --json` prints. `Runtime` explains the fields."""
+
+    snapshots: str
+    sampling: Sampling
+    omittable: OmittablePackages
+    limits: LimitsTable
+
+
+class StoredProgram(TypedDict):
+    """What `askee runtime --json --store` adds: the `program` of a submission, which the client passes on."""
+
+    module: object
+    shared: object
