@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { describeGeneration, RUNTIME_GENERATION } from '../../packages/jobs/src/program/python-generation.ts'
-import { addStandIns, LAUNCHER } from '../../packages/jobs/src/program/python-launcher.ts'
+import { describeGeneration, RUNTIME_GENERATION } from '../../packages/jobs/src/python/generation.ts'
+import { addStandIns, LAUNCHER } from '../../packages/jobs/src/python/launcher.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../packages/python/src/askee')
 const GUEST_FILES = ['_guest/**/*.py', '_moved.py']

@@ -69,11 +69,12 @@ export { withFlags } from './phrase.ts'
 export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
-export { omitPackages } from './program/python-archive.ts'
-export { findRuntimeLicenses } from './program/python-licenses.ts'
-export { describeOmittablePackages } from './program/python-packages.ts'
-export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
+export { omitPackages } from './python/archive.ts'
+export { fetchFunctionResults, type ItemResult, isFunctionJob } from './python/function-results.ts'
+export { findRuntimeLicenses } from './python/licenses.ts'
+export { describeOmittablePackages } from './python/packages.ts'
+export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python/runtime.ts'
 export {
   fetchJobResults,
   type JobPart,
@@ -82,7 +83,6 @@ export {
   readOutcome,
   withOutcome,
 } from './results/fetch.ts'
-export { fetchFunctionResults, type ItemResult, isFunctionJob } from './results/function-results.ts'
 export { describeFailure, ignoreAcceptedExitCode } from './results/outputs.ts'
 export { RunRecord } from './results/record.ts'
 export { writeTable } from './results/table.ts'

@@ -9,6 +9,7 @@ import { DEFAULT_COMPARE_TIME } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { findNativeProgram } from '../program/native-program.ts'
+import { GUARD_PREFIX, PYTHON_GUARD } from '../python/guard.ts'
 import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
 import {
   MAX_COMPARED_BYTES,
@@ -17,7 +18,6 @@ import {
   runNatively,
   TOO_LARGE,
 } from './native-run.ts'
-import { GUARD_PREFIX, PYTHON_GUARD } from './python-guard.ts'
 import { SAMPLING, WITHOUT_FMA } from './rules.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB

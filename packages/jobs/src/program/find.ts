@@ -5,12 +5,12 @@ import type { JobContext } from '../events.ts'
 import { readFileArgument } from '../inputs/files.ts'
 import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
-import { findScriptAndImports } from './python-imports.ts'
-import { withPackages } from './python-installed.ts'
-import { ADDED_MODULES, addStandIns, needsStandIns } from './python-launcher.ts'
-import { NO_ADVICE } from './python-limits.ts'
-import { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python-runtime.ts'
-import { checkUnsupported } from './python-unsupported.ts'
+import { findScriptAndImports } from '../python/imports.ts'
+import { withPackages } from '../python/installed.ts'
+import { ADDED_MODULES, addStandIns, needsStandIns } from '../python/launcher.ts'
+import { NO_ADVICE } from '../python/limits.ts'
+import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
+import { checkUnsupported } from '../python/unsupported.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
 export interface ProgramToRun extends InterpreterRuntime {

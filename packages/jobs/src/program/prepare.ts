@@ -1,8 +1,8 @@
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import { type Emit, warning } from '../events.ts'
+import { isDefaultRuntime } from '../python/runtime.ts'
 import { convertModuleWithCache, digestOfModule, moduleDigests } from './converted.ts'
-import { isDefaultRuntime } from './python-runtime.ts'
 import { readModule } from './read.ts'
 
 /**

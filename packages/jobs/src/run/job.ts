@@ -12,7 +12,7 @@ import { note } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
-import { RUNTIME_GENERATION } from '../program/python-generation.ts'
+import { RUNTIME_GENERATION } from '../python/generation.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 

@@ -24,8 +24,8 @@ import {
   reserveResultNames,
 } from '../planning/tasks.ts'
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
-import { adviseOnFormats } from '../program/python-limits.ts'
-import { adviseOnUnsupported, hasTraceback } from '../program/python-unsupported.ts'
+import { adviseOnFormats } from '../python/limits.ts'
+import { adviseOnUnsupported, hasTraceback } from '../python/unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
 import {

@@ -1,7 +1,7 @@
 /** Reads the source text and the answers of a Python job for the page. It executes and unpickles nothing. */
 import { orUndefined } from '@askee/core'
 
-/** These match the Python package and `python-launcher.ts` of @askee/jobs when version 1 was defined. */
+/** These match the Python package and `python/launcher.ts` of @askee/jobs when version 1 was defined. */
 export const FUNCTION_SCRIPT = '.askee/main.py'
 export const ANSWER_FILE = '.askee-answer'
 /** The exit code of a task in which a call has raised an exception. */

@@ -41,7 +41,7 @@ const I32_SHR_S = 0x75
 
 /**
  * Edits the default Python runtime. Its memory, table, exports and function indices stay the same. The result is cached, so a
- * change to it needs a new `identity` in packages/jobs/src/program/python-edits.ts.
+ * change to it needs a new `identity` in packages/jobs/src/python/edits.ts.
  * @throws AskeeError `wasm/*` if the module is not that runtime
  */
 export function withDeepRecursion(runtime: Uint8Array): Uint8Array {

@@ -1,4 +1,4 @@
-"""Refuses a function that always does what a task cannot. The table is in packages/jobs/src/program/python-unsupported.ts."""
+"""Refuses a function that always does what a task cannot. The table is in packages/jobs/src/python/unsupported.ts."""
 
 from __future__ import annotations
 

@@ -64,7 +64,7 @@ def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
 
 @functools.cache
 def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
-    """Covers the places of `findRuntime` in packages/jobs/src/program/python-runtime.ts."""
+    """Covers the places of `findRuntime` in packages/jobs/src/python/runtime.ts."""
     folder = path if path.is_dir() else path.parent
     home = folder.parent if folder.name == "bin" else folder
     places = [

@@ -1,4 +1,4 @@
-"""Answers the request of packages/jobs/src/program/python-installed.ts, which defines it."""
+"""Answers the request of packages/jobs/src/python/installed.ts, which defines it."""
 
 from __future__ import annotations
 

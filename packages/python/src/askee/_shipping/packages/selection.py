@@ -60,7 +60,7 @@ class Packages:
     ) -> None:
         """
         :param has: whether tasks have a top-level module already
-        :param limits: the table of packages/jobs/src/program/python-limits.ts
+        :param limits: the table of packages/jobs/src/python/limits.ts
         :param naming: how the researcher names a package
         """
         #: The files to send, by their path below a folder of `sys.path`.

@@ -5,15 +5,9 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
-import { type InstalledPackages, type PackageImport, selectPackages } from './python-installed.ts'
-import {
-  findPitfalls,
-  hasExactIntegers,
-  INTEGER_NOTICE,
-  NO_ADVICE,
-  type PythonLimits,
-} from './python-limits.ts'
-import { NOT_CODE } from './python-unsupported.ts'
+import { type InstalledPackages, type PackageImport, selectPackages } from './installed.ts'
+import { findPitfalls, hasExactIntegers, INTEGER_NOTICE, NO_ADVICE, type PythonLimits } from './limits.ts'
+import { NOT_CODE } from './unsupported.ts'
 
 const IMPORT =
   /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+)?import\b[ \t]*(\([^)]{0,10000}|[^;\n]+)/gmu

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
 import { digestOf } from '@askee/core'
 import { expect, it, onTestFinished } from 'vitest'
-import type { JobPart } from '../src/results/fetch.ts'
-import { fetchFunctionResults, isFunctionJob } from '../src/results/function-results.ts'
-import { decodePythonValue, formatPythonValue } from '../src/results/python-values.ts'
+import { fetchFunctionResults, isFunctionJob } from '../../src/python/function-results.ts'
+import { decodePythonValue, formatPythonValue } from '../../src/python/values.ts'
+import type { JobPart } from '../../src/results/fetch.ts'
 
 function withLength(bytes: number, ...parts: Uint8Array[]): Buffer {
   const length = Buffer.alloc(bytes)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { describeOmittablePackages, listUnreachablePackages } from '../src/program/python-packages.ts'
+import { describeOmittablePackages, listUnreachablePackages } from '../../src/python/packages.ts'
 
 it.each([
   ['numpy', ''],

@@ -2,7 +2,7 @@
  * Which of the default runtime's large packages a job needs: docs/internals/execution.md, "Omitted packages".
  * The Python package reads this table from `askee runtime --json`.
  */
-import { OMITTED_PACKAGE_EXIT_CODE } from './python-archive.ts'
+import { OMITTED_PACKAGE_EXIT_CODE } from './archive.ts'
 
 const PLOTTING = 'mpl_toolkits pylab seaborn plot plotting hist boxplot from_estimator from_predictions'
 const EXCEL = 'read_excel to_excel ExcelFile ExcelWriter'

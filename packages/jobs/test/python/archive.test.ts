@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inflateRawSync } from 'node:zlib'
 import { expect, it, onTestFinished } from 'vitest'
-import { listZipEntries, omitPackages } from '../src/program/python-archive.ts'
+import { listZipEntries, omitPackages } from '../../src/python/archive.ts'
 
 const hasPython = spawnSync('python3', ['-V']).status === 0
 const WRITE_ARCHIVE = `import sys, zipfile

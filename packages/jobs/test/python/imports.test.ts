@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
-import { findProgram } from '../src/program/find.ts'
-import { context, emit } from './context.ts'
+import { findProgram } from '../../src/program/find.ts'
+import { context, emit } from '../context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-imports-'))
 afterAll(() => rmSync(directory, { recursive: true }))

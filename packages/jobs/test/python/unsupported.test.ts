@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { ADDED_MODULES } from '../src/program/python-launcher.ts'
+import { ADDED_MODULES } from '../../src/python/launcher.ts'
 import {
   adviseOnUnsupported,
   checkUnsupported,
   hasTraceback,
   NUMBA_NOTICE,
   UNSUPPORTED,
-} from '../src/program/python-unsupported.ts'
+} from '../../src/python/unsupported.ts'
 
 const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
 const IMPORTS = 'import os, sys, contextlib, multiprocessing as mp\nfrom subprocess import run as start\n'
@@ -67,7 +67,7 @@ def fails(path, source):
     return False
 print(json.dumps([askee._guest.stand_ins.ADDED_MODULES, [fails(pathlib.Path(folder, f"{at}.py"), one) for at, one in enumerate(sources)]]))`
   const input = JSON.stringify([UNSUPPORTED, folder, BODIES.map(([body]) => define(body))])
-  const cwd = new URL('../../python/src/', import.meta.url)
+  const cwd = new URL('../../../python/src/', import.meta.url)
   expect(JSON.parse(execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' }))).toEqual([
     ADDED_MODULES,
     BODIES.map(([, fails]) => fails),
@@ -79,7 +79,7 @@ it.runIf(hasPython)('WSM-11 explains that a function cannot use asyncio', () => 
 table, traceback = json.load(sys.stdin)
 print(askee._limits.Limits(table).advise(traceback.splitlines()[-1], traceback))`
   const input = JSON.stringify([{ unsupported: UNSUPPORTED }, ASYNCIO_FAILURE])
-  const cwd = new URL('../../python/src/', import.meta.url)
+  const cwd = new URL('../../../python/src/', import.meta.url)
   expect(execFileSync('python3', ['-Bc', code], { cwd, input, encoding: 'utf8' })).toContain(
     'cannot run asyncio',
   )

@@ -8,11 +8,11 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
-import { listZipEntries } from './python-archive.ts'
-import { EARLIER_COMMAND } from './python-earlier.ts'
-import { deriveRuntime } from './python-edits.ts'
-import { LAUNCHER } from './python-launcher.ts'
-import { type PythonLimits, pythonLimits } from './python-limits.ts'
+import { listZipEntries } from './archive.ts'
+import { EARLIER_COMMAND } from './earlier.ts'
+import { deriveRuntime } from './edits.ts'
+import { LAUNCHER } from './launcher.ts'
+import { type PythonLimits, pythonLimits } from './limits.ts'
 
 /** The default runtime: CPython for WASI with NumPy, SciPy, pandas and scikit-learn. It runs only in the sandbox. */
 const DEFAULT_RUNTIME: PinnedWheel = {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ImageFile } from '../inputs/common-files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
-import { describeGeneration } from './python-generation.ts'
+import { describeGeneration } from './generation.ts'
 
 /**
  * Python code that runs the script named by the next argument. It extends `sys.path`, because the default runtime's isolated

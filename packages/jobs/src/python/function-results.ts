@@ -7,19 +7,19 @@ import type { ProgramFile } from '@askee/wasi'
 import { z } from 'zod'
 import { collectCampaignResults } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
-import { discardResult } from './doubt.ts'
-import { assertNameIsFree, confirmFetched, type JobPart } from './fetch.ts'
-import { decodeOutcome, describeFailure, type TaskOutcome, writeOutcome } from './outputs.ts'
-import { decodePythonValue, formatPythonValue } from './python-values.ts'
-import { RunRecord } from './record.ts'
-import { writeTable } from './table.ts'
+import { discardResult } from '../results/doubt.ts'
+import { assertNameIsFree, confirmFetched, type JobPart } from '../results/fetch.ts'
+import { decodeOutcome, describeFailure, type TaskOutcome, writeOutcome } from '../results/outputs.ts'
+import { RunRecord } from '../results/record.ts'
+import { writeTable } from '../results/table.ts'
 import {
   describeWritten,
   detectFileChange,
   detectResultChange,
   isResultLost,
   warnAboutChanges,
-} from './verify.ts'
+} from '../results/verify.ts'
+import { decodePythonValue, formatPythonValue } from './values.ts'
 
 /** These match `_guest/main.py` and `_guest/files.py` of the Python package. */
 const [ANSWER_FILE, CALL_FILE, CALL_RAISED] = ['.askee-answer', /^\.askee-calls\/(\d+)\/(.+)$/s, 70]

@@ -2,7 +2,7 @@
  * What works in the researcher's Python but not in a task, with advice. Scripts are checked here, and functions by the Python
  * package, which reads this table from `askee runtime --json`. So each pattern must be valid in both languages.
  */
-import { NUMBA_NOTICE, UNSUPPORTED, type Unsupported } from './python-unsupported.ts'
+import { NUMBA_NOTICE, UNSUPPORTED, type Unsupported } from './unsupported.ts'
 
 const GUIDE = 'askee help researchers/machine-learning'
 const NETWORKS = `Compute the network with NumPy (${GUIDE})`

@@ -3,16 +3,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { findScriptAndImports } from '../src/program/python-imports.ts'
-import { INTEGER_NOTICE, NO_ADVICE, pythonLimits } from '../src/program/python-limits.ts'
-import { readModule } from '../src/program/read.ts'
-import { context, emit } from './context.ts'
+import { readModule } from '../../src/program/read.ts'
+import { findScriptAndImports } from '../../src/python/imports.ts'
+import { INTEGER_NOTICE, NO_ADVICE, pythonLimits } from '../../src/python/limits.ts'
+import { context, emit } from '../context.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-limits-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 const limits = pythonLimits(true)
 const hasPython = spawnSync('python3', ['-V']).status === 0
-const PYTHON_SOURCES = new URL('../../python/src/', import.meta.url)
+const PYTHON_SOURCES = new URL('../../../python/src/', import.meta.url)
 const MODULES = [
   ...limits.exactIntegers.modules,
   ...'PIL numpy pandas scipy importlib pkgutil struct _operator'.split(' '),

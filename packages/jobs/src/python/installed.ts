@@ -9,9 +9,9 @@ import { MIB } from '@askee/core/units'
 import { z } from 'zod'
 import { tryStat } from '../inputs/files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
-import { findNativeProgram } from './native-program.ts'
-import type { PythonLimits } from './python-limits.ts'
-import type { InterpreterRuntime } from './python-runtime.ts'
+import { findNativeProgram } from '../program/native-program.ts'
+import type { PythonLimits } from './limits.ts'
+import type { InterpreterRuntime } from './runtime.ts'
 
 /** The folder of a task with the packages that are sent. It comes after the runtime's library on `sys.path`. */
 const PACKAGES_FOLDER = '/usr/local/lib/askee-packages'
