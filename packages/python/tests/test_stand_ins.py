@@ -21,7 +21,7 @@ __import__("stand_ins").install()
 sys.meta_path.insert(0, sys.modules["stand_ins"]._MissingModules())
 del sys.path[0], os.fork, sys.argv[0]
 # As in a task, installed packages do not count as the researcher's code.
-sys.modules["stand_ins"].own_scopes = lambda: [globals()]
+__import__("stand_ins.hooks").hooks.own_scopes = lambda: [globals()]
 exec(compile(open(sys.argv[0]).read(), sys.argv[0], "exec"))
 """
 

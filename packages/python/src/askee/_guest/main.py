@@ -18,6 +18,7 @@ from . import codec, rebuild, stand_ins
 from .files import CHANGES, FileTracker
 from .random import OWN_DRAWS, SHARED_DRAWS, Entropy, fingerprint, is_generator, is_global_generator, reseed
 from .settings import PRECISION, apply_filters, apply_state, problems, read_changes, reset_precision
+from .stand_ins import hooks
 from .state import Snapshot, copy_call, is_iterator, reachable
 
 #: The file with a task's answers. Standard output would mix them with what compiled code prints.
@@ -102,7 +103,7 @@ class Batch:
             self._imported,
         )
         sys.meta_path.insert(0, hook)
-        stand_ins.own_scopes = self._scopes
+        hooks.own_scopes = self._scopes
         parts = load_parts(body)
         initializer, self._calls = next(parts)
         self._assignments: dict[str, list[Any]] = {}
@@ -218,7 +219,7 @@ class Batch:
             return self._seed << 64 | index
 
         vars(os).update(getpid=getpid)
-        stand_ins.new_seed = new_seed
+        hooks.new_seed = new_seed
 
     def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
         """

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
-#: The modules that exist only as stand-ins. packages/jobs/src/program/python-launcher.ts has the same list.
+#: The modules that exist only as stand-ins. packages/jobs/src/python/launcher.ts has the same list.
 ADDED_MODULES = ("fcntl", "grp", "numba", "pwd", "readline", "resource", "syslog", "termios")
 #: The modules that the library has but cannot import, each with the compiled part that it lacks.
 _INCOMPLETE = {
@@ -30,7 +30,7 @@ _POOLS = {
     "concurrent.futures.process": "executors.patch_process",
     "concurrent.futures.thread": "executors.patch_thread",
     "joblib.parallel": "parallel.patch_joblib",
-    "multiprocessing.context": "shared.patch_context",
+    "multiprocessing.context": "context.patch_context",
     "multiprocessing.pool": "pools.patch_pool",
 }
 _NETWORK = {"http.client": "network.patch_http", "socket": "network.patch_socket"}
@@ -82,21 +82,6 @@ class _MissingModules:
         return _load("missing.find_spec")(name, path, is_incomplete)
 
 
-def _script_scopes() -> list[dict[str, Any]]:
-    """Returns the globals of the script, and of the modules that are not part of a library."""
-    libraries = ("/usr/", os.path.dirname(__file__), os.path.dirname(getattr(os, "__file__", "/usr/")))
-    scopes = [getattr(module, "__dict__", {}) for module in list(sys.modules.values())]
-    sources = [scope for scope in scopes if type(scope.get("__loader__")).__name__ == "SourceFileLoader"]
-    return [
-        vars(sys.modules["__main__"]),
-        *(scope for scope in sources if not scope.get("__file__", "/usr/").startswith(libraries)),
-    ]
-
-
-#: Returns the globals of the researcher's code, of which a worker process has its own copy.
-own_scopes: Callable[[], list[dict[str, Any]]] = _script_scopes
-#: Returns the seed of Numba's generators. After it is replaced, as it is for each item of a batch, they are seeded again.
-new_seed: Callable[[], int] = lambda: int.from_bytes(os.urandom(16), "little")
 _is_installed = False
 
 

@@ -12,6 +12,7 @@ import types
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from . import hooks
 from .shared import Shared
 
 CACHED_FUNCTION = type(functools.lru_cache(len))
@@ -90,14 +91,12 @@ def _is_library_object(value: Any) -> bool:
 
 @functools.cache
 def _library_objects(module: str) -> dict[int, Any]:
-    from . import own_scopes
-
     scopes = [
         vars(sys.modules[name])
         for name in (module, module.partition(".")[0])
         if name in sys.modules and name != "__main__"
     ]
-    own = set(map(id, own_scopes()))
+    own = set(map(id, hooks.own_scopes()))
     return {id(value): value for scope in scopes if id(scope) not in own for value in list(scope.values())}
 
 

@@ -9,7 +9,8 @@ from concurrent.futures import BrokenExecutor, Executor, Future
 from typing import Any
 
 from .pools import apply, chunks_of, run_chunk
-from .shared import Runner, Shared
+from .runner import Runner
+from .shared import Shared
 
 _numbers = itertools.count()
 

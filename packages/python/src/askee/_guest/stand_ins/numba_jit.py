@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from . import hooks
 from .copying import names_in
 from .numba_types import Scalar, parse_signatures, select_signature
 from .shared import Shared
@@ -34,7 +35,7 @@ class _Generators:
         self._source: Any = None
 
     def prepare(self) -> None:
-        source = sys.modules[__package__ or ""].new_seed
+        source = hooks.new_seed
         if source is not self._source:
             self._source, seeds = source, random.Random(source())
             self.python.setstate(random.Random(seeds.getrandbits(128)).getstate())

@@ -6,6 +6,8 @@ import functools
 import sys
 from typing import Any
 
+from . import hooks
+
 
 def patch_joblib(module: Any) -> None:
     if getattr(module, "mp", module) is not None:
@@ -29,11 +31,9 @@ def patch_joblib(module: Any) -> None:
 
     @functools.wraps(call)
     def __call__(self: Any, iterable: Any) -> Any:
-        from . import own_scopes
-
         # The results of a library's own loops do not depend on n_jobs.
         caller = sys._getframe(1).f_globals
-        if not self._has_processes or not any(scope is caller for scope in own_scopes()):
+        if not self._has_processes or not any(scope is caller for scope in hooks.own_scopes()):
             return call(self, iterable)
         from .pools import apply
         from .worker import Worker

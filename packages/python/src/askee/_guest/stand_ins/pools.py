@@ -7,7 +7,8 @@ import itertools
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from .shared import Runner, Shared
+from .runner import Runner
+from .shared import Shared
 
 
 def patch_pool(module: Any) -> None:

@@ -12,6 +12,7 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple
 
+from . import hooks
 from .copying import CACHED_FUNCTION, Clone, copy, names_in, read_cells, read_function, write_function
 
 #: Code with one of these names may read any variable.
@@ -165,10 +166,8 @@ class Worker:
 
     def __init__(self, mapped_bytes: int | None = None) -> None:
         """:param mapped_bytes: the size above which the arguments' arrays are shared read-only, as joblib does"""
-        from . import own_scopes
-
         self._mapped_bytes = mapped_bytes
-        scopes = list({id(scope): scope for scope in own_scopes()}.values())
+        scopes = list({id(scope): scope for scope in hooks.own_scopes()}.values())
         definitions = _definitions(scopes)
         self._scopes = set(map(id, scopes))
         self._owners = [*scopes, *definitions]

@@ -1,0 +1,42 @@
+"""
+The two functions through which the stand-ins learn about the code that they serve.
+
+The defaults suit a script. The runner of functions replaces both, so read them as `hooks.name` at each use.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+
+# Importing `typing` would slow down the start of a task.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+    #: The globals of a module.
+    Scope = dict[str, Any]
+
+
+def _script_scopes() -> list[Scope]:
+    """Returns the globals of the script, and of the modules that are not part of a library."""
+    standard_library = os.path.dirname(getattr(os, "__file__", "/usr/"))
+    libraries = ("/usr/", os.path.dirname(__file__), standard_library)
+    scopes = [vars(sys.modules["__main__"])]
+    for module in list(sys.modules.values()):
+        scope = getattr(module, "__dict__", {})
+        is_source = type(scope.get("__loader__")).__name__ == "SourceFileLoader"
+        if is_source and not scope.get("__file__", "/usr/").startswith(libraries):
+            scopes.append(scope)
+    return scopes
+
+
+def _random_seed() -> int:
+    return int.from_bytes(os.urandom(16), "little")
+
+
+#: Returns the globals of the researcher's code, of which a worker process has its own copy.
+own_scopes: Callable[[], list[Scope]] = _script_scopes
+#: Returns the seed of Numba's generators. Replacing it, as each item of a batch does, seeds them again.
+new_seed: Callable[[], int] = _random_seed

@@ -1,0 +1,91 @@
+"""The single worker of a pool or an executor. It runs each call at once, as a process or a thread would."""
+
+from __future__ import annotations
+
+import contextvars
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterable
+from typing import Any, NoReturn, TypeVar
+
+_Result = TypeVar("_Result")
+#: A function that the researcher's code has passed, for its effects only.
+Initializer = Callable[..., object]
+
+
+class Runner:
+    """Runs calls in an imitated process or thread, which it replaces after `max_calls` calls."""
+
+    def __init__(
+        self,
+        has_processes: bool,
+        initializer: Initializer | None,
+        initargs: Iterable[object],
+        max_calls: int | None,
+    ) -> None:
+        self._has_processes = has_processes
+        self._initializer = initializer
+        self._initargs = initargs
+        self._max_calls = max_calls
+        self._call: Callable[..., Any] = _stopped
+        if sys.platform == "wasi":
+            setattr(threading.Condition, "wait", _wait)  # noqa: B010
+        self._start()
+
+    def call(self, function: Callable[..., _Result], *args: object) -> _Result:
+        if self._calls == self._max_calls:
+            self._start()
+        self._calls += 1
+        result: _Result = self._call(function, *args)
+        return result
+
+    def stop(self) -> None:
+        """Frees the worker's copies."""
+        self._call = _stopped
+        self._max_calls = None
+
+    def _start(self) -> None:
+        self._calls = 0
+        if self._has_processes:
+            from .worker import Worker
+
+            self._call = Worker().call
+        else:
+            # A thread has its own context variables, such as the precision of `decimal`.
+            self._context = contextvars.Context()
+            self._call = self._call_in_thread
+        if self._initializer is not None:
+            self._call(_initialize, self._initializer, self._initargs)
+
+    def _call_in_thread(self, function: Callable[..., _Result], *args: object) -> _Result:
+        # A call may submit another one, and a context cannot be entered twice.
+        context = self._context.copy()
+        try:
+            return context.run(function, *args)
+        finally:
+            self._context = context
+
+
+def _initialize(initializer: Initializer, args: Iterable[object]) -> None:
+    """Drops the initializer's result, so that it is not copied."""
+    initializer(*args)
+
+
+def _stopped(*args: object) -> NoReturn:
+    raise ValueError("Pool not running")
+
+
+def _wait(condition: threading.Condition, timeout: float | None = None) -> bool:
+    """
+    Replaces `Condition.wait`.
+
+    With a single thread nothing can notify the condition, and the real wait would abort the task without a
+    message.
+    """
+    if timeout is None:
+        raise RuntimeError(
+            "a task runs one call after another, so this call would wait forever for another one"
+        )
+    time.sleep(max(timeout, 0))
+    return False
