@@ -9,6 +9,7 @@ import { DISK_RESERVE } from '@askee/core'
 import { toolchainCachePath } from '@askee/toolchain/cache'
 import { describe, expect, it, vi } from 'vitest'
 import { buildOnce } from '../../../test/fixtures/build-once.ts'
+import { discoverPythonTests } from '../../../test/fixtures/python-tests.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
@@ -49,18 +50,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     expect({ ...agent.requests[1], taskNames: ['a'] }).toMatchObject(fromRun)
   })
 
-  it.each([
-    ['sends a function together with its dependencies', 'test_shipping'],
-    ['runs calls as a process pool would', 'test_pool'],
-    ['WSM-11 imitates pools and executors', 'test_stand_ins'],
-    ["caches a snapshot of a job's imports", 'test_snapshot'],
-    ['makes repeated rounds of calls cheaper', 'test_rounds'],
-    ['CMP-24 continues the job of an earlier run, and reads it by its name', 'test_resume'],
-    ['WSM-9 sends the settings of the script', 'test_settings'],
-    ['CMP-23 sends files, models and packages', 'test_travel'],
-    ['WSM-11 chooses the installed packages to send', 'test_packages'],
-    ['OPS-7 sends objects of another version of scikit-learn', 'test_estimators'],
-  ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
+  it.each(discoverPythonTests('.'))('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: join(PACKAGE, 'tests'), env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*\nOK\n$/s)

@@ -1,4 +1,8 @@
-"""Objects of another version of scikit-learn. A small package stands in for it, and has other parameters in a task."""
+"""
+Tests that askee.map sends objects of another version of scikit-learn (OPS-7).
+
+A small package stands in for it, and has other parameters in a task.
+"""
 
 import unittest
 

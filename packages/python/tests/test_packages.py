@@ -1,4 +1,8 @@
-"""Tests of which installed files are sent. Each test installs small projects into a folder of its own."""
+"""
+Tests that askee.map chooses the installed packages to send (WSM-11).
+
+Each test installs small projects into a folder of its own.
+"""
 
 import importlib
 import json

@@ -1,4 +1,8 @@
-"""Tests that calls behave as under `ProcessPoolExecutor`, with the stand-in for the sandbox of `test_shipping`."""
+"""
+Tests that askee.map runs calls as a process pool would.
+
+The tests use the stand-in for the sandbox of `test_shipping`.
+"""
 
 import textwrap
 import unittest

@@ -1,4 +1,8 @@
-"""Tests that running a script again continues its job. Each run is a process, and the stand-in for the agent lives in a file."""
+"""
+Tests that askee.map continues the job of an earlier run, and reads it by its name (CMP-24).
+
+Each run is a process, and the stand-in for the agent lives in a file.
+"""
 
 import os
 import pathlib

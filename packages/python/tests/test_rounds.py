@@ -1,4 +1,8 @@
-"""Tests repeated rounds of calls, as in an optimizer's loop."""
+"""
+Tests that askee.map makes repeated rounds of calls cheaper.
+
+An optimizer's loop sends such rounds.
+"""
 
 import textwrap
 import unittest

@@ -1,5 +1,10 @@
-"""Tests that the script's settings reach a task, with the stand-in for the sandbox of `test_shipping`."""
+"""
+Tests that askee.map sends the settings of the script (WSM-9).
 
+The tests use the stand-in for the sandbox of `test_shipping`.
+"""
+
+import ast
 import unittest
 
 from test_pool import run
@@ -30,21 +35,41 @@ class Settings(unittest.TestCase):
                 except (Warning, ArithmeticError): return True
                 return False
             def observe(_):
-                digits = getattr(sys, "get_int_max_str_digits", int)()
-                errors = raises(warnings.warn, "x", Strict), raises(warnings.warn, "spared", Strict), raises(decimal.Decimal, 0.5)
-                return sys.getrecursionlimit(), digits, csv.field_size_limit(), decimal.getcontext().prec, errors
+                return {
+                    "recursion limit": sys.getrecursionlimit(),
+                    "limit of digits": getattr(sys, "get_int_max_str_digits", int)(),
+                    "CSV field limit": csv.field_size_limit(),
+                    "decimal precision": decimal.getcontext().prec,
+                    "a warning raises": raises(warnings.warn, "x", Strict),
+                    "an ignored warning raises": raises(warnings.warn, "spared", Strict),
+                    "a float as a decimal raises": raises(decimal.Decimal, 0.5),
+                }
             with askee.Executor(local=True, compare="off") as executor:
-                futures, expected = [executor.submit(observe, 0)], [observe(0)]
-                sys.setrecursionlimit(5000), getattr(sys, "set_int_max_str_digits", int)(0), csv.field_size_limit(10**6)
+                first = executor.submit(observe, 0)
+                print(observe(0))
+                sys.setrecursionlimit(5000)
+                getattr(sys, "set_int_max_str_digits", int)(0)
+                csv.field_size_limit(10**6)
                 with decimal.localcontext() as context, warnings.catch_warnings():
                     context.prec, context.traps[decimal.FloatOperation] = 5, True
                     warnings.simplefilter("error", Strict)
                     warnings.filterwarnings("ignore", "spared")
-                    futures.append(executor.submit(observe, 0))
-                    expected.append(observe(0))
-            print([one.result() for one in futures] == expected, expected[1])
+                    second = executor.submit(observe, 0)
+            print(first.result())
+            print(second.result())
         """
-        self.assertEqual(run(script), ["True (5000, 0, 1000000, 5, (True, False, True))"])
+        defaults, in_first_task, in_second_task = map(ast.literal_eval, run(script))
+        self.assertEqual(in_first_task, defaults)
+        changed = {
+            "recursion limit": 5000,
+            "limit of digits": 0,
+            "CSV field limit": 10**6,
+            "decimal precision": 5,
+            "a warning raises": True,
+            "an ignored warning raises": False,
+            "a float as a decimal raises": True,
+        }
+        self.assertEqual(in_second_task, changed)
 
     def test_variables_of_a_library_are_sent_without_credentials_or_cause_a_warning(self):
         script = """

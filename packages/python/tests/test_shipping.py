@@ -1,7 +1,8 @@
 """
-Each test runs a researcher's script.
+Tests that askee.map sends a function together with its dependencies.
 
-The script's tasks run in a second, isolated Python process, which stands in for the sandbox.
+Each test runs a researcher's script. Its tasks run in a second, isolated Python process, which stands in for
+the sandbox.
 """
 
 import os

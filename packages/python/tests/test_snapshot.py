@@ -1,4 +1,8 @@
-"""Tests the choice, format and cache of snapshots. `test_sandbox` starts real tasks from them."""
+"""
+Tests that askee.map caches a snapshot of a job's imports.
+
+These tests cover the choice, the format and the cache. `test_sandbox` starts real tasks from snapshots.
+"""
 
 import pathlib
 import random

@@ -1,4 +1,8 @@
-"""Tests the stand-ins that need no sandbox. test/platform/python runs the same scripts in it."""
+"""
+Tests that askee.map imitates pools and executors (WSM-11).
+
+These stand-ins need no sandbox. test/platform/python runs the same scripts in it.
+"""
 
 import pathlib
 import subprocess

@@ -1,4 +1,8 @@
-"""Tests of files, models and packages on their way to and from a task. A second Python process stands in for the sandbox."""
+"""
+Tests that askee.map sends files, models and packages (CMP-23).
+
+The tests use the stand-in for the sandbox of `test_shipping`.
+"""
 
 import unittest
 

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { discoverPythonTests } from '../../fixtures/python-tests.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../../packages/python')
@@ -11,18 +12,14 @@ const SUMMARY =
   process.platform === 'linux' && process.arch === 'x64' ? /\nOK\n$/ : /\nOK( \(skipped=[13]\))?\n$/
 
 describe('askee.map', () => {
-  it.each([
-    ['decodes results as plain data, without running code', 'test_answers'],
-    ['WSM-11 imitates Numba and joblib', 'test_science_stand_ins'],
-    ["compares results with the researcher's own Python", 'test_comparison'],
-  ])('WSM-8 %s', async (_, file) => {
+  it.each(discoverPythonTests('science'))('WSM-8 %s', async (_, file) => {
     const bin = installScientificPython()
     const env = {
       PATH: bin + delimiter + process.env.PATH,
-      PYTHONPATH: join(PACKAGE, 'src'),
+      PYTHONPATH: [join(PACKAGE, 'src'), join(PACKAGE, 'tests')].join(delimiter),
       PYTHONPYCACHEPREFIX: join(bin, '../bytecode'),
     }
-    const options = { cwd: join(PACKAGE, 'tests'), env }
+    const options = { cwd: join(PACKAGE, 'tests/science'), env }
     const { stderr } = await promisify(execFile)('python3', ['-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests/)
     expect(stderr).toMatch(SUMMARY)

@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process'
-import { cpSync, mkdirSync, symlinkSync } from 'node:fs'
+import { cpSync, globSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../../fixtures/askee.ts'
@@ -42,6 +42,22 @@ export class PythonEnvironment {
   start(...args: readonly string[]) {
     const env = this.variables
     return spawn(join(this.#directory, 'venv/bin/python'), args, { cwd: this.#directory, env })
+  }
+
+  /**
+   * Runs each test file in a folder of the package's tests as a script, so that its functions are sent as those of a script are.
+   * Returns what they print. Throws if a test fails, or if a file does not call `unittest.main`.
+   */
+  async runTestScripts(folder: 'sandbox' | 'learning'): Promise<string> {
+    const files = globSync(`package/tests/${folder}/test_*.py`, { cwd: this.#directory })
+    if (files.length === 0) throw new Error(`expected tests in ${folder}`)
+    let printed = ''
+    for (const file of files) {
+      const { code, stdout, stderr } = await waitForCommandExit(this.start(file))
+      if (code !== 0 || !/^Ran [1-9]/m.test(stderr)) throw new Error(`${file} has not passed: ${stderr}`)
+      printed += stdout
+    }
+    return printed
   }
 
   /** Runs Python and returns its standard output. Throws if it fails. */

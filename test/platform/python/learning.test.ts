@@ -56,6 +56,6 @@ describe('the guide to machine learning', { timeout: 1_800_000 }, () => {
   )
 
   it('CMP-23 gives advice that works in the real sandbox', async () => {
-    await expect(python.run('package/tests/test_learning.py')).resolves.toBe('')
+    await expect(python.runTestScripts('learning')).resolves.toBe('')
   })
 })

@@ -35,9 +35,10 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
   afterAll(() => mesh.stop())
 
   it('WSM-8 decodes and compares returned arrays and data frames without executing code', async () => {
-    await expect(
-      python.run('-m', 'unittest', 'discover', '-s', 'package/tests', '-p', 'test_[ac]*.py'),
-    ).resolves.toBe('')
+    const code = `import sys, unittest
+sys.path.append("package/tests")
+unittest.main(None, argv=["unittest", "discover", "-s", "package/tests/science"])`
+    await expect(python.run('-c', code)).resolves.toBe('')
   })
 
   it('CMP-24 records a NumPy function, which anybody can replay', async () => {
@@ -53,7 +54,7 @@ askee.record(results, "numpy.zip")`
   })
 
   it('WSM-8 gives the native answer in the real sandbox, or a warning', async () => {
-    await expect(python.run('package/tests/test_sandbox.py')).resolves.toBe('')
+    await expect(python.runTestScripts('sandbox')).resolves.toBe('')
   })
 
   it('WSM-8 runs the example notebook, and honest volunteers get the same results as each other and as CPython', async () => {

@@ -191,7 +191,7 @@ class Learning(unittest.TestCase):
         functions = {"a compiled function": np.square, "a library's function": np.sum}
         with tempfile.TemporaryDirectory() as folder:
             for index, (setup, expression) in enumerate(
-                json.loads(pathlib.Path(__file__).with_name("truncating.json").read_text())
+                json.loads((pathlib.Path(__file__).parents[1] / "truncating.json").read_text())
             ):
                 path = pathlib.Path(folder, f"f{index}.py")
                 path.write_text(f"{setup}\ndef f(item): return {expression}")

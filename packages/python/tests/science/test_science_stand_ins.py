@@ -1,4 +1,8 @@
-"""Tests the stand-ins for Numba and joblib outside the sandbox. They need NumPy and joblib."""
+"""
+Tests that askee.map imitates Numba and joblib (WSM-11).
+
+The stand-ins run outside the sandbox here.
+"""
 
 import os
 import pathlib

@@ -1,4 +1,8 @@
-"""Tests the comparison with the researcher's own Python. The stand-in for the sandbox has the variable SANDBOX."""
+"""
+Tests that askee.map compares results with the researcher's own Python.
+
+The stand-in for the sandbox has the variable SANDBOX.
+"""
 
 import io
 import pickle
@@ -10,8 +14,9 @@ from unittest import mock
 from test_answers import HAS_SCIENCE, PLAIN
 from test_pool import run
 
-from askee import Model, _codec
+from askee import Model
 from askee._client.comparison.difference import judge
+from askee._guest import codec as _codec
 from askee._guest.settings import apply_state, problems, read_changes
 
 

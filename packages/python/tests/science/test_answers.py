@@ -1,4 +1,8 @@
-"""Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:e2e`."""
+"""
+Tests that askee.map decodes results as plain data, without running code.
+
+The cases for NumPy, pandas and SciPy run where those are installed.
+"""
 
 import array
 import collections
