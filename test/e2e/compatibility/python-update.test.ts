@@ -1,0 +1,99 @@
+/** Python jobs that the real 0.6.0 has begun, on the real runtime. Every later version must continue them. */
+import { spawn } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ASKEE_BIN_PATH, type FinishedCommand, waitForCommandExit } from '../../fixtures/askee.ts'
+import {
+  AgentMeshFixture,
+  grantTestConsent,
+  type RunningAgent,
+  TEST_CONSENT_PURPOSE,
+} from '../../fixtures/mesh.ts'
+import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
+
+const FILES = {
+  'helper.py': 'def square(n):\n    return n * n\n',
+  'script.py': `import multiprocessing, helper
+with multiprocessing.Pool(2) as pool:
+    print(sum(pool.map(helper.square, range(int(input())))))`,
+  'function.py': `import dataclasses, json, random, sys, askee, helper
+@dataclasses.dataclass
+class Model:
+    offset: int
+    def run(self, n):
+        return helper.square(n) + self.offset, random.random()
+results = askee.map(Model(1).run, range(int(sys.argv[1])), f=0, batch_size=2, data="../requester")
+print(json.dumps({"id": results.id, "values": results.values()}))`,
+  'a.txt': '3',
+  'b.txt': '4',
+}
+
+describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from 0.6.0', () => {
+  const mesh = new AgentMeshFixture()
+  const project = join(mesh.directory, 'project')
+  let requester: RunningAgent
+  let firstRun: { id: string; values: unknown[] }
+
+  /** Runs a program in the project's folder, with the command and the Python package of one version. */
+  async function run(main: string, program: string, ...args: string[]): Promise<FinishedCommand> {
+    const env = {
+      ...process.env,
+      ASKEE_COMMAND: main,
+      PYTHONPATH: join(main, '../../../../packages/python/src'),
+      PYTHONDONTWRITEBYTECODE: '1',
+    }
+    const ended = await waitForCommandExit(spawn(program, args, { cwd: project, env }))
+    expect(ended.code, ended.stderr).toBe(0)
+    return ended
+  }
+
+  function runScript(main: string): Promise<FinishedCommand> {
+    const options = ['--each', '*.txt', '--f', '0', '--output-dir', 'out', '--data', '../requester']
+    return run(main, process.execPath, main, 'run', 'script.py', ...options)
+  }
+
+  async function runFunction(main: string, items: number): Promise<typeof firstRun> {
+    return JSON.parse((await run(main, 'python3', 'function.py', String(items))).stdout)
+  }
+
+  /** Runs the action, and returns the number of tasks that it has sent. */
+  async function countSentTasks(action: () => Promise<unknown>): Promise<number> {
+    const count = async () => (await requester.client.campaigns()).reduce((sum, { tasks }) => sum + tasks, 0)
+    const before = await count()
+    await action()
+    return (await count()) - before
+  }
+
+  beforeAll(async () => {
+    mkdirSync(project)
+    for (const [name, text] of Object.entries(FILES)) writeFileSync(join(project, name), text)
+    const { main } = buildReleasedVersion(RELEASE_0_6_0)
+    const released = await mesh.start('requester', [], [], main)
+    const volunteer = await mesh.start('volunteer', released.addresses, [], main)
+    await grantTestConsent(volunteer, released, { ramMbMax: 4096, storageGbMax: 2 })
+    await released.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
+    await runScript(main)
+    firstRun = await runFunction(main, 4)
+    // Only the researcher updates.
+    await released.stop()
+    requester = await mesh.start('requester', volunteer.addresses)
+  }, 1_200_000)
+  afterAll(() => mesh.stop())
+
+  it('OPS-7 an output folder of a Python script continues, and only new inputs are sent', async () => {
+    expect(await countSentTasks(() => runScript(ASKEE_BIN_PATH))).toBe(0)
+    writeFileSync(join(project, 'c.txt'), '5')
+    expect(await countSentTasks(() => runScript(ASKEE_BIN_PATH))).toBe(1)
+    const outputs = ['a', 'b', 'c'].map((name) => readFileSync(join(project, `out/${name}.txt.out`), 'utf8'))
+    expect(outputs).toEqual(['5\n', '14\n', '30\n'])
+  })
+
+  it("OPS-7 a function's job continues with its unseeded numbers, and only new items are sent", async () => {
+    const repeat = async () => expect(await runFunction(ASKEE_BIN_PATH, 4)).toEqual(firstRun)
+    expect(await countSentTasks(repeat)).toBe(0)
+    const extended = { id: firstRun.id, values: [...firstRun.values, [17, expect.any(Number)]] }
+    const extend = async () => expect(await runFunction(ASKEE_BIN_PATH, 5)).toEqual(extended)
+    expect(await countSentTasks(extend)).toBe(1)
+  })
+})
