@@ -1,8 +1,8 @@
 """
 Runs in the sandbox, and imitates what its Python lacks: docs/internals/execution.md, "Stand-ins".
 
-Scripts get this package under another name, so it imports nothing else of `askee`. Every task compiles this file, and each of
-the others only when it imports the module that the file changes.
+Scripts get this package under another name, so it imports nothing else of `askee`. Every task compiles this
+file, which only adds import hooks. A stand-in is compiled when the module that it changes is imported.
 """
 
 from __future__ import annotations
@@ -14,7 +14,10 @@ import sys
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
+    from importlib.abc import Loader
+    from importlib.machinery import ModuleSpec
+    from types import ModuleType
     from typing import Any
 
 #: The modules that exist only as stand-ins. packages/jobs/src/python/launcher.ts has the same list.
@@ -25,62 +28,17 @@ _INCOMPLETE = {
     "multiprocessing.synchronize": "_multiprocessing",
     "multiprocessing.shared_memory": "_posixshmem",
 }
-#: The function that changes each of these modules after its import.
-_POOLS = {
+
+# Each table maps a module to the function of this package that changes it after its import.
+_POOL_PATCHES = {
     "concurrent.futures.process": "executors.patch_process",
     "concurrent.futures.thread": "executors.patch_thread",
     "joblib.parallel": "parallel.patch_joblib",
     "multiprocessing.context": "context.patch_context",
     "multiprocessing.pool": "pools.patch_pool",
 }
-_NETWORK = {"http.client": "network.patch_http", "socket": "network.patch_socket"}
-
-
-class ImportHook:
-    """Calls `importing` before the code of each wanted module runs, and `imported` afterwards."""
-
-    def __init__(
-        self,
-        is_wanted: Callable[[str], bool],
-        importing: Callable[[Any], None],
-        imported: Callable[[Any], None],
-    ) -> None:
-        self._is_wanted, self._importing, self._imported = is_wanted, importing, imported
-        self._loaders: dict[str, Any] = {}
-
-    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
-        for finder in sys.meta_path if self._is_wanted(name) else ():
-            spec: Any = None if isinstance(finder, ImportHook) else finder.find_spec(name, path, target)
-            if spec is not None:
-                if spec.loader is not None:
-                    self._loaders[name], spec.loader = spec.loader, self
-                return spec
-        return None
-
-    def create_module(self, spec: Any) -> Any:
-        return self._loaders[spec.name].create_module(spec)
-
-    def exec_module(self, module: Any) -> None:
-        module.__loader__ = module.__spec__.loader = self._loaders[module.__name__]
-        self._importing(module)
-        module.__loader__.exec_module(module)
-        self._imported(module)
-
-    def get_data(self, path: str) -> bytes:
-        """Serves `pkgutil.get_data`, which takes a package's loader before it imports the package."""
-        with open(path, "rb") as file:
-            return file.read()
-
-
-class _MissingModules:
-    """Provides the modules that the runtime lacks, unless the importing code has a fallback of its own."""
-
-    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
-        is_incomplete = name in _INCOMPLETE and _INCOMPLETE[name] not in sys.builtin_module_names
-        if not is_incomplete and name.partition(".")[0] not in ADDED_MODULES:
-            return None
-        return _load("missing.find_spec")(name, path, is_incomplete)
-
+_PLOTTING_PATCHES = {"matplotlib": "plotting.patch_matplotlib"}
+_NETWORK_PATCHES = {"http.client": "network.patch_http", "socket": "network.patch_socket"}
 
 _is_installed = False
 
@@ -92,32 +50,103 @@ def install() -> None:
         return
     _is_installed = True
     is_sandbox = sys.platform == "wasi"
-    _patch({**_POOLS, "matplotlib": "plotting.patch_matplotlib", **(_NETWORK if is_sandbox else {})})
-    if is_sandbox:
-        sys.meta_path.insert(0, _MissingModules())
-        vars(os).setdefault("sched_getaffinity", lambda pid: {0})
-        # platformdirs, and so Pint, imports it on every system but Windows.
-        vars(os).setdefault("getuid", lambda: 1000)
+    if not is_sandbox:
+        _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES)
+        return
+    _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES)
+    sys.meta_path.insert(0, _MissingModules())
+    vars(os).setdefault("sched_getaffinity", lambda pid: {0})
+    # platformdirs, and so Pint, imports it on every system but Windows.
+    vars(os).setdefault("getuid", lambda: 1000)
 
 
 def install_pools() -> None:
     """Installs only the pools, for a native run of functions that another process could not import."""
-    _patch(_POOLS)
+    _install_patches(_POOL_PATCHES)
 
 
-def _patch(patches: dict[str, str]) -> None:
-    def importing(module: Any) -> None:
+def _install_patches(patches: dict[str, str]) -> None:
+    """Patches the modules that are loaded now, and each of the others when it is imported."""
+
+    def prepare(module: ModuleType) -> None:
         if module.__name__ == "matplotlib":
-            _load("plotting.unpack_data")(module)
+            _load_function("plotting.unpack_data")(module)
 
-    def imported(module: Any) -> None:
-        _load(patches[module.__name__])(module)
+    def patch(module: ModuleType) -> None:
+        _load_function(patches[module.__name__])(module)
 
-    sys.meta_path.insert(0, ImportHook(patches.__contains__, importing, imported))
+    sys.meta_path.insert(0, ImportHook(lambda name: name in patches, prepare, patch))
     for name in sorted(patches.keys() & sys.modules.keys()):
-        imported(sys.modules[name])
+        patch(sys.modules[name])
 
 
-def _load(name: str) -> Any:
+def _load_function(name: str) -> Any:
+    """Imports a function of this package, given as `module.function`."""
     module, function = name.split(".")
     return getattr(importlib.import_module(f".{module}", __name__), function)
+
+
+class ImportHook:
+    """
+    Calls `importing` before the code of each wanted module runs, and `imported` afterwards.
+
+    It is both the finder and the loader of these modules, and delegates to the real ones.
+    """
+
+    def __init__(
+        self,
+        is_wanted: Callable[[str], bool],
+        importing: Callable[[ModuleType], None],
+        imported: Callable[[ModuleType], None],
+    ) -> None:
+        self._is_wanted = is_wanted
+        self._importing = importing
+        self._imported = imported
+        self._real_loaders: dict[str, Loader] = {}
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        if not self._is_wanted(name):
+            return None
+        for finder in sys.meta_path:
+            if isinstance(finder, ImportHook):
+                continue
+            spec = finder.find_spec(name, path, target)
+            if spec is None:
+                continue
+            if spec.loader is not None:
+                self._real_loaders[name] = spec.loader
+                spec.loader = self  # type: ignore[assignment]
+            return spec
+        return None
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType | None:
+        return self._real_loaders[spec.name].create_module(spec)
+
+    def exec_module(self, module: ModuleType) -> None:
+        loader = self._real_loaders[module.__name__]
+        module.__loader__ = loader
+        module.__spec__.loader = loader  # type: ignore[union-attr]
+        self._importing(module)
+        loader.exec_module(module)
+        self._imported(module)
+
+    def get_data(self, path: str) -> bytes:
+        """Serves `pkgutil.get_data`, which takes a package's loader before it imports the package."""
+        with open(path, "rb") as file:
+            return file.read()
+
+
+class _MissingModules:
+    """Provides the modules that the runtime lacks, unless the importing code has a fallback of its own."""
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        is_incomplete = name in _INCOMPLETE and _INCOMPLETE[name] not in sys.builtin_module_names
+        is_added = name.partition(".")[0] in ADDED_MODULES
+        if not is_incomplete and not is_added:
+            return None
+        spec: ModuleSpec | None = _load_function("missing.find_spec")(name, path, is_incomplete)
+        return spec

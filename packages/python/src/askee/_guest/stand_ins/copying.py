@@ -1,22 +1,34 @@
-"""Copies values as sending them to another process does. Code, and what cannot be pickled, is passed by reference."""
+"""
+Copies values as sending them to another process does: by pickling and unpickling them.
+
+Code, and whatever cannot be pickled, is passed by reference. The pickler puts such an object in a table, and
+writes only its index. The unpickler gets the same table.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import copyreg
 import functools
 import io
 import pickle
 import sys
 import types
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Callable
+from typing import Any, TypeVar
 
 from . import hooks
+from .functions import CACHED_FUNCTION, empty_clone, read_function, write_function
 from .shared import Shared
 
-CACHED_FUNCTION = type(functools.lru_cache(len))
-_CODE = (
+_T = TypeVar("_T")
+#: Any object of the researcher's. It is tested with `type()`, since `isinstance` can run the object's code.
+Value = Any
+#: Returns the object that stands for a value in the copy, or `Clone`, or `NotImplemented` for the default.
+Replace = Callable[[Value], object]
+#: Tells the unpickler how to rebuild an object, in the format of `object.__reduce__`.
+_Reduction = tuple[object, ...]
+
+_TYPES_BY_REFERENCE = (
     type,
     types.FunctionType,
     types.ModuleType,
@@ -25,62 +37,92 @@ _CODE = (
     property,
     staticmethod,
     classmethod,
+    Shared,
 )
-#: The packages whose objects stand for something outside of the process, or register themselves when they are unpickled.
+#: Their objects stand for something outside of the process, or register themselves when they are unpickled.
 _SHARED_PACKAGES = ("logging", "tempfile", "tqdm", "threading")
 
 
-def copy(value: Any, replace: Callable[[Any], Any] | None = None) -> Any:
-    """:param replace: returns what stands for an object in the copy, or `NotImplemented` for the default"""
+class Clone:
+    """As the result of a `Replace`, asks for a new function with copies of the original's variables."""
+
+
+def copy(value: _T, replace: Replace | None = None) -> _T:
+    """Returns a deep copy. `replace` sees each object in it, except for plain data such as lists."""
     file = io.BytesIO()
     pickler = _Pickler(file, replace)
     pickler.dump(value)
     file.seek(0)
-    return _Unpickler(file, pickler.references).load()
+    copied: _T = _Unpickler(file, pickler.references).load()
+    return copied
 
 
-def names_in(code: types.CodeType) -> Iterator[str]:
-    yield from code.co_names
-    for constant in code.co_consts:
-        if isinstance(constant, types.CodeType):
-            yield from names_in(constant)
+class _Pickler(pickle.Pickler):
+    def __init__(self, file: io.BytesIO, replace: Replace | None) -> None:
+        super().__init__(file, protocol=5)
+        self.references: list[object] = []
+        self._replace = replace
+
+    def reducer_override(self, value: Value) -> Any:
+        if value is _look_up_reference:
+            return NotImplemented
+        if self._replace is not None:
+            replacement = self._replace(value)
+            if replacement is Clone:
+                return self._as_clone(value)
+            if replacement is not NotImplemented:
+                return self._by_reference(replacement)
+        kind = type(value)
+        if isinstance(value, _TYPES_BY_REFERENCE) or kind is object or _is_library_object(value):
+            return self._by_reference(value)
+        if kind is types.MethodType:
+            return kind, (value.__func__, value.__self__)
+        if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
+            return self._by_reference(value.copy(order="A"))
+        return self._by_value_if_possible(value)
+
+    def _by_reference(self, value: object) -> _Reduction:
+        index = len(self.references)
+        self.references.append(value)
+        return _look_up_reference, (index,)
+
+    def _as_clone(self, function: types.FunctionType) -> _Reduction:
+        """Creates the clone first and sets its variables afterwards, since they may refer to the function."""
+        create, arguments = self._by_reference(empty_clone(function))
+        state = read_function(function)
+        list_items = dict_items = None
+        return create, arguments, state, list_items, dict_items, write_function
+
+    def _by_value_if_possible(self, value: object) -> _Reduction:
+        kind = type(value)
+        try:
+            if kind in copyreg.dispatch_table:
+                reduction = copyreg.dispatch_table[kind](value)
+            else:
+                reduction = value.__reduce_ex__(4)
+        except (TypeError, ValueError, RuntimeError, pickle.PicklingError):
+            return self._by_reference(value)
+        if isinstance(reduction, str):
+            # The object is a singleton with this global name.
+            return self._by_reference(value)
+        return reduction
 
 
-def read_cells(function: Any) -> dict[int, Any]:
-    contents = {}
-    for at, cell in enumerate(function.__closure__ or ()):
-        # An empty cell raises ValueError.
-        with contextlib.suppress(ValueError):
-            contents[at] = cell.cell_contents
-    return contents
+def _look_up_reference(index: int) -> None:
+    """Is never called. It is the only global name in a pickle, and `_Unpickler` resolves it to its table."""
 
 
-def read_function(function: Any) -> tuple[Any, ...]:
-    """Returns the variables that a function holds."""
-    return read_cells(function), function.__defaults__, function.__kwdefaults__, dict(vars(function))
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, file: io.BytesIO, references: list[object]) -> None:
+        super().__init__(file)
+        self._references = references
+
+    def find_class(self, module: str, name: str) -> Callable[[int], object]:
+        return self._references.__getitem__
 
 
-def write_function(function: Any, state: tuple[Any, ...]) -> None:
-    cells, function.__defaults__, function.__kwdefaults__, function.__dict__ = state
-    for at, content in cells.items():
-        function.__closure__[at].cell_contents = content
-
-
-class Clone:
-    """As the result of `replace`, asks for a new function with copies of the original's variables."""
-
-
-def _clone(function: Any) -> Any:
-    cells = tuple(types.CellType() for _ in function.__closure__ or ())
-    return types.FunctionType(function.__code__, function.__globals__, function.__name__, None, cells)
-
-
-def _reference(index: int) -> None:
-    """The only global name in a pickle. `_Unpickler` resolves it to its table of references."""
-
-
-def _is_library_object(value: Any) -> bool:
-    """Whether a library knows the object by name, as it knows `mpmath.mp` or the generator behind `np.random.rand`."""
+def _is_library_object(value: object) -> bool:
+    """Whether a library knows the object by name, like `mpmath.mp` or the generator of `np.random.rand`."""
     module = str(type(value).__module__)
     if module.partition(".")[0] in _SHARED_PACKAGES:
         return True
@@ -90,56 +132,16 @@ def _is_library_object(value: Any) -> bool:
 
 
 @functools.cache
-def _library_objects(module: str) -> dict[int, Any]:
-    scopes = [
-        vars(sys.modules[name])
-        for name in (module, module.partition(".")[0])
-        if name in sys.modules and name != "__main__"
-    ]
-    own = set(map(id, hooks.own_scopes()))
-    return {id(value): value for scope in scopes if id(scope) not in own for value in list(scope.values())}
-
-
-class _Pickler(pickle.Pickler):
-    def __init__(self, file: io.BytesIO, replace: Callable[[Any], Any] | None) -> None:
-        super().__init__(file, 5)
-        self.references: list[Any] = []
-        self._replace = replace
-
-    def reducer_override(self, value: Any) -> Any:
-        if value is _reference:
-            return NotImplemented
-        kind = type(value)
-        other = NotImplemented if self._replace is None else self._replace(value)
-        if other is Clone:
-            return *self._refer(_clone(value)), read_function(value), None, None, write_function
-        if other is not NotImplemented:
-            return self._refer(other)
-        if isinstance(value, (*_CODE, Shared)) or kind is object or _is_library_object(value):
-            return self._refer(value)
-        if kind is types.MethodType:
-            return kind, (value.__func__, value.__self__)
-        if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
-            return self._refer(value.copy("A"))
-        try:
-            reduced = (
-                copyreg.dispatch_table[kind](value)
-                if kind in copyreg.dispatch_table
-                else value.__reduce_ex__(4)
-            )
-        except (TypeError, ValueError, RuntimeError, pickle.PicklingError):
-            return self._refer(value)
-        return self._refer(value) if isinstance(reduced, str) else reduced
-
-    def _refer(self, value: Any) -> Any:
-        self.references.append(value)
-        return _reference, (len(self.references) - 1,)
-
-
-class _Unpickler(pickle.Unpickler):
-    def __init__(self, file: io.BytesIO, references: list[Any]) -> None:
-        super().__init__(file)
-        self._references = references
-
-    def find_class(self, module: str, name: str) -> Any:
-        return self._references.__getitem__
+def _library_objects(module: str) -> dict[int, object]:
+    """Returns the globals of a library's module and of its top-level package, by `id`."""
+    own_scope_ids = {id(scope) for scope in hooks.own_scopes()}
+    package = module.partition(".")[0]
+    objects = {}
+    for name in (module, package):
+        if name not in sys.modules or name == "__main__":
+            continue
+        scope = vars(sys.modules[name])
+        if id(scope) not in own_scope_ids:
+            for value in list(scope.values()):
+                objects[id(value)] = value
+    return objects

@@ -4,80 +4,92 @@ from __future__ import annotations
 
 import concurrent.futures
 import itertools
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import BrokenExecutor, Executor, Future
-from typing import Any
+from types import ModuleType
+from typing import Any, TypeVar
 
 from .pools import apply, chunks_of, run_chunk
-from .runner import Runner
+from .runner import Initializer, Runner
 from .shared import Shared
 
-_numbers = itertools.count()
+_Result = TypeVar("_Result")
+
+_future_numbers = itertools.count()
 
 
-def patch_thread(module: Any) -> None:
+def patch_thread(module: ModuleType) -> None:
     ThreadPoolExecutor._broken_type = module.BrokenThreadPool
     _replace(module, ThreadPoolExecutor)
 
 
-def patch_process(module: Any) -> None:
+def patch_process(module: ModuleType) -> None:
     ProcessPoolExecutor._broken_type = module.BrokenProcessPool
     _replace(module, ProcessPoolExecutor)
 
 
-def _replace(module: Any, executor: type) -> None:
+def _replace(module: ModuleType, executor: type[Executor]) -> None:
     for owner in (module, concurrent.futures):
         setattr(owner, executor.__name__, executor)
 
 
 class _Future(Future, Shared):  # type: ignore[type-arg]
-    """`as_completed` yields a set of finished futures from its end. With this hash, their order does not depend on addresses."""
+    """A future whose place in `as_completed` does not depend on its address."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._number = next(_numbers)
+        self._number = next(_future_numbers)
 
     def __hash__(self) -> int:
+        # `as_completed` yields a set of finished futures from its end, so the hashes descend. They start at
+        # -2, because -1 is not a valid hash.
         return -2 - self._number
 
 
 class _Executor(Executor, Shared):
+    #: The error for a failed initializer.
     _broken_type: type[Exception] = BrokenExecutor
 
     def __init__(
         self,
         max_workers: int | None,
         has_processes: bool,
-        initializer: Any,
-        initargs: Any,
+        initializer: Initializer | None,
+        initargs: Iterable[object],
         max_calls: int | None = None,
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
         # A task has one CPU, so `cpu_count() - 1` must be accepted.
         self._max_workers = max(max_workers or 1, 1)
-        self._options = has_processes, initializer, initargs, max_calls
+        self._has_processes = has_processes
+        self._initializer = initializer
+        self._initargs = initargs
+        self._max_calls = max_calls
         self._worker: Runner | None = None
         self._is_shut_down = False
 
-    def submit(self, fn: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
+    def submit(self, fn: Callable[..., _Result], /, *args: object, **kwargs: object) -> Future[_Result]:
         if self._is_shut_down:
             raise RuntimeError("cannot schedule new futures after shutdown")
         future = _Future()
         try:
-            future.set_result(self._started().call(apply, fn, args, kwargs))
+            future.set_result(self._ensure_worker().call(apply, fn, args, kwargs))
         except BaseException as error:
             future.set_exception(error)
         return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        self._is_shut_down, self._worker = True, None
+        self._is_shut_down = True
+        self._worker = None
 
-    def _started(self) -> Runner:
-        try:
-            self._worker = self._worker or Runner(*self._options)
-        except Exception as error:
-            raise self._broken_type("the initializer has failed, so the pool is not usable") from error
+    def _ensure_worker(self) -> Runner:
+        """Starts the worker with the first call, as the real executors do."""
+        if self._worker is None:
+            try:
+                self._worker = Runner(self._has_processes, self._initializer, self._initargs, self._max_calls)
+            except Exception as error:
+                raise self._broken_type("the initializer has failed, so the pool is not usable") from error
         return self._worker
 
 
@@ -86,37 +98,43 @@ class ThreadPoolExecutor(_Executor):
         self,
         max_workers: int | None = None,
         thread_name_prefix: str = "",
-        initializer: Any = None,
-        initargs: Any = (),
+        initializer: Initializer | None = None,
+        initargs: Iterable[object] = (),
     ) -> None:
-        super().__init__(max_workers, False, initializer, initargs)
+        super().__init__(max_workers, has_processes=False, initializer=initializer, initargs=initargs)
 
 
 class ProcessPoolExecutor(_Executor):
     def __init__(
         self,
         max_workers: int | None = None,
-        mp_context: Any = None,
-        initializer: Any = None,
-        initargs: Any = (),
+        mp_context: object = None,
+        initializer: Initializer | None = None,
+        initargs: Iterable[object] = (),
         *,
         max_tasks_per_child: int | None = None,
     ) -> None:
-        super().__init__(max_workers, True, initializer, initargs, max_tasks_per_child)
+        super().__init__(
+            max_workers,
+            has_processes=True,
+            initializer=initializer,
+            initargs=initargs,
+            max_calls=max_tasks_per_child,
+        )
 
     def map(
         self,
-        fn: Any,
-        *iterables: Iterable[Any],
+        fn: Callable[..., _Result],
+        *iterables: Iterable[object],
         timeout: float | None = None,
         chunksize: int = 1,
         **options: Any,
-    ) -> Iterator[Any]:
+    ) -> Iterator[_Result]:
         if chunksize < 1:
             raise ValueError("chunksize must be >= 1.")
-        return itertools.chain.from_iterable(
-            super().map(run_chunk, itertools.repeat(fn), chunks_of(zip(*iterables), chunksize), **options)
-        )
+        chunks = chunks_of(zip(*iterables), chunksize)
+        results = super().map(run_chunk, itertools.repeat(fn), chunks, **options)
+        return itertools.chain.from_iterable(results)
 
     def terminate_workers(self) -> None:
         self.shutdown()

@@ -1,104 +1,116 @@
-"""Modules that the runtime lacks. Code can import them and mention their names, but calling one raises an error."""
+"""
+Provides the modules that the runtime lacks, such as `ssl` and `fcntl`.
+
+Code can import them and mention their names, but calling one raises an error. Only `numba` works: its
+content comes from `numba_api`.
+"""
 
 from __future__ import annotations
 
 import dis
-import importlib.machinery
 import sys
-from typing import Any, NoReturn
+from collections.abc import Sequence
+from importlib.machinery import BuiltinImporter, ModuleSpec, PathFinder
+from types import FrameType, ModuleType
+from typing import NoReturn
 
 from .network import refuse
 
-_NUMBA_PARTS = ("core", "cuda", "errors", "experimental", "extending", "misc", "np", "typed", "types")
+_NUMBA_SUBMODULES = ("core", "cuda", "errors", "experimental", "extending", "misc", "np", "typed", "types")
+_RUNTIME_LIBRARY = "/usr/local/lib/python"
+#: The prefixes of the modules that carry out an import for other code.
+_IMPORT_MACHINERY = ("importlib", "_frozen_importlib", __package__)
+#: The size of an instruction in bytecode. Its first byte is the opcode.
+_INSTRUCTION_BYTES = 2
+#: The constants that packages do not use as numbers. All others are 0.
+_CONSTANTS = {"OPENSSL_VERSION": "", "OPENSSL_VERSION_INFO": (0, 0, 0, 0, 0)}
 
 
-def find_spec(name: str, path: Any, is_incomplete: bool) -> Any:
-    """:param is_incomplete: whether the runtime's library has a file for the module"""
-    top, part, *_ = *name.split("."), ""
-    if top == "numba" and part:
-        is_provided = part in _NUMBA_PARTS and isinstance(
-            getattr(sys.modules.get(top), "__loader__", None), _Loader
-        )
+def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> ModuleSpec | None:
+    """
+    Returns the spec of a stand-in, or None to leave the import to the other finders.
+
+    :param is_incomplete: whether the runtime's library has a file for the module, which it cannot import
+    """
+    package, _, submodule = name.partition(".")
+    if package == "numba" and submodule:
+        is_provided = _is_numba_submodule(submodule)
     else:
-        found = importlib.machinery.BuiltinImporter.find_spec(
-            name
-        ) or importlib.machinery.PathFinder.find_spec(name, path)
-        is_sent = found is not None and not (
-            is_incomplete and str(found.origin).startswith("/usr/local/lib/python")
-        )
-        is_provided = not is_sent and not _has_fallback(sys._getframe(2))
-    loader: Any = _Loader()
-    return importlib.machinery.ModuleSpec(name, loader, is_package=top == "numba") if is_provided else None
+        is_provided = not _has_real_module(name, path, is_incomplete) and not _has_fallback(sys._getframe(2))
+    if not is_provided:
+        return None
+    return ModuleSpec(name, _Loader(), is_package=package == "numba")  # type: ignore[arg-type]
 
 
-def _has_fallback(frame: Any) -> bool:
-    """Whether the code only probes for the module, or imports it within a `try`, directly or through other modules."""
+def _is_numba_submodule(submodule: str) -> bool:
+    is_stand_in = isinstance(getattr(sys.modules.get("numba"), "__loader__", None), _Loader)
+    return is_stand_in and submodule.partition(".")[0] in _NUMBA_SUBMODULES
+
+
+def _has_real_module(name: str, path: Sequence[str] | None, is_incomplete: bool) -> bool:
+    """Whether the task has a working module of this name, such as one that the researcher has sent."""
+    spec = BuiltinImporter.find_spec(name) or PathFinder.find_spec(name, path)
+    if spec is None:
+        return False
+    return not (is_incomplete and str(spec.origin).startswith(_RUNTIME_LIBRARY))
+
+
+def _has_fallback(frame: FrameType | None) -> bool:
+    """
+    Whether the code on the stack only probes for the module, or imports it within a `try`.
+
+    That `try` may also surround the import of another module, which imports this one.
+    """
+    # The importer is the innermost frame outside of the import machinery.
     is_importer = True
     while frame is not None:
         module = frame.f_globals.get("__name__", "")
-        if module == "importlib.util" and is_importer:
+        if is_importer and module == "importlib.util":
             return True
-        if not module.startswith(("importlib", "_frozen_importlib", __package__)):
-            if (
-                is_importer or dis.opname[frame.f_code.co_code[frame.f_lasti]] == "IMPORT_NAME"
-            ) and _is_in_try(frame):
+        if not module.startswith(_IMPORT_MACHINERY):
+            if (is_importer or _opname(frame, frame.f_lasti) == "IMPORT_NAME") and _is_in_try(frame):
                 return True
             is_importer = False
         frame = frame.f_back
     return False
 
 
-def _is_in_try(frame: Any) -> bool:
-    code = frame.f_code.co_code
+def _is_in_try(frame: FrameType) -> bool:
+    """Whether the handler of the frame's current instruction belongs to a `try` statement."""
     for entry in getattr(dis.Bytecode(frame.f_code), "exception_entries", ()):
         if entry.start <= frame.f_lasti < entry.end:
-            first, second = (str(dis.opname[one]) for one in code[entry.target : entry.target + 4 : 2])
+            first = _opname(frame, entry.target)
+            second = _opname(frame, entry.target + _INSTRUCTION_BYTES)
             # Generators and `with` statements have handlers too.
             return first == "PUSH_EXC_INFO" and second != "WITH_EXCEPT_START"
     return False
 
 
+def _opname(frame: FrameType, offset: int) -> str:
+    return dis.opname[frame.f_code.co_code[offset]]
+
+
 class _Loader:
-    def create_module(self, spec: Any) -> None:
+    def create_module(self, spec: ModuleSpec) -> None:
         return None
 
-    def exec_module(self, module: Any) -> None:
+    def exec_module(self, module: ModuleType) -> None:
         if module.__name__.startswith("numba"):
             from .numba_api import fill
 
             fill(module)
-        else:
-            module.__getattr__ = lambda name: vars(module).setdefault(
-                name, _make_member(module.__name__, name)
-            )
+            return
+
+        def add_member(name: str) -> object:
+            return vars(module).setdefault(name, _make_member(module.__name__, name))
+
+        vars(module)["__getattr__"] = add_member
 
 
-class _Context:
-    """An `ssl.SSLContext`. Packages configure one when they are imported, long before they connect."""
+def _make_member(module: str, name: str) -> object:
+    """Returns an exception, a constant, a class or a function: whichever the name's spelling suggests."""
 
-    options = verify_flags = 0
-    wrap_socket = wrap_bio = refuse
-
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        pass
-
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("_"):
-            raise AttributeError(name)
-        return (lambda *args, **kwargs: None) if name.startswith(("load_", "set_")) else None
-
-
-class _Constants(type):
-    """The type of classes such as `ssl.TLSVersion`, whose attributes are constants."""
-
-    def __getattr__(cls, name: str) -> int:
-        if name[0].isupper():
-            return 0
-        raise AttributeError(name)
-
-
-def _make_member(module: str, name: str) -> Any:
-    def fail(*args: Any, **kwargs: Any) -> NoReturn:
+    def fail(*args: object, **kwargs: object) -> NoReturn:
         if module == "ssl":
             refuse()
         raise OSError(f"{module}.{name} is not available in a task")
@@ -109,6 +121,35 @@ def _make_member(module: str, name: str) -> Any:
         return _Context
     if name.lower().endswith("error"):
         return type(name, (OSError,), {"__module__": module})
-    if name.partition("_")[0].isupper():
-        return {"OPENSSL_VERSION": "", "OPENSSL_VERSION_INFO": (0, 0, 0, 0, 0)}.get(name, 0)
-    return _Constants(name, (), {"__module__": module, "__init__": fail}) if name[0].isupper() else fail
+    first_word = name.partition("_")[0]
+    if first_word.isupper():
+        return _CONSTANTS.get(name, 0)
+    if name[0].isupper():
+        return _Constants(name, (), {"__module__": module, "__init__": fail})
+    return fail
+
+
+class _Context:
+    """An `ssl.SSLContext`. Packages configure one when they are imported, long before they connect."""
+
+    options = verify_flags = 0
+    wrap_socket = wrap_bio = refuse
+
+    def __init__(self, *args: object, **kwargs: object) -> None:
+        pass
+
+    def __getattr__(self, name: str) -> object:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        if name.startswith(("load_", "set_")):
+            return lambda *args, **kwargs: None
+        return None
+
+
+class _Constants(type):
+    """The type of classes such as `ssl.TLSVersion`, whose attributes are constants."""
+
+    def __getattr__(cls, name: str) -> int:
+        if name[0].isupper():
+            return 0
+        raise AttributeError(name)

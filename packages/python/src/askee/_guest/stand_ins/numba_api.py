@@ -1,57 +1,75 @@
-"""The names of the module `numba`. Its submodules have the same ones, because pickles name the place of each definition."""
+"""
+The names of the module `numba`, with which `missing` fills that module.
+
+Its submodules have the same names, because pickles name the place of each definition. Options that only
+concern the compiler are accepted and ignored.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import importlib
-import types
+from collections.abc import Callable
+from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NoReturn
 
-from .numba_jit import Dispatcher, Ufunc
+from .numba_jit import Dispatcher
 from .numba_types import TYPES, Type
+from .numba_ufuncs import Ufunc
 
+#: The submodules that are available as attributes, without an import.
 _SUBMODULES = ("core", "cuda", "errors", "experimental", "extending", "typed", "types")
 
 
-def jit(signature_or_function: Any = None, *args: Any, forceobj: bool = False, **options: Any) -> Any:
-    if isinstance(signature_or_function, types.FunctionType):
-        return jit(forceobj=forceobj)(signature_or_function)
-    return lambda function: function if forceobj else Dispatcher(function, signature_or_function)
+def jit(
+    signature_or_function: object = None, *args: object, forceobj: bool = False, **options: object
+) -> object:
+    if isinstance(signature_or_function, FunctionType):
+        return _compile(signature_or_function, None, forceobj)
+    return lambda function: _compile(function, signature_or_function, forceobj)
 
 
-def vectorize(ftylist_or_function: Any = None, **options: Any) -> Any:
-    if isinstance(ftylist_or_function, types.FunctionType):
+def _compile(function: FunctionType, signatures: object, is_object_mode: bool) -> object:
+    # In object mode, a function behaves as it does in the interpreter.
+    return function if is_object_mode else Dispatcher(function, signatures)
+
+
+def vectorize(ftylist_or_function: object = None, **options: object) -> object:
+    if isinstance(ftylist_or_function, FunctionType):
         return Ufunc(ftylist_or_function)
     return lambda function: Ufunc(function, ftylist_or_function)
 
 
-def guvectorize(*args: Any, **options: Any) -> Any:
-    return lambda function: Ufunc(function, args[0] if len(args) > 1 else None, args[-1])
+def guvectorize(*args: Any, **options: object) -> Callable[[FunctionType], Ufunc]:
+    """Takes the signatures and the layout, or only the layout."""
+    signatures = args[0] if len(args) > 1 else None
+    return lambda function: Ufunc(function, signatures, layout=args[-1])
 
 
-def jitclass(cls_or_spec: Any = None, spec: Any = None) -> Any:
+def jitclass(cls_or_spec: object = None, spec: object = None) -> object:
     if not isinstance(cls_or_spec, type):
+        # The fields' types are ignored, so this function is also the decorator that it must return.
         return jitclass
     for name, member in list(vars(cls_or_spec).items()):
-        if isinstance(member, types.FunctionType):
+        if isinstance(member, FunctionType):
             setattr(cls_or_spec, name, Dispatcher(member))
-    cls_or_spec.class_type = types.SimpleNamespace(instance_type=Type())  # type: ignore[attr-defined]
+    cls_or_spec.class_type = SimpleNamespace(instance_type=Type())  # type: ignore[attr-defined]
     return cls_or_spec
 
 
 class List(list):  # type: ignore[type-arg]
     @classmethod
-    def empty_list(cls, item_type: Any, allocated: int = 0) -> Any:
+    def empty_list(cls, item_type: object, allocated: int = 0) -> List:
         return cls()
 
 
 class Dict(dict):  # type: ignore[type-arg]
     @classmethod
-    def empty(cls, key_type: Any, value_type: Any, n_keys: int = 0) -> Any:
+    def empty(cls, key_type: object, value_type: object, n_keys: int = 0) -> Dict:
         return cls()
 
 
-def _refuse_gpu(*args: Any, **kwargs: Any) -> NoReturn:
+def _refuse_gpu(*args: object, **kwargs: object) -> NoReturn:
     raise RuntimeError("a task has no GPU, so it cannot use numba.cuda")
 
 
@@ -61,46 +79,68 @@ class _Kernel:
     __call__ = __getitem__ = _refuse_gpu
 
 
-def _cuda_jit(signature_or_function: Any = None, **options: Any) -> Any:
-    return _Kernel() if isinstance(signature_or_function, types.FunctionType) else lambda function: _Kernel()
+def _cuda_jit(signature_or_function: object = None, **options: object) -> object:
+    if isinstance(signature_or_function, FunctionType):
+        return _Kernel()
+    return lambda function: _Kernel()
 
 
-_NAMES = {
+_WARNING_NAMES = (
+    "NumbaWarning",
+    "NumbaPerformanceWarning",
+    "NumbaDeprecationWarning",
+    "NumbaPendingDeprecationWarning",
+)
+_NumbaError = type("NumbaError", (Exception,), {})
+
+_NAMES: dict[str, object] = {
     **TYPES,
-    **{one.__name__: one for one in (jit, vectorize, guvectorize, jitclass, List, Dict)},
-    **{
-        f"Numba{name}Warning": type(f"Numba{name}Warning", (Warning,), {})
-        for name in ("", "Performance", "Deprecation", "PendingDeprecation")
-    },
-    **dict.fromkeys(("NumbaError", "TypingError"), type("NumbaError", (Exception,), {})),
-    **dict.fromkeys(("literally", "literal_unroll"), lambda value: value),
-    **dict.fromkeys(("set_num_threads", "set_parallel_chunksize"), lambda count: None),
     "__version__": "0.68.0",
+    "config": SimpleNamespace(NUMBA_NUM_THREADS=1, NUMBA_DEFAULT_NUM_THREADS=1, DISABLE_JIT=False),
+    # Decorators.
+    "jit": jit,
     "njit": jit,
+    "vectorize": vectorize,
+    "guvectorize": guvectorize,
+    "jitclass": jitclass,
     "register_jitable": lambda *args, **options: jit(*args, forceobj=True),
-    "prange": range,
+    # Typed containers. This `List` takes the place of the one in `TYPES`.
+    "List": List,
+    "Dict": Dict,
+    # Errors and warnings.
+    "NumbaError": _NumbaError,
+    "TypingError": _NumbaError,
+    **{name: type(name, (Warning,), {}) for name in _WARNING_NAMES},
+    # Hints for the compiler.
+    "literally": lambda value: value,
+    "literal_unroll": lambda value: value,
     "objmode": lambda **results: contextlib.nullcontext(),
+    # Threads, of which a task has one.
+    "prange": range,
     "get_num_threads": lambda: 1,
     "get_thread_id": lambda: 0,
-    "config": types.SimpleNamespace(NUMBA_NUM_THREADS=1, NUMBA_DEFAULT_NUM_THREADS=1, DISABLE_JIT=False),
+    "set_num_threads": lambda count: None,
+    "set_parallel_chunksize": lambda count: None,
 }
+_CUDA_NAMES: dict[str, object] = {"jit": _cuda_jit, "is_available": lambda: False}
 
 
-def fill(module: Any) -> None:
-    def find(name: str) -> Any:
-        if name.startswith("__"):
-            raise AttributeError(name)
-        if module.__name__.startswith("numba.cuda"):
-            return _refuse_gpu
-        if name in _SUBMODULES:
-            return importlib.import_module(f"{module.__name__}.{name}")
+def fill(module: ModuleType) -> None:
+    """Gives `numba` or one of its submodules its content."""
+    vars(module).update(_CUDA_NAMES if module.__name__ == "numba.cuda" else _NAMES)
+    vars(module)["__getattr__"] = lambda name: _other_member(module.__name__, name)
 
-        def refuse(*args: Any, **kwargs: Any) -> NoReturn:
-            raise NotImplementedError(f"a task has no compiler, so it cannot use {module.__name__}.{name}")
 
-        return refuse
+def _other_member(module: str, name: str) -> object:
+    """Returns a submodule, or else a function that raises an error, so that any name can be imported."""
+    if name.startswith("__"):
+        raise AttributeError(name)
+    if module.startswith("numba.cuda"):
+        return _refuse_gpu
+    if name in _SUBMODULES:
+        return importlib.import_module(f"{module}.{name}")
 
-    vars(module).update(
-        {"jit": _cuda_jit, "is_available": lambda: False} if module.__name__ == "numba.cuda" else _NAMES,
-        __getattr__=find,
-    )
+    def refuse(*args: object, **kwargs: object) -> NoReturn:
+        raise NotImplementedError(f"a task has no compiler, so it cannot use {module}.{name}")
+
+    return refuse

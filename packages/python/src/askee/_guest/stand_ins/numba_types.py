@@ -1,34 +1,47 @@
-"""Numba's types. Signatures use them to convert arguments and results, and code uses them as casts and as dtypes."""
+"""Numba's types and signatures. They convert arguments and results, and serve as casts and as dtypes."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from .shared import Shared
 
+# NumPy is optional, so the type checker does not know its types.
+Array = Any
+DType = Any
+#: An argument or a result of a compiled function: usually a number or an array.
+Operand = Any
+
 
 class Signature(NamedTuple):
-    return_type: Any
-    args: tuple[Any, ...]
+    """The declared types of a function. Each is usually a `Type`, but the researcher may write anything."""
+
+    return_type: object
+    args: tuple[object, ...]
 
 
 class Type(Shared):
-    """A type whose values need no conversion, such as that of an array. It also serves as a constructor such as `UniTuple`."""
+    """A type whose values need no conversion, such as that of an array or a tuple."""
 
-    def __init__(self, element: Any = None) -> None:
+    def __init__(self, element: Type | None = None) -> None:
         #: The scalar type of an array's elements.
         self.element = element
 
-    def __getitem__(self, dimensions: Any) -> Type:
+    def __getitem__(self, dimensions: object) -> Type:
+        """Returns the type of an array, as in `float64[:, :]`."""
         return Type(self)
 
-    def __call__(self, *args: Any, **kwargs: Any) -> Any:
+    def __call__(self, *args: object, **kwargs: object) -> object:
+        """Returns a signature with this return type, as in `void(float64)`."""
         return Signature(self, args)
 
 
 class Scalar(Type):
+    """The type of a number. It is its own `element`."""
+
     def __init__(self, name: str) -> None:
         super().__init__(self)
         self.dtype = np.dtype(name)
@@ -36,34 +49,41 @@ class Scalar(Type):
     def __repr__(self) -> str:
         return str(self.dtype.name)
 
-    def __call__(self, *args: Any, **kwargs: Any) -> Any:
-        return Signature(self, args) if all(isinstance(one, Type) for one in args) else self.cast(*args)
+    def __call__(self, *args: object, **kwargs: object) -> object:
+        """Returns a signature, as in `int32(float64)`, or casts a value, as in `int32(2.5)`."""
+        if all(isinstance(argument, Type) for argument in args):
+            return Signature(self, args)
+        return self.cast(*args)
 
-    def cast(self, value: Any) -> Any:
-        """Converts as a machine does. Numba computes with narrow integers in 64 bits, so those become `int`."""
-        kind, bits = self.dtype.kind, 8 * self.dtype.itemsize
+    def cast(self, value: Operand) -> Operand:
+        """Converts a value as machine code does, so an integer that does not fit wraps around."""
         if np.ndim(value) > 0:
             return np.asarray(value).astype(self.dtype)
-        if kind not in "iu":
+        if self.dtype.kind not in "iu":
             return self.dtype.type(value)
-        offset = 1 << bits - 1 if kind == "i" else 0
-        wrapped = (int(value) + offset) % (1 << bits) - offset
+        bits = 8 * self.dtype.itemsize
+        is_signed = self.dtype.kind == "i"
+        minimum = -(2 ** (bits - 1)) if is_signed else 0
+        wrapped = (int(value) - minimum) % 2**bits + minimum
+        # Numba computes with narrow integers in 64 bits, so those become `int`.
         return self.dtype.type(wrapped) if bits == 64 else wrapped
 
 
-def _construct(element: Any = None, *args: Any, **kwargs: Any) -> Type:
+def _construct(element: object = None, *args: object, **kwargs: object) -> Type:
+    """Stands for every constructor of types, such as `UniTuple`."""
     return Type(element if isinstance(element, Scalar) else None)
 
 
-_SIZED = [f"{sign}int{bits}" for sign in ("", "u") for bits in (8, 16, 32, 64)] + [
-    "float32",
-    "float64",
-    "complex64",
-    "complex128",
-]
-_ALIASES = {
-    **{name: name for name in _SIZED},
-    **{f"{name[0]}{np.dtype(name).itemsize}": name for name in _SIZED},
+_DTYPE_NAMES = (
+    *("int8", "int16", "int32", "int64"),
+    *("uint8", "uint16", "uint32", "uint64"),
+    *("float32", "float64", "complex64", "complex128"),
+)
+#: The name of the dtype, by each of Numba's names for a scalar type.
+_SCALAR_NAMES = {
+    **{name: name for name in _DTYPE_NAMES},
+    # The short names count bytes: `f8` is `float64`.
+    **{f"{name[0]}{np.dtype(name).itemsize}": name for name in _DTYPE_NAMES},
     **dict.fromkeys(("boolean", "bool", "bool_", "b1"), "bool"),
     **dict.fromkeys(("intp", "int_", "long_", "longlong", "ssize_t"), "int64"),
     **dict.fromkeys(("uintp", "uint", "ulong", "ulonglong", "size_t"), "uint64"),
@@ -74,55 +94,65 @@ _ALIASES = {
     "byte": "uint8",
     "short": "int16",
 }
-TYPES: dict[str, Any] = {
-    **{alias: Scalar(name) for alias, name in _ALIASES.items()},
-    **dict.fromkeys(("void", "none", "string", "unicode_type", "pyobject", "npy_rng"), Type()),
-    **dict.fromkeys(
-        (
-            "Array",
-            "array",
-            "Tuple",
-            "UniTuple",
-            "List",
-            "ListType",
-            "DictType",
-            "Set",
-            "Optional",
-            "optional",
-            "Omitted",
-        ),
-        _construct,
-    ),
-    **dict.fromkeys(("FunctionType", "CPointer", "typeof", "deferred_type"), _construct),
+_PLAIN_TYPE_NAMES = ("void", "none", "string", "unicode_type", "pyobject", "npy_rng")
+_CONSTRUCTOR_NAMES = (
+    *("Array", "array", "Tuple", "UniTuple", "List", "ListType", "DictType", "Set"),
+    *("Optional", "optional", "Omitted", "FunctionType", "CPointer", "typeof", "deferred_type"),
+)
+#: The names of `numba.types`.
+TYPES: dict[str, object] = {
+    **{name: Scalar(dtype_name) for name, dtype_name in _SCALAR_NAMES.items()},
+    **dict.fromkeys(_PLAIN_TYPE_NAMES, Type()),
+    **dict.fromkeys(_CONSTRUCTOR_NAMES, _construct),
     "from_dtype": lambda dtype: Scalar(dtype),
 }
 
 
-def parse_signatures(given: Any) -> list[Signature]:
-    """Accepts a signature or a list of them, each as an object, a tuple of the arguments' types or the text of either."""
-    found = []
-    for one in [] if given is None else given if isinstance(given, list) else [given]:
-        one = eval(one, dict(TYPES)) if isinstance(one, str) else one
-        found.append(
-            one if isinstance(one, Signature) else Signature(None, one if isinstance(one, tuple) else (one,))
-        )
-    return found
+def parse_signatures(declared: object) -> list[Signature]:
+    """Parses what a decorator was given: None, a signature or a list of signatures."""
+    if declared is None:
+        return []
+    if isinstance(declared, list):
+        return [_parse_signature(signature) for signature in declared]
+    return [_parse_signature(declared)]
 
 
-def select_signature(signatures: list[Signature], args: Any) -> Signature | None:
-    """Returns the first signature that matches exactly, or else the first that loses nothing, or else the last."""
-    fitting = [one for one in signatures if len(one.args) == len(args)]
-    if len(fitting) > 1:
-        dtypes = [
-            np.dtype(np.int64) if type(one) is int else getattr(one, "dtype", None) or np.asarray(one).dtype
-            for one in args
-        ]
+def _parse_signature(declared: object) -> Signature:
+    """Accepts a `Signature`, a tuple of the arguments' types, a single type, or the text of any of these."""
+    if isinstance(declared, str):
+        declared = eval(declared, dict(TYPES))
+    if isinstance(declared, Signature):
+        return declared
+    if isinstance(declared, tuple):
+        return Signature(None, declared)
+    return Signature(None, (declared,))
+
+
+def select_signature(signatures: list[Signature], args: Sequence[Operand]) -> Signature | None:
+    """Returns the first signature that matches exactly, else the first that loses nothing, else the last."""
+    candidates = [signature for signature in signatures if len(signature.args) == len(args)]
+    if not candidates:
+        return None
+    if len(candidates) > 1:
+        dtypes = [_dtype_of(argument) for argument in args]
         for casting in ("no", "safe"):
-            for one in fitting:
-                elements = [getattr(kind, "element", None) for kind in one.args]
-                if all(
-                    not isinstance(to, Scalar) or np.can_cast(dtype, to.dtype, casting)
-                    for dtype, to in zip(dtypes, elements)
-                ):
-                    return one
-    return fitting[-1] if fitting else None
+            for signature in candidates:
+                if _accepts(signature, dtypes, casting):
+                    return signature
+    return candidates[-1]
+
+
+def _dtype_of(value: Operand) -> DType:
+    if type(value) is int:
+        # NumPy's default integer has only 32 bits in a task.
+        return np.dtype(np.int64)
+    return getattr(value, "dtype", None) or np.asarray(value).dtype
+
+
+def _accepts(signature: Signature, dtypes: list[DType], casting: str) -> bool:
+    """Whether NumPy's rule `casting` allows each argument's conversion to its declared type."""
+    for dtype, declared in zip(dtypes, signature.args):
+        element = getattr(declared, "element", None)
+        if isinstance(element, Scalar) and not np.can_cast(dtype, element.dtype, casting):
+            return False
+    return True

@@ -6,28 +6,38 @@ import functools
 import io
 import re
 import zipfile
-from typing import Any
+from types import ModuleType
 
 _NEEDS_SCREEN = re.compile(r"tk|qt|gtk|wx|macosx|webagg|nbagg", re.IGNORECASE)
+_FOLDER = "/tmp/.matplotlib"
 
 
-def unpack_data(module: Any) -> None:
-    """Matplotlib looks for its fonts and settings beside its `__file__`, but the default runtime has them in a nested archive."""
+def unpack_data(module: ModuleType) -> None:
+    """
+    Extracts Matplotlib's fonts and settings, before its code runs.
+
+    It looks for them beside its `__file__`, but the default runtime has them in a nested archive.
+    """
     try:
-        archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")
+        archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")  # type: ignore[union-attr]
     except (OSError, AttributeError, ImportError):
-        # An omitted Matplotlib has no data. Its stub must run, and end the task, before the caller can catch an error.
+        # An omitted Matplotlib has no data. Its stub must run, and end the task, before the caller can catch
+        # an error.
         return
-    zipfile.ZipFile(io.BytesIO(archive)).extractall("/tmp/.matplotlib/mpl-data")
-    module.__file__ = "/tmp/.matplotlib/__init__.py"
+    zipfile.ZipFile(io.BytesIO(archive)).extractall(f"{_FOLDER}/mpl-data")
+    module.__file__ = f"{_FOLDER}/__init__.py"
 
 
-def patch_matplotlib(module: Any) -> None:
-    """The backends for screens draw with Agg too, so the saved figures are the same."""
-    if original := getattr(module, "use", None):
+def patch_matplotlib(module: ModuleType) -> None:
+    """Replaces the backends for screens with Agg. They draw with it too, so saved figures are the same."""
+    original_use = getattr(module, "use", None)
+    if not original_use:
+        return
 
-        @functools.wraps(original)
-        def use(backend: str, *args: Any, **options: Any) -> None:
-            original("agg" if _NEEDS_SCREEN.match(backend) else backend, *args, **options)
+    @functools.wraps(original_use)
+    def use(backend: str, *args: object, **options: object) -> None:
+        if _NEEDS_SCREEN.match(backend):
+            backend = "agg"
+        original_use(backend, *args, **options)
 
-        module.use = use
+    vars(module)["use"] = use

@@ -1,45 +1,71 @@
-"""`multiprocessing.Pool` and `ThreadPool` with a single worker, which runs each call when it is submitted."""
+"""
+`multiprocessing.Pool` and `ThreadPool` with a single worker, which runs each call when it is submitted.
+
+The classes and their methods are documented with the real ones. `executors` shares the helper functions.
+"""
 
 from __future__ import annotations
 
 import collections
 import itertools
-from collections.abc import Callable, Iterable, Iterator
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from types import ModuleType
+from typing import TYPE_CHECKING, TypeVar, cast
 
-from .runner import Runner
+from .runner import Initializer, Runner
 from .shared import Shared
 
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
-def patch_pool(module: Any) -> None:
+_T = TypeVar("_T")
+_Function = Callable[..., object]
+_Arguments = Iterable[object]
+_Keywords = Mapping[str, object]
+_Callback = Callable[[object], object]
+
+#: Without a `chunksize`, the real pool divides the items into this many chunks for each process.
+_CHUNKS_PER_PROCESS = 4
+
+
+def patch_pool(module: ModuleType) -> None:
     vars(module).update(
         Pool=Pool,
         ThreadPool=ThreadPool,
         AsyncResult=AsyncResult,
         ApplyResult=AsyncResult,
         MapResult=AsyncResult,
+        IMapIterator=IMapIterator,
+        IMapUnorderedIterator=IMapIterator,
     )
-    vars(module).update(IMapIterator=IMapIterator, IMapUnorderedIterator=IMapIterator)
 
 
-def run_chunk(function: Callable[..., Any], chunk: Iterable[Any]) -> list[Any]:
-    return [function(*args) for args in chunk]
-
-
-def chunks_of(items: Iterable[Any], size: int) -> Iterator[tuple[Any, ...]]:
-    iterator = iter(items)
-    return iter(lambda: tuple(itertools.islice(iterator, size)), ())
-
-
-def apply(function: Callable[..., Any], args: Any, kwargs: Any) -> Any:
+def apply(function: Callable[..., _T], args: _Arguments, kwargs: _Keywords) -> _T:
     return function(*args, **kwargs)
 
 
-class AsyncResult(Shared):
-    def __init__(self, value: Any = None, error: Exception | None = None) -> None:
-        self._value, self._error = value, error
+def run_chunk(function: Callable[..., _T], chunk: Iterable[_Arguments]) -> list[_T]:
+    return [function(*args) for args in chunk]
 
-    def __class_getitem__(cls, item: Any) -> Any:
+
+def chunks_of(items: Iterable[_T], size: int) -> Iterator[tuple[_T, ...]]:
+    iterator = iter(items)
+
+    def next_chunk() -> tuple[_T, ...]:
+        return tuple(itertools.islice(iterator, size))
+
+    # This ends at the first empty chunk.
+    return iter(next_chunk, ())
+
+
+class AsyncResult(Shared):
+    """The outcome of a call that has already finished."""
+
+    def __init__(self, value: object = None, error: Exception | None = None) -> None:
+        self._value = value
+        self._error = error
+
+    def __class_getitem__(cls, item: object) -> type[AsyncResult]:
         return cls
 
     def ready(self) -> bool:
@@ -51,12 +77,13 @@ class AsyncResult(Shared):
     def wait(self, timeout: float | None = None) -> None:
         pass
 
-    def get(self, timeout: float | None = None) -> Any:
+    def get(self, timeout: float | None = None) -> object:
         if self._error is not None:
             raise self._error
         return self._value
 
-    def notify(self, callback: Any, error_callback: Any) -> AsyncResult:
+    def notify(self, callback: _Callback | None, error_callback: _Callback | None) -> AsyncResult:
+        """Calls the callback that fits the outcome, and returns this result."""
         if self._error is None and callback:
             callback(self._value)
         elif self._error is not None and error_callback:
@@ -64,25 +91,44 @@ class AsyncResult(Shared):
         return self
 
 
+def _values_of(chunk: AsyncResult) -> list[object]:
+    """Returns the list that `run_chunk` has returned, or raises its error."""
+    return cast("list[object]", chunk.get())
+
+
+def _join_chunks(chunks: list[AsyncResult]) -> AsyncResult:
+    """Returns the first chunk that has failed, or else one result with the values of all."""
+    values = []
+    for chunk in chunks:
+        if not chunk.successful():
+            return chunk
+        values += _values_of(chunk)
+    return AsyncResult(values)
+
+
 class IMapIterator(Shared):
     """Runs each chunk when its results are needed, so that a loop can end early."""
 
     def __init__(self, chunks: Iterator[AsyncResult]) -> None:
         self._chunks = chunks
+        #: The chunks that `finish` has run ahead of the reader.
         self._finished: collections.deque[AsyncResult] = collections.deque()
-        self._values: collections.deque[Any] = collections.deque()
+        #: The unread values of the current chunk.
+        self._values: collections.deque[object] = collections.deque()
 
     def __iter__(self) -> IMapIterator:
         return self
 
-    def next(self, timeout: float | None = None) -> Any:
+    def next(self, timeout: float | None = None) -> object:
         if not self._values:
-            self._values.extend((self._finished.popleft() if self._finished else next(self._chunks)).get())
+            chunk = self._finished.popleft() if self._finished else next(self._chunks)
+            self._values.extend(_values_of(chunk))
         return self._values.popleft()
 
     __next__ = next
 
     def finish(self) -> None:
+        """Runs all remaining chunks."""
         self._finished.extend(self._chunks)
 
 
@@ -92,10 +138,10 @@ class Pool(Shared):
     def __init__(
         self,
         processes: int | None = None,
-        initializer: Any = None,
-        initargs: Any = (),
+        initializer: Initializer | None = None,
+        initargs: _Arguments = (),
         maxtasksperchild: int | None = None,
-        context: Any = None,
+        context: object = None,
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
@@ -103,72 +149,77 @@ class Pool(Shared):
         self._processes = max(processes or 1, 1)
         self._worker = Runner(self._has_processes, initializer, initargs, maxtasksperchild)
         self._is_running = True
+        #: The iterators that `join` must finish. A dict serves as an ordered set.
         self._unfinished: dict[IMapIterator, None] = {}
 
-    def __enter__(self) -> Any:
+    def __enter__(self) -> Self:
         self._check_running()
         return self
 
     def __exit__(self, *error: object) -> None:
         self.terminate()
 
-    def apply(self, func: Any, args: Any = (), kwds: Any = None) -> Any:
+    def apply(self, func: _Function, args: _Arguments = (), kwds: _Keywords | None = None) -> object:
         return self.apply_async(func, args, kwds).get()
 
     def apply_async(
-        self, func: Any, args: Any = (), kwds: Any = None, callback: Any = None, error_callback: Any = None
+        self,
+        func: _Function,
+        args: _Arguments = (),
+        kwds: _Keywords | None = None,
+        callback: _Callback | None = None,
+        error_callback: _Callback | None = None,
     ) -> AsyncResult:
         self._check_running()
         return self._run(apply, func, args, kwds or {}).notify(callback, error_callback)
 
-    def map(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+    def map(self, func: _Function, iterable: Iterable[object], chunksize: int | None = None) -> object:
         return self.map_async(func, iterable, chunksize).get()
 
     def map_async(
         self,
-        func: Any,
-        iterable: Any,
+        func: _Function,
+        iterable: Iterable[object],
         chunksize: int | None = None,
-        callback: Any = None,
-        error_callback: Any = None,
-    ) -> Any:
+        callback: _Callback | None = None,
+        error_callback: _Callback | None = None,
+    ) -> AsyncResult:
         return self.starmap_async(func, zip(iterable), chunksize, callback, error_callback)
 
-    def starmap(self, func: Any, iterable: Iterable[Any], chunksize: int | None = None) -> Any:
+    def starmap(
+        self, func: _Function, iterable: Iterable[_Arguments], chunksize: int | None = None
+    ) -> object:
         return self.starmap_async(func, iterable, chunksize).get()
 
     def starmap_async(
         self,
-        func: Any,
-        iterable: Any,
+        func: _Function,
+        iterable: Iterable[_Arguments],
         chunksize: int | None = None,
-        callback: Any = None,
-        error_callback: Any = None,
-    ) -> Any:
+        callback: _Callback | None = None,
+        error_callback: _Callback | None = None,
+    ) -> AsyncResult:
         self._check_running()
         items = list(iterable)
         if not items:
             return AsyncResult([])
-        # The calls of a chunk share one copy of the function and of common arguments, so the size is that of the real pool.
-        size = chunksize or -(-len(items) // (4 * self._processes))
-        results = [self._run(run_chunk, func, chunk) for chunk in chunks_of(items, size)]
-        failed = next((one for one in results if not one.successful()), None)
-        return (failed or AsyncResult([value for one in results for value in one.get()])).notify(
-            callback, error_callback
-        )
+        size = chunksize or self._default_chunksize(len(items))
+        chunks = [self._run(run_chunk, func, chunk) for chunk in chunks_of(items, size)]
+        return _join_chunks(chunks).notify(callback, error_callback)
 
-    def imap(self, func: Any, iterable: Iterable[Any], chunksize: int = 1) -> IMapIterator:
+    def imap(self, func: _Function, iterable: Iterable[object], chunksize: int = 1) -> IMapIterator:
         self._check_running()
         if chunksize < 1:
             raise ValueError(f"Chunksize must be 1+, not {chunksize}")
         # The real pool reads the items at once, so later changes to a list have no effect.
         items = iterable if isinstance(iterable, (Iterator, range)) else list(iterable)
 
-        def run() -> Iterator[AsyncResult]:
-            yield from (self._run(run_chunk, func, chunk) for chunk in chunks_of(zip(items), chunksize))
+        def run_chunks() -> Iterator[AsyncResult]:
+            for chunk in chunks_of(zip(items), chunksize):
+                yield self._run(run_chunk, func, chunk)
             self._unfinished.pop(iterator, None)
 
-        iterator = IMapIterator(run())
+        iterator = IMapIterator(run_chunks())
         self._unfinished[iterator] = None
         return iterator
 
@@ -193,7 +244,12 @@ class Pool(Shared):
         if not self._is_running:
             raise ValueError("Pool not running")
 
-    def _run(self, function: Any, *args: Any) -> AsyncResult:
+    def _default_chunksize(self, item_count: int) -> int:
+        """Returns the real pool's size, since a chunk's calls share one copy of what they have in common."""
+        size, remainder = divmod(item_count, _CHUNKS_PER_PROCESS * self._processes)
+        return size + 1 if remainder else size
+
+    def _run(self, function: _Function, *args: object) -> AsyncResult:
         try:
             return AsyncResult(self._worker.call(function, *args))
         except Exception as error:

@@ -1,4 +1,8 @@
-"""The locks, queues and shared values of `multiprocessing`, for the calls of a pool."""
+"""
+The locks, queues, shared values and managers of `multiprocessing`, for the calls of a pool.
+
+Each public name here replaces that of `multiprocessing`: see `context`.
+"""
 
 from __future__ import annotations
 
@@ -7,14 +11,20 @@ import functools
 import queue
 import threading
 import types
-from typing import Any
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING, Any
 
 from .copying import copy
 from .shared import Shared
 
-#: These have 64 bits on the researcher's computer, and 32 in a task.
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+#: The type codes of `array` that shared values may have.
+_NUMBER_CODES = ("b", "B", "h", "H", "i", "I", "q", "Q", "f", "d")
+#: A C `long` has 64 bits on the researcher's computer, and 32 in a task.
 _LONG_CODES = {"l": "q", "L": "Q"}
-_SIGNED = {
+_SIGNED_CTYPES = {
     "byte": "b",
     "short": "h",
     "int": "i",
@@ -25,27 +35,21 @@ _SIGNED = {
     "int32": "i",
     "int64": "q",
 }
-_CTYPES = {
-    "double": "d",
-    "float": "f",
-    "bool": "b",
-    "size_t": "Q",
-    **_SIGNED,
-    **{f"u{name}": code.upper() for name, code in _SIGNED.items()},
-}
+_UNSIGNED_CTYPES = {f"u{name}": code.upper() for name, code in _SIGNED_CTYPES.items()}
+#: The type code for each type of `ctypes`, by its name without `c_`.
+_CTYPES = {"double": "d", "float": "f", "bool": "b", "size_t": "Q", **_SIGNED_CTYPES, **_UNSIGNED_CTYPES}
 
-# Objects of `threading` are shared anyway. A second `acquire` of a semaphore raises an error, where that of a lock would abort.
+# Objects of `threading` are never copied, so they serve as they are.
+RLock = threading.RLock
+Semaphore = threading.Semaphore
+BoundedSemaphore = threading.BoundedSemaphore
+Event = threading.Event
+# A second `acquire` of a semaphore raises an error, where that of a lock would abort the task.
 Lock = threading.BoundedSemaphore
-RLock, Semaphore, BoundedSemaphore, Event = (
-    threading.RLock,
-    threading.Semaphore,
-    threading.BoundedSemaphore,
-    threading.Event,
-)
 
 
 class Queue(queue.Queue, Shared):  # type: ignore[type-arg]
-    def put(self, item: Any, block: bool = True, timeout: float | None = None) -> None:
+    def put(self, item: object, block: bool = True, timeout: float | None = None) -> None:
         super().put(copy(item), block, timeout)
 
     def close(self) -> None:
@@ -58,64 +62,93 @@ JoinableQueue = SimpleQueue = Queue
 
 
 class _SharedArray(array.array, Shared):  # type: ignore[type-arg]
+    """A shared array, whose slices are lists. With one element, it also serves as a shared value."""
+
     def __getitem__(self, key: Any) -> Any:
-        found = super().__getitem__(key)
-        return found.tolist() if isinstance(key, slice) else found
+        if isinstance(key, slice):
+            return super().__getitem__(key).tolist()
+        return super().__getitem__(key)
 
     def __setitem__(self, key: Any, value: Any) -> None:
-        super().__setitem__(key, array.array(self.typecode, value) if isinstance(key, slice) else value)
+        if isinstance(key, slice):
+            value = array.array(self.typecode, value)
+        super().__setitem__(key, value)
 
     @property
-    def value(self) -> Any:
+    def value(self) -> object:
         return self[0]
 
     @value.setter
-    def value(self, value: Any) -> None:
+    def value(self, value: object) -> None:
         self[0] = value
 
-    def get_obj(self) -> Any:
+    def get_obj(self) -> _SharedArray:
         return self
 
-    def get_lock(self) -> Any:
+    def get_lock(self) -> threading.RLock:
         return RLock()
 
 
-def Array(typecode_or_type: Any, size_or_initializer: Any, *, lock: Any = True) -> Any:
-    name = typecode_or_type if isinstance(typecode_or_type, str) else typecode_or_type.__name__
-    code = _CTYPES.get(name.removeprefix("c_"), _LONG_CODES.get(name, name))
-    if code not in tuple("bBhHiIqQfd"):
-        raise TypeError(f"a task can share only numbers between processes, not values of the type {name}")
-    return _SharedArray(
-        code, [0] * size_or_initializer if isinstance(size_or_initializer, int) else size_or_initializer
-    )
+def Array(
+    typecode_or_type: str | type, size_or_initializer: int | Iterable[float], *, lock: object = True
+) -> _SharedArray:
+    code = _type_code(typecode_or_type)
+    if isinstance(size_or_initializer, int):
+        return _SharedArray(code, [0] * size_or_initializer)
+    return _SharedArray(code, size_or_initializer)
 
 
 RawArray = Array
 
 
-def Value(typecode_or_type: Any, value: Any = 0, *, lock: Any = True) -> Any:
+def Value(typecode_or_type: str | type, value: float = 0, *, lock: object = True) -> _SharedArray:
     return Array(typecode_or_type, [value])
+
+
+def _type_code(typecode_or_type: str | type) -> str:
+    """Returns the code of `array` for a type code or a type of `ctypes`."""
+    name = typecode_or_type if isinstance(typecode_or_type, str) else typecode_or_type.__name__
+    code = _CTYPES.get(name.removeprefix("c_")) or _LONG_CODES.get(name) or name
+    if code not in _NUMBER_CODES:
+        raise TypeError(f"a task can share only numbers between processes, not values of the type {name}")
+    return code
+
+
+def _call_target(name: str, proxy: _Proxy, /, *args: object, **kwargs: object) -> object:
+    """Calls a method of the object behind a proxy, with copies of the arguments and of the result."""
+    method = getattr(proxy._target, name)
+    result = method(*copy(args), **copy(kwargs))
+    if name in ("keys", "values", "items"):
+        result = list(result)
+    return copy(result)
+
+
+def _forward_to_target(name: str) -> Callable[..., object]:
+    return lambda proxy, *args: _call_target(name, proxy, *args)
 
 
 class _Proxy(Shared):
     """An object of a manager's process: whatever goes in or comes out is a copy."""
 
-    def __init__(self, target: Any) -> None:
+    #: A dict, a list or a namespace.
+    _target: Any
+
+    def __init__(self, target: object) -> None:
+        # An assignment would go to `__setattr__`.
         vars(self)["_target"] = copy(target)
 
     def __getattr__(self, name: str) -> Any:
-        found = getattr(self._target, name)
-        return (
-            functools.partial(_call, name, self)
-            if isinstance(found, types.BuiltinMethodType)
-            else copy(found)
-        )
+        attribute = getattr(self._target, name)
+        if isinstance(attribute, types.BuiltinMethodType):
+            return functools.partial(_call_target, name, self)
+        return copy(attribute)
 
-    def __setattr__(self, name: str, value: Any) -> None:
+    def __setattr__(self, name: str, value: object) -> None:
         setattr(self._target, name, copy(value))
 
-    def __iter__(self) -> Any:
-        return iter(copy(self._target))
+    def __iter__(self) -> Iterator[object]:
+        items: Iterable[object] = copy(self._target)
+        return iter(items)
 
     def __str__(self) -> str:
         return repr(self._target)
@@ -123,35 +156,34 @@ class _Proxy(Shared):
     def __bool__(self) -> bool:
         return bool(self._target)
 
-    def __iadd__(self, values: Any) -> Any:
+    def __iadd__(self, values: Iterable[object]) -> Self:  # type: ignore[misc]
         self.extend(values)
         return self
 
-    def _getvalue(self) -> Any:
+    def _getvalue(self) -> object:
         return copy(self._target)
 
-
-def _call(name: str, proxy: _Proxy, /, *args: Any, **kwargs: Any) -> Any:
-    result = getattr(proxy._target, name)(*copy(args), **copy(kwargs))
-    return copy(list(result) if name in ("keys", "values", "items") else result)
-
-
-for _name in ("__len__", "__contains__", "__getitem__", "__setitem__", "__delitem__", "__add__", "__mul__"):
-    setattr(_Proxy, _name, lambda self, *args, name=_name: _call(name, self, *args))
+    # Python looks up operators on the class, without `__getattr__`.
+    __len__ = _forward_to_target("__len__")
+    __contains__ = _forward_to_target("__contains__")
+    __getitem__ = _forward_to_target("__getitem__")
+    __setitem__ = _forward_to_target("__setitem__")
+    __delitem__ = _forward_to_target("__delitem__")
+    __add__ = _forward_to_target("__add__")
+    __mul__ = _forward_to_target("__mul__")
 
 
 class Manager(Shared):
-    Queue, JoinableQueue, Lock, Semaphore, BoundedSemaphore, Event = (
-        Queue,
-        Queue,
-        Lock,
-        Semaphore,
-        BoundedSemaphore,
-        Event,
-    )
+    Queue = Queue
+    JoinableQueue = JoinableQueue
+    Lock = Lock
+    Semaphore = Semaphore
+    BoundedSemaphore = BoundedSemaphore
+    Event = Event
+    # Unlike the others, it is a function.
     RLock = staticmethod(RLock)
 
-    def __enter__(self) -> Any:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *error: object) -> None:
@@ -160,17 +192,17 @@ class Manager(Shared):
     def shutdown(self) -> None:
         pass
 
-    def dict(self, *args: Any, **kwargs: Any) -> Any:
+    def dict(self, *args: object, **kwargs: object) -> _Proxy:
         return _Proxy(dict(*args, **kwargs))
 
-    def list(self, values: Any = ()) -> Any:
+    def list(self, values: Iterable[object] = ()) -> _Proxy:
         return _Proxy(list(values))
 
-    def Namespace(self, **values: Any) -> Any:
+    def Namespace(self, **values: object) -> _Proxy:
         return _Proxy(types.SimpleNamespace(**values))
 
-    def Value(self, typecode: Any, value: Any, lock: Any = True) -> Any:
+    def Value(self, typecode: object, value: object, lock: object = True) -> _Proxy:
         return self.Namespace(value=value)
 
-    def Array(self, typecode: Any, sequence: Any, lock: Any = True) -> Any:
+    def Array(self, typecode: str, sequence: Iterable[float], lock: object = True) -> _SharedArray:
         return Array(typecode, sequence)

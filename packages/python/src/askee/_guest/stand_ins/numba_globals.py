@@ -1,0 +1,152 @@
+"""
+The globals that a compiled function sees.
+
+Numba freezes their values when it compiles the function. It also gives compiled code its own random
+generators, and its own versions of NumPy's functions.
+"""
+
+from __future__ import annotations
+
+import functools
+import random
+from collections.abc import Callable, Mapping
+from types import BuiltinMethodType, FunctionType, MethodType, ModuleType
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from . import hooks
+from .functions import names_in
+from .numba_integers import widen, with_wide_integers
+
+#: The name of a global that only frozen functions have.
+FROZEN_MARKER = "__frozen__"
+#: NumPy's functions that create arrays, each with the position of its argument `dtype`.
+_DTYPE_POSITIONS = {"arange": 3, "array": 1, "full": 2, "zeros": 1, "ones": 1, "empty": 1}
+
+
+class _Random(random.Random):
+    def seed(self, a: Any = None, version: int = 2) -> None:
+        """Seeds as NumPy does, since Numba does so for both of its generators."""
+        numpy_state: Any = np.random.RandomState(None if a is None else int(a)).get_state()
+        _algorithm, words, position, *_ = numpy_state
+        twister_state = (*map(int, words), position)
+        next_gaussian = None
+        self.setstate((self.VERSION, twister_state, next_gaussian))
+
+
+class _Generators:
+    """Numba's generators, which are separate from those of `random` and `np.random`."""
+
+    def __init__(self) -> None:
+        self.python = _Random(0)
+        self.numpy = np.random.RandomState(0)
+        self._seeded_by: Callable[[], int] | None = None
+
+    def ensure_seeded(self) -> None:
+        """Seeds both generators, unless the present `hooks.new_seed` has done so."""
+        new_seed = hooks.new_seed
+        if new_seed is self._seeded_by:
+            return
+        seeds = random.Random(new_seed())
+        self._seeded_by = new_seed
+        self.python.setstate(random.Random(seeds.getrandbits(128)).getstate())
+        self.numpy.seed([seeds.getrandbits(32) for _ in range(4)])
+
+    def counterpart(self, value: object) -> object:
+        """Returns Numba's version of a function such as `np.random.rand`, or None for any other value."""
+        if not isinstance(value, (MethodType, BuiltinMethodType)):
+            return None
+        if value.__self__ is vars(random)["_inst"]:
+            return getattr(self.python, value.__name__, None)
+        if value.__self__ is vars(np.random.mtrand)["_rand"]:
+            return getattr(self.numpy, value.__name__, None)
+        return None
+
+
+GENERATORS = _Generators()
+
+
+class FrozenFunction(NamedTuple):
+    """What stands for the machine code of a function."""
+
+    call: FunctionType
+    #: Whether it may draw random numbers, so that the generators must be seeded first.
+    may_draw: bool
+
+
+def freeze(function: FunctionType) -> FrozenFunction:
+    """Returns a copy of the function with the present values of its globals, as compiling it would."""
+    replacements = _replacements()
+    scope = {}
+    for name, value in function.__globals__.items():
+        scope[name] = replacements.get(id(value)) or GENERATORS.counterpart(value) or widen(value)
+    scope[FROZEN_MARKER] = True
+    frozen = FunctionType(
+        function.__code__, scope, function.__name__, function.__defaults__, function.__closure__
+    )
+    frozen.__kwdefaults__ = function.__kwdefaults__
+    return FrozenFunction(frozen, _may_draw(function))
+
+
+def _may_draw(function: FunctionType) -> bool:
+    """Whether the function mentions `random`, or a global that comes from a module for random numbers."""
+    names = set(names_in(function.__code__))
+    if "random" in names:
+        return True
+    for name in names & function.__globals__.keys():
+        value = function.__globals__[name]
+        if "random" in _module_name(value) or GENERATORS.counterpart(value):
+            return True
+    return False
+
+
+def _module_name(value: object) -> str:
+    """Returns the name of a module, or of the module that defines any other value."""
+    attribute = "__name__" if isinstance(value, ModuleType) else "__module__"
+    return str(getattr(value, attribute, ""))
+
+
+class _Module:
+    """A module of which some attributes are replaced."""
+
+    def __init__(self, module: ModuleType, **replaced: object) -> None:
+        vars(self).update(replaced, _module=module)
+
+    def __getattr__(self, name: str) -> object:
+        return vars(self).setdefault(name, getattr(self._module, name))
+
+
+@functools.cache
+def _replacements() -> dict[int, object]:
+    """Returns what compiled code sees in place of `np`, `random` and some of their functions, by `id`."""
+    array_functions = {
+        name: with_wide_integers(getattr(np, name), position) for name, position in _DTYPE_POSITIONS.items()
+    }
+    numpy_draws = _numpy_draws()
+    python_draws = {
+        name: getattr(GENERATORS.python, name) for name in random.__all__ if hasattr(GENERATORS.python, name)
+    }
+    numpy_random = _Module(np.random, **numpy_draws)
+    return {
+        id(np): _Module(np, random=numpy_random, int_=np.int64, intp=np.int64, **array_functions),
+        id(np.random): numpy_random,
+        id(random): GENERATORS.python,
+        # The researcher may also have imported a function by name.
+        **_by_id_of_original(np, array_functions),
+        **_by_id_of_original(np.random, numpy_draws),
+        **_by_id_of_original(random, python_draws),
+    }
+
+
+def _numpy_draws() -> dict[str, object]:
+    """Returns the functions of `np.random`, bound to Numba's generator."""
+    generator = GENERATORS.numpy
+    draws = {name: getattr(generator, name) for name in dir(generator) if not name.startswith("_")}
+    draws["ranf"] = draws["sample"] = generator.random_sample
+    draws["randint"] = with_wide_integers(generator.randint, dtype_position=3)
+    return draws
+
+
+def _by_id_of_original(module: ModuleType, replaced: Mapping[str, object]) -> dict[int, object]:
+    return {id(getattr(module, name)): value for name, value in replaced.items() if hasattr(module, name)}

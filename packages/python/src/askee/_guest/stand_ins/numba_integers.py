@@ -1,0 +1,79 @@
+"""
+Gives the functions that Numba would compile its integers of 64 bits.
+
+NumPy computes in the type of an array's elements, and in a task its default integer has 32 bits. Either would
+overflow where compiled code does not. So integers are widened on their way into such a function.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import numpy as np
+
+from .numba_types import Array, Operand
+
+_MIN_INT64 = -(2**63)
+_MAX_UINT64 = 2**64 - 1
+
+
+class _NarrowArray(np.ndarray):  # type: ignore[type-arg, misc, unused-ignore]
+    """A view of an array of narrow integers, which widens each element that is read from it."""
+
+    def __getitem__(self, key: Operand) -> Operand:
+        return widen(super().__getitem__(key))
+
+    def __iter__(self) -> Iterator[Operand]:
+        return map(self.__getitem__, range(len(self)))
+
+    def __array_wrap__(self, array: Array, context: object = None, return_scalar: bool = False) -> Operand:
+        """Widens the result of a ufunc or a reduction."""
+        result = array.view(np.ndarray)
+        if result.ndim == 0:
+            result = result[()]
+        return widen(result)
+
+
+def widen(value: Operand) -> Operand:
+    """Returns a narrow integer as an `int64`, an array of them as a `_NarrowArray`, and all else as it is."""
+    is_array = type(value) is np.ndarray
+    if not is_array and not isinstance(value, np.integer):
+        return value
+    is_narrow = value.dtype.kind in "iu" and value.itemsize < 8
+    if not is_narrow:
+        return value
+    return value.view(_NarrowArray) if is_array else np.int64(value)
+
+
+def with_wide_integers(create: Callable[..., Operand], dtype_position: int) -> Callable[..., Operand]:
+    """
+    Wraps a function such as `np.arange`, so that its integers have 64 bits unless the caller gives a dtype.
+
+    :param dtype_position: the index of `dtype` among the function's positional arguments
+    """
+
+    def wrapper(*args: object, **kwargs: object) -> Operand:
+        created = create(*args, **kwargs)
+        has_dtype = len(args) > dtype_position or "dtype" in kwargs
+        if not has_dtype and getattr(created, "dtype", None) == np.int_:
+            return created.astype(np.int64)
+        return widen(created)
+
+    return wrapper
+
+
+def unbox(value: Operand, function_name: str) -> Operand:
+    """Converts a result as compiled code does when it returns to Python: to plain numbers and arrays."""
+    kind = type(value)
+    if kind is int and not _MIN_INT64 <= value <= _MAX_UINT64:
+        raise OverflowError(
+            f"{function_name} returns an integer of more than 64 bits. "
+            "Numba would wrap it, but a task does not: compute with np.int64"
+        )
+    if kind is _NarrowArray:
+        return value.view(np.ndarray)
+    if kind in (tuple, list):
+        return kind(unbox(item, function_name) for item in value)
+    if isinstance(value, (np.number, np.bool_)):
+        return value.item()
+    return value

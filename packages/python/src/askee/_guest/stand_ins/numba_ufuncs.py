@@ -1,0 +1,167 @@
+"""
+Runs the functions of `numba.vectorize` and `numba.guvectorize` in a Python loop.
+
+The researcher's function is the *kernel*. `vectorize` calls it for each element. `guvectorize` calls it for
+each block, and has a *layout* such as `(m,n),(n)->(m)`. That names the *core dimensions* of each input and
+output: the last ones of its array, which make up a block. The other dimensions are broadcast and looped over.
+"""
+
+from __future__ import annotations
+
+import functools
+import re
+from types import FunctionType
+
+import numpy as np
+
+from .numba_jit import Dispatcher
+from .numba_types import Array, DType, Operand, Scalar, parse_signatures, select_signature
+from .shared import Shared
+
+#: The names of one array's core dimensions. A scalar has none.
+_Dimensions = list[str]
+_Shape = tuple[int, ...]
+
+
+class Ufunc(Shared):
+    """What `numba.vectorize` returns, or with a layout `numba.guvectorize`."""
+
+    def __init__(self, function: FunctionType, signatures: object = None, layout: str | None = None) -> None:
+        functools.update_wrapper(self, function)
+        self._kernel = Dispatcher(function)
+        self._signatures = parse_signatures(signatures)
+        self._layout = layout
+        self._arguments = (function, signatures, layout)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Ufunc, self._arguments
+
+    def __call__(self, *args: Operand, out: Array | None = None) -> Operand:
+        for argument in args:
+            if type(argument).__module__.startswith("pandas"):
+                # The result gets the labels of the first series or frame.
+                values = self(*map(np.asarray, args), out=out)
+                return argument._constructor(values, *argument.axes)
+        arrays = [_as_array(argument) for argument in args]
+        if out is not None:
+            arrays.append(_as_array(out))
+        if self._layout is None:
+            return self._map_elements(arrays)
+        return self._map_blocks(arrays, self._layout)
+
+    def _map_elements(self, arrays: list[Array]) -> Operand:
+        """Calls the kernel for each element of the inputs. An array after them receives the result."""
+        input_count = self._kernel.py_func.__code__.co_argcount
+        *input_dtypes, result_dtype = self._declared_dtypes(arrays[:input_count], input_count)
+        elements = np.broadcast(*map(np.asarray, arrays, input_dtypes))
+        values = [self._kernel(*args) for args in elements]
+        result = _collect(values, result_dtype).reshape(elements.shape)
+        if len(arrays) > input_count:
+            out = arrays[input_count]
+            out[...] = result
+            return out
+        return _unwrap_scalar(result)
+
+    def _map_blocks(self, arrays: list[Array], layout: str) -> Operand:
+        """Calls the kernel for each block of the inputs. Any arrays after them receive the results."""
+        input_layout, _, output_layout = layout.partition("->")
+        input_dimensions = _parse_dimensions(input_layout)
+        output_dimensions = _parse_dimensions(output_layout)
+        input_count = len(input_dimensions)
+        dtypes = self._declared_dtypes(arrays[:input_count], input_count + len(output_dimensions))
+        inputs = list(map(np.asarray, arrays[:input_count], dtypes))
+
+        loop_shape, core_sizes = _split_shapes(inputs, input_dimensions)
+
+        def full_shape(dimensions: _Dimensions) -> _Shape:
+            return loop_shape + tuple(core_sizes[name] for name in dimensions)
+
+        input_shapes = [full_shape(dimensions) for dimensions in input_dimensions]
+        output_shapes = [full_shape(dimensions) for dimensions in output_dimensions]
+        inputs = list(map(_broadcast, inputs, input_shapes))
+        outputs = arrays[input_count:]
+        if not outputs:
+            outputs = list(map(np.zeros, output_shapes, dtypes[input_count:]))
+
+        operands = self._input_views(inputs, input_dimensions) + _output_views(outputs, output_dimensions)
+        for index in np.ndindex(*loop_shape):
+            self._kernel(*(operand[index] for operand in operands))
+
+        results = tuple(map(_unwrap_scalar, outputs))
+        if not results:
+            return None
+        return results[0] if len(results) == 1 else results
+
+    def _declared_dtypes(self, inputs: list[Array], argument_count: int) -> list[DType | None]:
+        """
+        Returns the dtype of each of the kernel's arguments, and last that of its result.
+
+        They come from the signature that fits the inputs best. Without one, all are None.
+        """
+        # The signature of a kernel for blocks also lists the outputs, which play no part in the choice.
+        shortened = [signature._replace(args=signature.args[: len(inputs)]) for signature in self._signatures]
+        best = select_signature(shortened, inputs)
+        if best is None:
+            return [None] * (argument_count + 1)
+        signature = self._signatures[shortened.index(best)]
+        return [_element_dtype(declared) for declared in (*signature.args, signature.return_type)]
+
+    def _input_views(self, inputs: list[Array], layout: list[_Dimensions]) -> list[Array]:
+        """Makes each scalar an array with one element, if the kernel's signature declares it as an array."""
+        if not self._signatures:
+            return inputs
+        views = []
+        for array, dimensions, declared in zip(inputs, layout, self._signatures[0].args):
+            needs_axis = not dimensions and not isinstance(declared, Scalar)
+            views.append(array[..., np.newaxis] if needs_axis else array)
+        return views
+
+
+def _output_views(outputs: list[Array], layout: list[_Dimensions]) -> list[Array]:
+    """Makes each scalar an array with one element, so that the kernel can assign to it."""
+    return [array if dimensions else array[..., np.newaxis] for array, dimensions in zip(outputs, layout)]
+
+
+def _parse_dimensions(layout: str) -> list[_Dimensions]:
+    """Parses one side of a layout: `(m,n),()` becomes `[["m", "n"], []]`."""
+    groups = re.findall(r"\((.*?)\)", layout)
+    return [re.findall(r"\w+", group) for group in groups]
+
+
+def _split_shapes(inputs: list[Array], layout: list[_Dimensions]) -> tuple[_Shape, dict[str, int]]:
+    """Returns the shape to loop over, and the size of each core dimension."""
+    loop_shapes = []
+    core_sizes: dict[str, int] = {}
+    for array, dimensions in zip(inputs, layout):
+        first_core_axis = array.ndim - len(dimensions)
+        loop_shapes.append(array.shape[:first_core_axis])
+        core_sizes.update(zip(dimensions, array.shape[first_core_axis:]))
+    return np.broadcast_shapes(*loop_shapes), core_sizes
+
+
+def _broadcast(array: Array, shape: _Shape) -> Array:
+    # `broadcast_to` returns a read-only view, and a kernel may write to its input.
+    return array if array.shape == shape else np.broadcast_to(array, shape)
+
+
+def _as_array(value: Operand) -> Array:
+    return np.asarray(value, np.int64 if type(value) is int else None)
+
+
+def _collect(values: list[Operand], dtype: DType | None) -> Array:
+    """Returns the kernel's results as an array. Without a declared dtype, integers get 64 bits."""
+    if dtype is None and values and all(type(value) is int for value in values):
+        dtype = np.int64
+    if dtype is None:
+        return np.array(values)
+    return np.array(values, object).astype(dtype)
+
+
+def _unwrap_scalar(array: Array) -> Operand:
+    """Returns the element of an array without dimensions, and a view of any other array."""
+    return array[()]
+
+
+def _element_dtype(declared_type: object) -> DType | None:
+    element = getattr(declared_type, "element", None)
+    return getattr(element, "dtype", None)

@@ -1,0 +1,122 @@
+"""
+The state of libraries that each process has for itself, such as the working folder and the global generators.
+
+A `Worker` exchanges it with its parent's before and after each call.
+"""
+
+from __future__ import annotations
+
+import collections
+import sys
+from collections.abc import Callable
+from types import ModuleType
+from typing import Any, NamedTuple
+
+#: The value of a setting, whose type only its library knows.
+_State = Any
+
+
+class _Setting(NamedTuple):
+    """A part of a library's state. Each function gets the module."""
+
+    module: str
+    read: Callable[[ModuleType], _State]
+    write: Callable[[ModuleType, _State], object]
+    #: Sets the state of a new process. Without it, a worker starts with its parent's state.
+    reset: Callable[[ModuleType], object] | None = None
+
+
+#: The settings of one process.
+Settings = dict[_Setting, _State]
+
+
+def _write_environment(os: ModuleType, variables: dict[str, str]) -> None:
+    if os.environ != variables:
+        os.environ.clear()
+        os.environ.update(variables)
+
+
+def _write_decimal_context(decimal: ModuleType, saved: object) -> None:
+    context = decimal.getcontext()
+    for name in ("prec", "rounding", "Emin", "Emax", "traps"):
+        setattr(context, name, getattr(saved, name))
+
+
+def _write_plot_style(matplotlib: ModuleType, values: dict[str, object]) -> None:
+    # The methods of `rcParams` itself would validate each value again.
+    dict.clear(matplotlib.rcParams)
+    dict.update(matplotlib.rcParams, values)
+
+
+_CURRENT_PROCESS = _Setting(
+    "multiprocessing.process",
+    read=lambda module: module._current_process,
+    write=lambda module, process: setattr(module, "_current_process", process),
+)
+_SETTINGS = (
+    _Setting("os", read=lambda os: os.getcwd(), write=lambda os, folder: os.chdir(folder)),
+    _Setting("os", read=lambda os: dict(os.environ), write=_write_environment),
+    _Setting(
+        "sys",
+        read=lambda module: {"stdout": module.stdout, "stderr": module.stderr},
+        write=lambda module, streams: vars(module).update(streams),
+    ),
+    _Setting(
+        "random",
+        read=lambda random: random._inst.getstate(),
+        write=lambda random, state: random._inst.setstate(state),
+        reset=lambda random: random._inst.seed(),
+    ),
+    _Setting(
+        "numpy.random.mtrand",
+        read=lambda mtrand: mtrand._rand.get_state(),
+        write=lambda mtrand, state: mtrand._rand.set_state(state),
+        reset=lambda mtrand: mtrand._rand.seed(),
+    ),
+    _Setting("decimal", read=lambda decimal: decimal.getcontext().copy(), write=_write_decimal_context),
+    _Setting(
+        "mpmath",
+        read=lambda mpmath: mpmath.mp.prec,
+        write=lambda mpmath, bits: setattr(mpmath.mp, "prec", bits),
+    ),
+    _Setting("matplotlib", read=lambda matplotlib: dict.copy(matplotlib.rcParams), write=_write_plot_style),
+    _Setting(
+        "matplotlib._pylab_helpers",
+        read=lambda helpers: helpers.Gcf.figs,
+        write=lambda helpers, figures: setattr(helpers.Gcf, "figs", figures),
+        reset=lambda helpers: setattr(helpers.Gcf, "figs", collections.OrderedDict()),
+    ),
+    _CURRENT_PROCESS,
+)
+
+
+def initial_settings() -> Settings:
+    """Returns the settings of a new worker. It omits those that the first `swap_settings` must reset."""
+    settings = {setting: state for setting, state in _read_settings().items() if setting.reset is None}
+    if _CURRENT_PROCESS in settings:
+        # This is what `multiprocessing.current_process()` returns in the worker.
+        process = sys.modules[_CURRENT_PROCESS.module].BaseProcess(name="PoolWorker-1")
+        process._identity = (1,)
+        settings[_CURRENT_PROCESS] = process
+    return settings
+
+
+def swap_settings(saved: Settings) -> Settings:
+    """Puts the saved settings in force, and returns those that were."""
+    previous = _read_settings()
+    for setting in previous:
+        if setting in saved:
+            setting.write(sys.modules[setting.module], saved[setting])
+        elif setting.reset is not None:
+            setting.reset(sys.modules[setting.module])
+    return previous
+
+
+def _read_settings() -> Settings:
+    loaded = [setting for setting in _SETTINGS if _is_loaded(setting.module)]
+    return {setting: setting.read(sys.modules[setting.module]) for setting in loaded}
+
+
+def _is_loaded(module: str) -> bool:
+    # A pool may be created while one of the modules is being imported.
+    return module in sys.modules and not getattr(sys.modules[module].__spec__, "_initializing", False)

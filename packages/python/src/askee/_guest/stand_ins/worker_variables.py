@@ -1,0 +1,80 @@
+"""Finds the places where the researcher's code holds variables, and reads and writes them for a `Worker`."""
+
+from __future__ import annotations
+
+import enum
+from types import FunctionType
+from typing import TYPE_CHECKING, Any, Union
+
+from .copying import Value
+from .functions import CACHED_FUNCTION, read_cells, read_function, write_function
+
+if TYPE_CHECKING:
+    from .hooks import Scope
+
+Definition = Union[type, FunctionType]
+#: Whatever holds variables: a module's globals, a class or a function.
+Owner = Union["Scope", Definition]
+#: An owner's variables: a `FunctionState` for a function, and otherwise a dict of them by name.
+Variables = Any
+
+
+def read_variables(owner: Owner) -> Variables:
+    if isinstance(owner, dict):
+        return dict(owner)
+    if isinstance(owner, type):
+        return {name: value for name, value in vars(owner).items() if not name.startswith(("__", "_abc_"))}
+    return read_function(owner)
+
+
+def write_variables(owner: Owner, variables: Variables) -> None:
+    """Replaces all that `read_variables` would return."""
+    if isinstance(owner, dict):
+        dict.clear(owner)
+        dict.update(owner, variables)
+    elif isinstance(owner, type):
+        for name in read_variables(owner).keys() - variables.keys():
+            delattr(owner, name)
+        for name, value in variables.items():
+            # The class itself stands for a missing attribute.
+            if vars(owner).get(name, owner) is not value:
+                setattr(owner, name, value)
+    else:
+        write_function(owner, variables)
+
+
+def is_compiled(value: object) -> bool:
+    """Whether the value is a Numba `Dispatcher`. Importing that class would import NumPy."""
+    return hasattr(type(value), "for_worker")
+
+
+def find_definitions(scopes: list[Scope]) -> list[Definition]:
+    """Returns the functions and classes that the code with these globals has defined, also wrapped ones."""
+    scope_ids = {id(scope) for scope in scopes}
+    modules = {scope.get("__name__") for scope in scopes}
+    definitions: list[Definition] = []
+    visited: set[int] = set()
+    pending: list[Value] = [value for scope in scopes for value in scope.values()]
+    while pending:
+        value = pending.pop()
+        if id(value) in visited:
+            continue
+        kind = type(value)
+        if kind is FunctionType:
+            visited.add(id(value))
+            if id(value.__globals__) in scope_ids:
+                definitions.append(value)
+            # A library's decorator holds the researcher's function in one of these.
+            pending += filter(callable, read_cells(value).values())
+            pending += filter(callable, vars(value).values())
+        elif issubclass(kind, type) and value.__module__ in modules and not issubclass(value, enum.Enum):
+            visited.add(id(value))
+            definitions.append(value)
+            pending += vars(value).values()
+        elif kind in (staticmethod, classmethod):
+            pending.append(value.__func__)
+        elif kind is property:
+            pending.append(value.fget)
+        elif kind is CACHED_FUNCTION or is_compiled(value):
+            pending.append(value.__wrapped__)
+    return definitions
