@@ -1,4 +1,8 @@
-"""Remembers a function's recent rounds of calls, as in an optimizer's loop, across `map` calls and executors."""
+"""
+Remembers a function's recent rounds of calls, as in an optimizer's loop, across `map` calls and executors.
+
+The history decides how many tasks the next round gets, and whether it is compared with a native run.
+"""
 
 from __future__ import annotations
 
@@ -7,11 +11,11 @@ import math
 import numbers
 import threading
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import NamedTuple
 
-from .._guest.codec import is_a
+from .._guest.codec_base import UserValue, is_a
 
 #: After a longer pause, a function's next round counts as its first.
 _PAUSE_SECONDS = 10.0
@@ -19,96 +23,135 @@ _PAUSE_SECONDS = 10.0
 _TASK_FUEL = 1e9
 #: Tasks up to this size may consist mostly of their imports. A round with fewer tasks finds out.
 _SHORT_TASK_FUEL = 4e9
+#: Only so many elements of a container count for its scale.
+_INSPECTED_ELEMENTS = 100
+
+
+class _CostPerCall(NamedTuple):
+    """The tasks and the fuel of a round, each divided by its number of calls."""
+
+    tasks: float
+    fuel: float
 
 
 @dataclass
 class History:
-    """Work is measured in fuel, because volunteers do not report the CPU time of every short task."""
+    """Describes one function's rounds. Work is measured in fuel, because short tasks report no CPU time."""
 
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
-    #: Whether results were compared with the researcher's own Python (True if one differed).
+    #: Has True if a result differed from that of the researcher's own Python, and False if one agreed.
     outcomes: frozenset[bool] = frozenset()
     #: The number of rounds that have ended.
     rounds: int = 0
     used_at: float = 0.0
-    #: The tasks and the fuel of the last round, each divided by its number of calls.
-    _last: tuple[float, float] | None = None
+    #: None if the last round did not run as planned.
+    _last_cost: _CostPerCall | None = None
     #: The fuel that a task uses before its first call, once two rounds with different batches have shown it.
     _start_fuel: float | None = None
+    #: The largest scale so far of each value that `exceeds_range` gets.
     _scales: Sequence[float] = ()
 
-    def exceeds_range(self, values: Iterable[Any]) -> bool:
-        """Whether a value is larger than all earlier ones in its place, and so may be the first to overflow."""
-        scales = [_scale(value) for value in values]
-        earlier = list(self._scales) if len(self._scales) == len(scales) else [-1.0] * len(scales)
-        self._scales = list(map(max, earlier, scales))
+    def exceeds_range(self, values: Iterable[object]) -> bool:
+        """Whether a value is larger than all earlier ones in its place, and may be the first to overflow."""
+        scales = [_scale(value, numbers.Real, depth=3) for value in values]
+        is_comparable = len(self._scales) == len(scales)
+        earlier = list(self._scales) if is_comparable else [-1.0] * len(scales)
+        self._scales = [max(old, new) for old, new in zip(earlier, scales)]
         return self._scales != earlier
 
     def record(self, calls: int, tasks: int, fuel: int) -> None:
-        """:param fuel: 0 for a round that did not run as planned"""
+        """
+        Adds a round that has ended.
+
+        :param fuel: 0 for a round that did not run as planned
+        """
         self.rounds += 1
-        earlier, self._last = self._last, (tasks / calls, fuel / calls) if fuel else None
-        if earlier and self._last and earlier[0] != self._last[0]:
-            slope = (earlier[1] - self._last[1]) / (earlier[0] - self._last[0])
-            self._start_fuel = min(max(0, slope), earlier[1] / earlier[0], fuel / tasks)
+        earlier = self._last_cost
+        latest = _CostPerCall(tasks / calls, fuel / calls) if fuel else None
+        self._last_cost = latest
+        if earlier is None or latest is None or earlier.tasks == latest.tasks:
+            return
+        fuel_per_added_task = (earlier.fuel - latest.fuel) / (earlier.tasks - latest.tasks)
+        # The start of a task cannot cost more than a whole task of either round.
+        self._start_fuel = min(max(0, fuel_per_added_task), earlier.fuel / earlier.tasks, fuel / tasks)
 
     def useful_tasks(self, calls: int) -> int:
-        """Returns how many tasks would each compute for longer than they take to start, if the calls are like the last ones."""
-        if self._last is None:
+        """Returns how many tasks would each compute for longer than they take to start, by the last round."""
+        if self._last_cost is None:
             return calls
-        tasks, fuel = (calls * one for one in self._last)
-        start = self._start_fuel or 0
-        useful = (fuel - tasks * start) / max(_TASK_FUEL, start)
+        tasks = calls * self._last_cost.tasks
+        fuel = calls * self._last_cost.fuel
+        start_fuel = self._start_fuel or 0
+        useful = (fuel - tasks * start_fuel) / max(_TASK_FUEL, start_fuel)
         if self._start_fuel is None and fuel / tasks < _SHORT_TASK_FUEL:
             useful = min(useful, tasks / 2)
         return max(1, math.ceil(useful))
 
 
-def largest(calls: Sequence[Any], preferred: Sequence[int]) -> int:
-    """Returns the position of the call whose arguments have the largest integer or length, if possible a `preferred` one."""
-    # Many calls may share one large argument.
-    distinct = {id(one): one for call in calls for one in call}
-    scales = {key: _scale(one, numbers.Integral, 2) for key, one in distinct.items()}
-    return max(
-        [*preferred, *range(len(calls))],
-        key=lambda at: max([len(calls[at]), *(scales[id(one)] for one in calls[at])]),
-    )
-
-
-def _scale(value: Any, kind: Any = numbers.Real, depth: int = 3) -> Any:
-    """Returns the largest number or length in a value. Of a large container, only the first elements count."""
-    if is_a(value, "numpy", "timedelta64"):
-        # NumPy registers it as an integer, but cannot compare it with a float.
-        return 0
-    if isinstance(value, kind):
-        return abs(value) if value == value else 0  # noqa: PLR0124
-    if is_a(value, "numpy", "ndarray"):
-        return max(value.size, _scale(value.flat[:100].tolist(), kind, depth))
-    if isinstance(value, range):
-        return max(abs(value.start), abs(value.stop))
-    if isinstance(value, (list, tuple, set, dict)) and depth > 0:
-        parts = itertools.islice(value.values() if isinstance(value, dict) else value, 100)
-        return max([len(value), *(_scale(one, kind, depth - 1) for one in parts)])
-    return len(value) if isinstance(value, (str, bytes)) or is_a(value, "pandas", "DataFrame") else 0
-
-
 _lock = threading.Lock()
-_histories: dict[Any, History] = {}
+#: The keys identify the functions' code, as `Shipment.identify` returns it.
+_histories: dict[Hashable, History] = {}
 
 
-def history_of(code: Any) -> History:
-    """:param code: the result of `Shipment.identify`"""
+def history_of(code: Hashable) -> History:
+    """Returns the history of a function's code, which is new if the function has not been used recently."""
     with _lock:
-        for key in [
-            key for key, one in _histories.items() if time.monotonic() - one.used_at > _PAUSE_SECONDS
-        ]:
+        now = time.monotonic()
+        expired = [key for key, history in _histories.items() if now - history.used_at > _PAUSE_SECONDS]
+        for key in expired:
             del _histories[key]
-        return _histories.setdefault(code, History(used_at=time.monotonic()))
+        return _histories.setdefault(code, History(used_at=now))
 
 
-def remember(code: Any, history: History) -> None:
+def remember(code: Hashable, history: History) -> None:
     """Restarts the pause at the end of a round, which may have taken longer than the pause."""
     with _lock:
         history.used_at = time.monotonic()
         _histories[code] = history
+
+
+def largest(calls: Sequence[Sequence[object]], preferred: Sequence[int]) -> int:
+    """
+    Returns the position of the call whose arguments have the largest integer or length.
+
+    :param calls: the arguments of each call
+    :param preferred: the positions that win a tie
+    """
+    # Many calls may share one large argument, which is measured only once.
+    distinct = {id(argument): argument for arguments in calls for argument in arguments}
+    scales = {key: _scale(argument, numbers.Integral, depth=2) for key, argument in distinct.items()}
+
+    def scale_of_call(position: int) -> float:
+        arguments = calls[position]
+        return max([len(arguments), *(scales[id(argument)] for argument in arguments)])
+
+    return max([*preferred, *range(len(calls))], key=scale_of_call)
+
+
+def _scale(value: UserValue, number_type: type[UserValue], depth: int) -> float:
+    """
+    Returns the largest number or length in a user's value.
+
+    :param number_type: the numbers that count
+    :param depth: how many levels of containers are searched
+    """
+    if is_a(value, "numpy", "timedelta64"):
+        # NumPy registers it as an integer, but cannot compare it with a float.
+        return 0
+    if isinstance(value, number_type):
+        is_nan = value != value  # noqa: PLR0124
+        magnitude: float = 0 if is_nan else abs(value)
+        return magnitude
+    if is_a(value, "numpy", "ndarray"):
+        size: int = value.size
+        return max(size, _scale(value.flat[:_INSPECTED_ELEMENTS].tolist(), number_type, depth))
+    if isinstance(value, range):
+        return max(abs(value.start), abs(value.stop))
+    if isinstance(value, (list, tuple, set, dict)) and depth > 0:
+        elements = value.values() if isinstance(value, dict) else value
+        inspected = itertools.islice(elements, _INSPECTED_ELEMENTS)
+        return max([len(value), *(_scale(element, number_type, depth - 1) for element in inspected)])
+    if isinstance(value, (str, bytes)) or is_a(value, "pandas", "DataFrame"):
+        return len(value)
+    return 0

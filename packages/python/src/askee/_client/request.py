@@ -1,4 +1,8 @@
-"""Submits work to the agent, which resolves all defaults and limits, encodes the inputs and words the advice."""
+"""
+A job's `Options`, and the `Submitter` that sends its campaigns to the agent with them.
+
+The agent resolves all defaults and limits, encodes the inputs and words the advice.
+"""
 
 from __future__ import annotations
 
@@ -15,19 +19,24 @@ import re
 import secrets
 import threading
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Union
 
 from .._agent import Agent
 from .._errors import AskeeError, with_keywords
 from .._inputs import listed
+from .api import Phrase, Plan, Status, Submission
 from .remote import select_socket
 
 #: Text such as "1h30m", a number of seconds, or a timedelta.
 Duration = Union[str, float, datetime.timedelta]
+#: Names and values of options, sorted by name.
+_SortedOptions = list[tuple[str, object]]
 
 COMPARE_SECONDS = 60.0
+#: The codes of the errors that occur while the agent restarts.
+RESTART_ERRORS = ("client/cut", "client/unreachable")
 #: How long a submission waits for the agent to come back, which is enough for an upgrade or a reboot.
 _RESTART_SECONDS = 300.0
 _POLL_SECONDS = 0.5
@@ -37,6 +46,19 @@ _LOG = logging.getLogger("askee")
 #: Shown once in a process, which may run many jobs in a loop.
 _ADAPTIVE_ADVICE = {"option": "assurance", "value": "adaptive"}
 _has_advised = threading.Event()
+#: The options for the agent that define a job. With other values, a script starts another job.
+_DEFINING_OPTIONS = (
+    "name",
+    "admit",
+    "invitation",
+    "purpose",
+    "kind",
+    "f",
+    "engines",
+    "assurance",
+    "referee",
+    "referee_budget",
+)
 
 
 @dataclass(frozen=True)
@@ -66,6 +88,7 @@ class Options:
     control: str | os.PathLike[str] | None = None
     host: str | None = None
     files: Sequence[str | os.PathLike[str]] = ()
+    #: Modules, or their names.
     modules: Sequence[Any] = ()
     runtime: str | os.PathLike[str] | None = None
     snapshot: bool = True
@@ -76,9 +99,10 @@ class Options:
     compare_seconds: float = COMPARE_SECONDS
     max_workers: int | None = None
     initializer: Callable[..., object] | None = None
-    initargs: Sequence[Any] = ()
+    initargs: Sequence[object] = ()
 
     def __post_init__(self) -> None:
+        # The class is frozen, so normalized values are set with `object.__setattr__`.
         if isinstance(self.compare, bool):
             object.__setattr__(self, "compare", "warn" if self.compare else "off")
         if self.compare not in ("warn", "error", "off"):
@@ -98,7 +122,7 @@ class Options:
         if self.batch_size is not None and self.batch_size < 1:
             raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")
 
-    def limits(self) -> dict[str, Any]:
+    def limits(self) -> dict[str, object]:
         """Returns the limits of a task that the user has set."""
         seconds = self.time.total_seconds() if isinstance(self.time, datetime.timedelta) else self.time
         fuel = None if self.fuel is None else int(self.fuel)
@@ -109,84 +133,86 @@ class Options:
             "output_kb": self.output_kb,
             "fuel": fuel,
         }
-        return {name: value for name, value in limits.items() if value is not None}
+        return _without_none(limits)
 
-    def for_agent(self) -> dict[str, Any]:
-        queue = "name", "priority", "deadline_minutes", "admit", "invitation", "purpose", "kind"
-        verification = "f", "engines", "assurance", "referee", "referee_budget"
-        given = {**{name: getattr(self, name) for name in (*queue, *verification)}, **self.limits()}
-        return {
-            re.sub("_(.)", lambda found: found[1].upper(), name): value
-            for name, value in given.items()
-            if value is not None
-        }
+    def for_agent(self) -> dict[str, object]:
+        """Returns the options that the agent applies, by their names in its API."""
+        options = {name: getattr(self, name) for name in (*_DEFINING_OPTIONS, "priority", "deadline_minutes")}
+        return _in_camel_case({**_without_none(options), **self.limits()})
 
-    def for_identity(self) -> tuple[Any, Any]:
-        """Returns the options that make another job, and those that apply only to the items without a result."""
+    def for_identity(self) -> tuple[_SortedOptions, _SortedOptions]:
+        """Returns the options that define the job, and the limits, which apply only to unfinished items."""
+        defining = _in_camel_case(_without_none({name: getattr(self, name) for name in _DEFINING_OPTIONS}))
         limits = {**self.limits(), "deadline_minutes": self.deadline_minutes}
-        unset: dict[str, Any] = dict.fromkeys([*limits, "priority"])
-        terms = replace(self, **unset).for_agent()
-        return sorted(terms.items()), sorted(limits.items())
+        return sorted(defining.items()), sorted(limits.items())
 
     def for_command(self) -> list[str]:
-        return [
-            f"--{name.replace('_', '-')}={value}{'s' if name == 'time' and not isinstance(value, str) else ''}"
-            for name, value in self.limits().items()
-        ]
+        """Returns the limits as options of `askee run`."""
+        words = []
+        for name, value in self.limits().items():
+            unit = "s" if name == "time" and not isinstance(value, str) else ""
+            words.append(f"--{name.replace('_', '-')}={value}{unit}")
+        return words
 
 
 class Submitter:
-    """Submits campaigns with one set of options. The constructor raises `AskeeError` if the agent refuses the options."""
+    """Submits campaigns with one set of options. The constructor raises `AskeeError` if those are refused."""
 
     def __init__(self, options: Options) -> None:
         self.agent = Agent(select_socket(options.host, options.data, options.control))
         self._options = options.for_agent()
-        status = self.agent.ask("GET", "/v1/status?peers=0")
+        status: Status = self.agent.ask("GET", "/v1/status?peers=0")
         features = status.get("features", ())
         self.node = status.get("node")
         if options.admit is not None and "admission" not in features:
-            raise AskeeError(
-                "askee/older-agent", "the agent is too old for admit=: update Askee, and restart the agent"
-            )
-        #: What the agent resolved the options to.
-        self.plan = self._post("/v1/runs/plan", self._options)
+            raise _older_agent("the agent is too old for admit=")
+        self.plan: Plan = self._post("/v1/runs/plan", self._options)
+        self._planned_at = time.monotonic()
         self._is_idempotent = "idempotency" in features
         self._has_jobs = "jobs" in features
         #: Whether the agent has what a later run of the script needs to continue the job.
         self.can_continue = self._is_idempotent and self._has_jobs
         if options.idempotency_key is not None and not self._is_idempotent:
-            raise AskeeError(
-                "askee/older-agent",
-                "the agent is too old for idempotency_key=: update Askee, and restart the agent",
-            )
-        self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
+            raise _older_agent("the agent is too old for idempotency_key=")
+        #: The idempotency key of each submission is derived from this one.
+        self._base_key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
+        #: The key of an earlier submission, if this submitter only repeats that one.
+        self._repeated_key: str | None = None
+        #: The size of the next submission's inline content, and the digests of its uploads.
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
-        self._planned_at = time.monotonic()
-        self._repeated_key: str | None = None
 
     def for_next_round(self) -> Submitter | None:
         """Returns an independent submitter with this one's plan, or None if the plan is too old."""
         if time.monotonic() - self._planned_at > _PLAN_SECONDS:
             return None
-        other = copy.copy(self)
-        other._key, other._inline_bytes, other._uploaded = secrets.token_hex(), 0, set()
+        other = self._copy()
+        other._base_key = secrets.token_hex()
         return other
 
-    def for_repeating(self, submitted: Any) -> Submitter:
-        """Returns an independent submitter that stores the data of a submission again, and creates no campaign."""
-        other = copy.copy(self)
-        other._repeated_key, other._inline_bytes, other._uploaded = submitted["idempotencyKey"], 0, set()
+    def for_repeating(self, submitted: Submission) -> Submitter:
+        """Returns an independent submitter that stores a submission's data again, but creates no campaign."""
+        other = self._copy()
+        other._repeated_key = submitted["idempotencyKey"]
         return other
 
-    def content(self, content: bytes) -> Any:
-        """Returns content as the next request refers to it. Small content is inline, which is far faster than an upload."""
-        if len(content) > min(self.plan["inlineBytes"], self.plan["inlineTotalBytes"] - self._inline_bytes):
+    def _copy(self) -> Submitter:
+        other = copy.copy(self)
+        other._inline_bytes = 0
+        other._uploaded = set()
+        return other
+
+    def content(self, content: bytes) -> object:
+        """Returns the JSON for content in the next submission: the content if it is small, or its digest."""
+        # Inline content is far faster than an upload.
+        remaining_bytes = self.plan["inlineTotalBytes"] - self._inline_bytes
+        if len(content) > min(self.plan["inlineBytes"], remaining_bytes):
             return self.upload(content)
         self._inline_bytes += len(content)
         return {"base64": base64.b64encode(content).decode()}
 
     def upload(self, content: bytes) -> str:
+        """Stores content in the agent, and returns its digest."""
         digest = hashlib.sha256(content).hexdigest()
         if digest not in self._uploaded:
             self.agent.read("POST", f"/v1/blocks/{digest}", content)
@@ -195,79 +221,102 @@ class Submitter:
 
     def submit(
         self,
-        work: Any = None,
+        work: object = None,
         job: str | None = None,
         names: Sequence[str | None] = (),
         record: Callable[[str], None] | None = None,
-        **fields: Any,
-    ) -> Any:
+        **fields: object,
+    ) -> Submission:
         """
-        Submits a campaign once, even if the response is lost. An agent without idempotency keys gets one attempt.
+        Submits a campaign once, even if the response is lost. An older agent gets only one attempt.
 
         :param work: identifies the work, if `fields` differ between two runs of one script
         :param job: the id of the job's first campaign, whose priority and hold this one inherits
         :param names: a name for each task. A task replaces the job's earlier task with its name
         :param record: called with the idempotency key, before the request
+        :param fields: the program, the tasks and the other fields of `POST /v1/runs`
         """
         self._inline_bytes = 0
         self._uploaded.clear()
         body = {"options": self._options, **fields}
         if self._has_jobs:
-            body["job"] = {}
-            with contextlib.suppress(OSError, KeyError):
-                body["job"]["owner"] = getpass.getuser()
-            if job is not None:
-                body["job"]["id"] = job
-                body["options"] = {name: value for name, value in self._options.items() if name != "priority"}
-            if names:
-                body["taskNames"] = names
+            body.update(self._job_fields(job, names))
+        submitted: Submission
         if self._is_idempotent:
-            # The work is part of the key, so a key that is used again never returns the results of other work.
-            key = (
-                self._repeated_key
-                or hashlib.sha256(
-                    json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()
-                ).hexdigest()
-            )
+            key = self._repeated_key or self._derive_key(work or fields)
             if record is not None:
                 record(key)
-            submitted = self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
+            submitted = self._submit_across_restarts({**body, "idempotencyKey": key})
             submitted["idempotencyKey"] = key
         else:
             submitted = self._post("/v1/runs", body)
-        for note in submitted.get("notes", ()):
-            if _ADAPTIVE_ADVICE in note:
-                if _has_advised.is_set():
-                    continue
-                _has_advised.set()
-            _LOG.warning("%s", with_keywords(note))
+        _log_notes(submitted.get("notes", ()))
         return submitted
 
-    def _post_across_restarts(self, path: str, body: Any) -> Any:
-        deadline = None
+    def _job_fields(self, job: str | None, names: Sequence[str | None]) -> dict[str, object]:
+        """Returns the fields of a submission that make its campaign a part of a job."""
+        labels: dict[str, str] = {}
+        with contextlib.suppress(OSError, KeyError):
+            labels["owner"] = getpass.getuser()
+        fields: dict[str, object] = {"job": labels}
+        if job is not None:
+            labels["id"] = job
+            # The campaign inherits the job's priority, which may have changed since.
+            fields["options"] = {name: value for name, value in self._options.items() if name != "priority"}
+        if names:
+            fields["taskNames"] = names
+        return fields
+
+    def _derive_key(self, work: object) -> str:
+        # The work is part of the key, so a key that is used again never returns the results of other work.
+        text = json.dumps([self._base_key, self._options, work], sort_keys=True)
+        return hashlib.sha256(text.encode()).hexdigest()
+
+    def _submit_across_restarts(self, body: object) -> Submission:
+        deadline: float | None = None
         while True:
             try:
-                return self._post(path, body)
+                submitted: Submission = self._post("/v1/runs", body)
+                return submitted
             except AskeeError as error:
-                if error.code not in ("client/cut", "client/unreachable") or (
-                    deadline is not None and time.monotonic() > deadline
-                ):
+                is_overdue = deadline is not None and time.monotonic() > deadline
+                if error.code not in RESTART_ERRORS or is_overdue:
                     raise
             if deadline is None:
                 deadline = time.monotonic() + _RESTART_SECONDS
                 _LOG.warning(
-                    "The agent has stopped. The submission continues if you restart it within five minutes: askee agent"
+                    "The agent has stopped. The submission continues if you restart it within five minutes: "
+                    "askee agent"
                 )
             time.sleep(_POLL_SECONDS)
 
-    def _post(self, path: str, body: Any) -> Any:
+    def _post(self, path: str, body: object) -> Any:
+        """Returns the parsed response. Errors get the codes that this package documents."""
         try:
             return self.agent.ask("POST", path, body)
         except AskeeError as error:
             if error.code == "control/not-found":
-                raise AskeeError(
-                    "askee/older-agent",
-                    "the agent is older than this package: update Askee, and restart the agent",
-                ) from None
+                raise _older_agent("the agent is older than this package") from None
             code = "wasi/input" if error.code == "job/input" else re.sub("^job/", "askee/", error.code)
             raise AskeeError(code, str(error)) from None
+
+
+def _without_none(options: Mapping[str, object]) -> dict[str, object]:
+    return {name: value for name, value in options.items() if value is not None}
+
+
+def _in_camel_case(options: Mapping[str, object]) -> dict[str, object]:
+    return {re.sub("_(.)", lambda match: match[1].upper(), name): value for name, value in options.items()}
+
+
+def _older_agent(problem: str) -> AskeeError:
+    return AskeeError("askee/older-agent", f"{problem}: update Askee, and restart the agent")
+
+
+def _log_notes(notes: Sequence[Phrase]) -> None:
+    for note in notes:
+        if _ADAPTIVE_ADVICE in note:
+            if _has_advised.is_set():
+                continue
+            _has_advised.set()
+        _LOG.warning("%s", with_keywords(note))

@@ -1,4 +1,8 @@
-"""Makes and caches snapshots of the interpreter's memory with a job's imports: docs/internals/execution.md."""
+"""
+Makes and caches snapshots of the interpreter's memory after a job's imports, from which tasks start faster.
+
+docs/internals/execution.md describes snapshots and their file format.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +19,7 @@ import threading
 import time
 import zlib
 from collections.abc import Iterable
+from dataclasses import dataclass
 from pathlib import Path
 
 from .._errors import AskeeError
@@ -23,16 +28,26 @@ from .runtime import CODE_FOLDER, GUEST_FILES, Runtime
 
 SNAPSHOT_FILE = f"{CODE_FOLDER}/snapshot"
 
-#: These match packages/wasm/src/module/snapshot-entry.ts.
-_FIRST_ADDRESS, _PAGE_BYTES, _HEADER_BYTES = 16 * 1024 * 1024, 65_536, 65_536
+#: These three match packages/wasm/src/module/snapshot-entry.ts.
+_FIRST_ADDRESS = 16 * 1024 * 1024
+_PAGE_BYTES = 65_536
+_HEADER_BYTES = 65_536
+#: The header consists of pairs: the added pages and the number of ranges, then each range's address and size.
+_HEADER_PAIR = struct.Struct("<II")
+_MAX_RANGES = _HEADER_BYTES // _HEADER_PAIR.size - 1
+_CHECKSUM = struct.Struct("<I")
+#: Memory is compared in blocks of this size.
 _BLOCK_BYTES = 16_384
-#: The packages that are slow to import. For those in `_PARTS`, the subpackages that a job uses are imported too.
-#: Matplotlib is left out, because its import creates files.
-_PARTS = ("scipy", "statsmodels")
-_PACKAGES = (*_PARTS, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
-_WITH_NUMPY = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
-#: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and pandas. A task imports the rest.
-_WITH_SKLEARN = (
+
+#: Of these packages, the subpackages that a job uses are preloaded too.
+_WITH_SUBPACKAGES = ("scipy", "statsmodels")
+#: The packages that are slow to import. Matplotlib is left out, because its import creates files.
+_SLOW_PACKAGES = (*_WITH_SUBPACKAGES, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
+_WITHOUT_NUMPY = ("networkx", "sympy")
+_NUMPY_MODULES = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
+#: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and
+#: pandas. A task imports the rest.
+_SKLEARN_SUBPACKAGES = (
     "cluster",
     "compose",
     "datasets",
@@ -43,9 +58,6 @@ _WITH_SKLEARN = (
     "neural_network",
     "pipeline",
 )
-_MAX_CACHED = 12
-#: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
-_RESERVE_SHARE, _MAX_RESERVE_BYTES = 0.05, 500_000_000
 _PRELOAD = """import os, sys
 os.environ.update({env!r})
 sys.dont_write_bytecode = True
@@ -54,6 +66,11 @@ from askee._guest.preload import preload
 preload({modules!r})
 sys.path.remove("/{folder}")
 """
+
+_MAX_CACHED = 12
+#: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
+_RESERVE_SHARE = 0.05
+_MAX_RESERVE_BYTES = 500_000_000
 
 _LOG = logging.getLogger("askee")
 _lock = threading.Lock()
@@ -70,28 +87,23 @@ def snapshot_files(
     :param imports: the modules that the job imports
     :param names: the names that its code uses
     :param files: its other files
-    :param may_skip: whether a single task needs it. Making a snapshot costs more than that task's imports, so it waits for the next
+    :param may_skip: whether only a single task needs it. Making a snapshot costs more than that task's
+        imports, so it is put off until the snapshot is needed again
     """
-    sent = {path.split("/")[1].removesuffix(".py") for path in files if path.startswith(f"{CODE_FOLDER}/")}
     # A module in the snapshot would hide one of the same name that is sent.
-    if runtime.snapshots is None or any(map(runtime.has, sent)):
+    if runtime.snapshots is None or any(runtime.has(module) for module in _sent_modules(files)):
         return {}
     modules = [] if _may_configure_imports(names, files) else _select_modules(imports)
     source = _PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
-    guest = [one if isinstance(one, bytes) else one.read_bytes() for _, one in sorted(GUEST_FILES.items())]
-    path = Path(runtime.snapshots, f"{hashlib.sha256(b''.join([source, *guest])).hexdigest()[:32]}.snapshot")
+    path = Path(runtime.snapshots, _file_name(source))
     with _lock:
         if _is_usable.get(path) is False:
             return {}
         try:
-            if may_skip and not path.exists() and _is_first_use(path):
+            if may_skip and not path.exists() and _mark_first_use(path):
                 return {}
-            if not (path.exists() and (path in _is_usable or _is_intact(path.read_bytes()))):
-                packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
-                print(
-                    f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.",
-                    file=sys.stderr,
-                )
+            if not _is_cached(path):
+                _announce(modules)
                 _store(path, _make(runtime, source))
             # The access time orders the cache. Another modification time would cause another upload.
             os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
@@ -110,10 +122,128 @@ def added_memory(files: Files) -> int:
     if not isinstance(path, Path):
         return 0
     with path.open("rb") as file:
-        return int.from_bytes(file.read(4), "little") * _PAGE_BYTES
+        added_pages = int.from_bytes(file.read(4), "little")
+    return added_pages * _PAGE_BYTES
 
 
-def _is_first_use(path: Path) -> bool:
+def read_content(file: bytes | Path) -> bytes:
+    return file if isinstance(file, bytes) else file.read_bytes()
+
+
+# Choosing the modules
+
+
+def _sent_modules(files: Files) -> set[str]:
+    """Returns the top-level names of the modules among a job's files."""
+    prefix = f"{CODE_FOLDER}/"
+    paths = [path.removeprefix(prefix) for path in files if path.startswith(prefix)]
+    return {path.partition("/")[0].removesuffix(".py") for path in paths}
+
+
+def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
+    """Whether the job may change environment variables, which a library may read when it is imported."""
+    texts = [" ".join(names).encode()]
+    for path, file in files.items():
+        is_installed_package = path.startswith(CODE_FOLDER) and not isinstance(file, bytes)
+        if path.endswith(".py") and not is_installed_package:
+            texts.append(read_content(file))
+    return any(re.search(rb"\b(environ|putenv)\b", text) for text in texts)
+
+
+def _select_modules(imports: Iterable[str]) -> list[str]:
+    """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
+    selected = {module for imported in imports for module in _modules_for(imported)}
+    if "sklearn" in selected:
+        selected = {module for module in selected if not module.startswith(("scipy", "pandas"))}
+        selected.update(f"sklearn.{name}" for name in _SKLEARN_SUBPACKAGES)
+    return sorted(selected)
+
+
+def _modules_for(imported: str) -> list[str]:
+    """Returns the modules to preload for one dotted name that a job imports."""
+    package, *parts = imported.split(".")
+    if package not in _SLOW_PACKAGES:
+        return []
+    modules = [package]
+    if package not in _WITHOUT_NUMPY:
+        modules += _NUMPY_MODULES
+    if package in _WITH_SUBPACKAGES and parts:
+        subpackage = parts[0]
+        member = parts[1] if len(parts) > 1 else None
+        if subpackage[0].islower():
+            modules.append(f"{package}.{subpackage}.api" if member == "api" else f"{package}.{subpackage}")
+        elif subpackage.startswith("_") and member is not None:
+            # A private module, such as the one with which SciPy's optimizers wrap a function.
+            modules.append(f"{package}.{subpackage}.{member}")
+    return modules
+
+
+# Making a snapshot
+
+
+def _announce(modules: Iterable[str]) -> None:
+    packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
+    print(
+        f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.",
+        file=sys.stderr,
+    )
+
+
+def _make(runtime: Runtime, source: bytes) -> bytes:
+    """Runs the source in the local sandbox, which saves its memory before and after that."""
+    files, messages = runtime.run_locally({".askee-preload": source}, b"", [])
+    if ".askee-after" not in files:
+        raise AskeeError("askee/runtime", messages.strip()[-1000:])
+    return encode_snapshot(files[".askee-before"], files[".askee-after"])
+
+
+@dataclass
+class _Range:
+    start: int
+    end: int
+
+
+def encode_snapshot(before: bytes, after: bytes) -> bytes:
+    """Encodes the blocks of memory that the imports have changed: a header, the blocks, and a checksum."""
+    ranges = _changed_ranges(before, after)
+    added_pages = (len(after) - len(before)) // _PAGE_BYTES
+    pairs = [_HEADER_PAIR.pack(added_pages, len(ranges))]
+    pairs += [_HEADER_PAIR.pack(_FIRST_ADDRESS + span.start, span.end - span.start) for span in ranges]
+    header = b"".join(pairs).ljust(_HEADER_BYTES, b"\0")
+    blocks = [memoryview(after)[span.start : span.end] for span in ranges]
+    content = b"".join([header, *blocks])
+    return content + _CHECKSUM.pack(zlib.crc32(content))
+
+
+def _changed_ranges(before: bytes, after: bytes) -> list[_Range]:
+    ranges: list[_Range] = []
+    zeros = bytes(_BLOCK_BYTES)
+    for start in range(0, len(after), _BLOCK_BYTES):
+        end = start + _BLOCK_BYTES
+        # Memory that was added starts as zeros.
+        old_block = before[start:end] or zeros
+        if after[start:end] == old_block:
+            continue
+        is_adjacent = bool(ranges) and ranges[-1].end == start
+        if is_adjacent or len(ranges) == _MAX_RANGES:
+            ranges[-1].end = end
+        else:
+            ranges.append(_Range(start, end))
+    return ranges
+
+
+# The cache
+
+
+def _file_name(source: bytes) -> str:
+    """Names a snapshot by the source that makes it, and by Askee's own code, which that source imports."""
+    guest_code = [read_content(GUEST_FILES[path]) for path in sorted(GUEST_FILES)]
+    digest = hashlib.sha256(b"".join([source, *guest_code])).hexdigest()
+    return f"{digest[:32]}.snapshot"
+
+
+def _mark_first_use(path: Path) -> bool:
+    """Records that the snapshot was needed, and returns whether this is the first time."""
     marker = path.with_suffix(".used")
     if marker.exists():
         return False
@@ -122,81 +252,31 @@ def _is_first_use(path: Path) -> bool:
     return True
 
 
-def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
-    """Whether the job may change settings that a library reads when it is imported."""
-    # Installed packages, which are given by path, do not count.
-    own = [
-        one
-        for path, one in files.items()
-        if path.endswith(".py") and (isinstance(one, bytes) or not path.startswith(CODE_FOLDER))
-    ]
-    texts = [" ".join(names).encode(), *(one if isinstance(one, bytes) else one.read_bytes() for one in own)]
-    return any(re.search(rb"\b(environ|putenv)\b", text) for text in texts)
-
-
-def _select_modules(imports: Iterable[str]) -> list[str]:
-    """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
-    selected = set()
-    for parts in (name.split(".") for name in imports):
-        if parts[0] in _PACKAGES:
-            selected.update([parts[0], *(() if parts[0] in ("networkx", "sympy") else _WITH_NUMPY)])
-        if parts[0] in _PARTS and len(parts) > 1 and parts[1][0].islower():
-            selected.add(".".join(parts[: 3 if parts[2:3] == ["api"] else 2]))
-        elif parts[0] in _PARTS and len(parts) > 2 and parts[1][0] == "_":
-            # A private module, such as the one with which SciPy's optimizers wrap a function.
-            selected.add(".".join(parts[:3]))
-    if "sklearn" in selected:
-        selected = {name for name in selected if not name.startswith(("scipy", "pandas"))} | {
-            f"sklearn.{name}" for name in _WITH_SKLEARN
-        }
-    return sorted(selected)
-
-
-def encode_snapshot(before: bytes, after: bytes) -> bytes:
-    """Encodes the blocks of memory that the imports have changed."""
-    ranges: list[list[int]] = []
-    zeros = bytes(_BLOCK_BYTES)
-    for start in range(0, len(after), _BLOCK_BYTES):
-        end = start + _BLOCK_BYTES
-        if after[start:end] == (before[start:end] or zeros):
-            continue
-        if ranges and (ranges[-1][1] == start or len(ranges) == _HEADER_BYTES // 8 - 1):
-            ranges[-1][1] = end
-        else:
-            ranges.append([start, end])
-    pairs = [
-        ((len(after) - len(before)) // _PAGE_BYTES, len(ranges)),
-        *((_FIRST_ADDRESS + start, end - start) for start, end in ranges),
-    ]
-    header = b"".join(struct.pack("<II", *pair) for pair in pairs).ljust(_HEADER_BYTES, b"\0")
-    content = b"".join([header, *(memoryview(after)[start:end] for start, end in ranges)])
-    return content + struct.pack("<I", zlib.crc32(content))
+def _is_cached(path: Path) -> bool:
+    is_checked = path in _is_usable
+    return path.exists() and (is_checked or _is_intact(path.read_bytes()))
 
 
 def _is_intact(snapshot: bytes) -> bool:
-    return len(snapshot) > _HEADER_BYTES and snapshot[-4:] == struct.pack(
-        "<I", zlib.crc32(memoryview(snapshot)[:-4])
-    )
-
-
-def _make(runtime: Runtime, source: bytes) -> bytes:
-    made, messages = runtime.run_locally({".askee-preload": source}, b"", [])
-    if ".askee-after" not in made:
-        raise AskeeError("askee/runtime", messages.strip()[-1000:])
-    return encode_snapshot(made[".askee-before"], made[".askee-after"])
+    if len(snapshot) <= _HEADER_BYTES:
+        return False
+    content = memoryview(snapshot)[: -_CHECKSUM.size]
+    return snapshot.endswith(_CHECKSUM.pack(zlib.crc32(content)))
 
 
 def _store(path: Path, snapshot: bytes) -> None:
-    path.parent.mkdir(parents=True, exist_ok=True)
-    disk = shutil.disk_usage(path.parent)
-    if disk.total > 0 and disk.free - len(snapshot) < min(_RESERVE_SHARE * disk.total, _MAX_RESERVE_BYTES):
-        raise OSError(f"the disk of {path.parent} is too full")
-    with tempfile.TemporaryDirectory(dir=path.parent) as scratch:
-        Path(scratch, path.name).write_bytes(snapshot)
-        os.replace(Path(scratch, path.name), path)
+    folder = path.parent
+    folder.mkdir(parents=True, exist_ok=True)
+    disk = shutil.disk_usage(folder)
+    reserve = min(_RESERVE_SHARE * disk.total, _MAX_RESERVE_BYTES)
+    if disk.total > 0 and disk.free - len(snapshot) < reserve:
+        raise OSError(f"the disk of {folder} is too full")
+    with tempfile.TemporaryDirectory(dir=folder) as scratch:
+        written = Path(scratch, path.name)
+        written.write_bytes(snapshot)
+        os.replace(written, path)
     # Another process may be evicting or reading the same files.
     with contextlib.suppress(OSError):
-        for old in sorted(path.parent.glob("*.snapshot"), key=lambda one: one.stat().st_atime_ns)[
-            :-_MAX_CACHED
-        ]:
-            old.unlink()
+        oldest_first = sorted(folder.glob("*.snapshot"), key=lambda file: file.stat().st_atime_ns)
+        for file in oldest_first[:-_MAX_CACHED]:
+            file.unlink()

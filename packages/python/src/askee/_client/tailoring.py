@@ -1,67 +1,70 @@
-"""Chooses the packages and the initial memory of the default runtime for a job: docs/internals/execution.md."""
+"""
+Chooses the packages and the initial memory of the default runtime for a job.
+
+docs/internals/execution.md explains why a job gets only a part of the runtime's library.
+"""
 
 from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable
 
 from .._shipping.files import Files
-from .snapshot import added_memory
+from .api import OmittablePackages
+from .snapshot import added_memory, read_content
 
-#: With a larger snapshot, a task outgrows the default initial memory of 128 MiB, of which the interpreter takes 40.
+#: With a larger snapshot, a task outgrows the default initial memory of 128 MiB. The interpreter takes 40.
 _LARGE_SNAPSHOT_BYTES = 80 * 1024 * 1024
+_LARGE_INITIAL_MEMORY_MB = 256
 
-#: Set once a task has missed a package. Volunteers then have the whole library, so this process omits nothing any more.
+#: Set once a task has missed a package. Volunteers then have the whole library, so omitting saves nothing.
 missed_package = threading.Event()
 
 
-def unlikely_packages(table: Mapping[str, Any], imports: Iterable[str], names: Iterable[str]) -> list[str]:
-    """Returns the packages that a job with these imports, and with these names in its code, is unlikely to import."""
-    used = {*names, *(name.partition(".")[0] for name in imports)}
-    return (
-        []
-        if missed_package.is_set()
-        else [package for package, words in table["likely"].items() if used.isdisjoint(words)]
-    )
+def unlikely_packages(table: OmittablePackages, imports: Iterable[str], names: Iterable[str]) -> list[str]:
+    """Returns the packages that a job with these imports and these names in its code is unlikely to need."""
+    if missed_package.is_set():
+        return []
+    used = {*names, *_top_level_names(imports)}
+    return [package for package, hints in table["likely"].items() if used.isdisjoint(hints)]
 
 
 def unreachable_packages(
-    table: Mapping[str, Any], names: Iterable[str], modules: Files, files: Iterable[str]
+    table: OmittablePackages, names: Iterable[str], modules: Files, files: Iterable[str]
 ) -> list[str]:
     """
     Returns the packages that a job cannot import. The choice does not depend on earlier jobs.
 
     :param names: its imports, and the words in its pickled code
-    :param files: the paths of its files, other than those of `modules`
+    :param modules: the files of the modules that it sends
+    :param files: the paths of its other files
     """
     sources = {path: file for path, file in modules.items() if path.endswith(".py")}
-    if any(
-        re.search(table["codeFile"], path, re.IGNORECASE)
-        for path in (*files, *(modules.keys() - sources.keys()))
-    ):
+    unsearched = [*files, *(path for path in modules if path not in sources)]
+    # Code that is not searched may import anything.
+    if any(re.search(table["codeFile"], path, re.IGNORECASE) for path in unsearched):
         return []
-    texts = [
-        *names,
-        *(
-            (file if isinstance(file, bytes) else file.read_bytes()).decode(errors="replace")
-            for file in sources.values()
-        ),
-    ]
-    used = {word for text in texts for word in re.findall(r"\w+", text)}
-    return [
-        package
-        for package, words in table["possible"].items()
-        if not any(used.issuperset(word.split(".")) for word in words)
-    ]
+    texts = [*names, *(read_content(file).decode(errors="replace") for file in sources.values())]
+    words = {word for text in texts for word in re.findall(r"\w+", text)}
+
+    def is_mentioned(dotted_name: str) -> bool:
+        return words.issuperset(dotted_name.split("."))
+
+    return [package for package, ways in table["possible"].items() if not any(map(is_mentioned, ways))]
 
 
 def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> list[str]:
     """Returns the options of `askee runtime --store`."""
-    # Each initial memory is another module, and a job's first task may have no snapshot yet.
-    is_large = (
-        any(name.partition(".")[0] == "sklearn" for name in imports)
-        or added_memory(files) > _LARGE_SNAPSHOT_BYTES
-    )
-    return [*(["--omit", *omitted] if omitted else []), *(["--initial-memory-mb", "256"] if is_large else [])]
+    options = []
+    if omitted:
+        options += ["--omit", *omitted]
+    # Each initial memory makes another module, and a job's first task may have no snapshot yet. Therefore
+    # scikit-learn, whose snapshot is large, gets the larger memory from the start.
+    if "sklearn" in _top_level_names(imports) or added_memory(files) > _LARGE_SNAPSHOT_BYTES:
+        options += ["--initial-memory-mb", str(_LARGE_INITIAL_MEMORY_MB)]
+    return options
+
+
+def _top_level_names(modules: Iterable[str]) -> set[str]:
+    return {module.partition(".")[0] for module in modules}

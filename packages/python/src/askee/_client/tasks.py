@@ -1,27 +1,42 @@
-"""Turns batches into tasks, with their files, and submits them to the agent or runs them in the local sandbox."""
+"""Turns batches into tasks with their files, and submits them to the agent or runs them locally."""
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from .._campaign import Campaign
 from .._errors import AskeeError
-from .._guest.main import CALL_RAISED
+from .._guest.wire import CALL_RAISED
 from .._inputs import read_input
 from .._shipping.files import Files
 from .._shipping.shipment import Parcel, Shipment
+from .api import Submission
 from .batches import Batch, shared_values
 from .job import Job
 from .positions import format_positions
 from .request import Submitter
 from .resume.continuation import Group
 from .resume.fingerprint import digest_files, digest_of, digest_runtime
-from .runtime import CODE_FOLDER, SCRIPT, Runtime
+from .runtime import CODE_FOLDER, SCRIPT, LocalRun, Runtime
 from .snapshot import snapshot_files
 from .tailoring import store_options, unlikely_packages, unreachable_packages
+
+#: How the codes of the errors begin that occur if the agent has dropped the runtime since it was stored.
+_DROPPED_RUNTIME_ERRORS = ("blocks/", "compute/", "control/unknown-block")
+
+
+@dataclass(frozen=True)
+class _Contents:
+    """What one campaign consists of. It stays the same if the campaign's data must be sent again."""
+
+    batches: Sequence[Batch]
+    #: The packages that are left out of the library.
+    omitted: list[str]
+    #: The files that all of its tasks get.
+    shared: Files
+    #: The options of `askee runtime --store`.
+    store_options: list[str]
 
 
 @dataclass(frozen=True)
@@ -40,95 +55,111 @@ class Tasks:
     def shared_files(self, values: Iterable[str]) -> Files:
         """Returns the user's files, the code that is sent, and the large values with these file names."""
         code = {f"{CODE_FOLDER}/{path}": file for path, file in self.shipment.modules.files.items()}
-        return {**self.files, **code, **{name: self.shipment.values[name] for name in sorted(values)}}
+        large_values = {name: self.shipment.values[name] for name in sorted(values)}
+        return {**self.files, **code, **large_values}
 
     def omittable_packages(self) -> list[str]:
         """Returns the packages of the runtime's library that the calls are not expected to need."""
-        table, modules = self.runtime.omittable, self.shipment.modules
+        table = self.runtime.omittable
         if table is None:
             return []
+        modules = self.shipment.modules
         if self.job.options.idempotency_key is None:
             return unlikely_packages(table, modules.imports, self.names)
         # This job may have to finish without the process that would send a second attempt.
         files = [*self.files, *map(str, self.shipment.item_files)]
         return unreachable_packages(table, modules.imports | self.names, modules.files, files)
 
-    def run_locally(self, batch: Batch) -> tuple[dict[str, bytes], str]:
-        """Returns the files that the task made, and the command's messages."""
+    def run_locally(self, batch: Batch) -> LocalRun:
         options = [*self.job.options.for_command(), f"--ok-exit={CALL_RAISED}"]
-        return self.runtime.run_locally(
-            self._sandbox_files(batch.parcel.values), batch.parcel.pickled, options
-        )
+        files = self._sandbox_files(batch.parcel.values)
+        return self.runtime.run_locally(files, batch.parcel.pickled, options)
 
     def submit(
         self, submitter: Submitter, batches: Sequence[Batch], omitted: list[str], group: Group | None
     ) -> Campaign:
         """
-        Submits one campaign.
+        Submits one campaign, with a task for each batch.
 
         :param omitted: the packages to leave out of the library
         :param group: None if the job cannot be continued
         """
-        job, runtime, shipment = self.job, self.runtime, self.shipment
-        shared = self._sandbox_files(shared_values(shipment, batches))
-        tailoring = store_options(omitted, shipment.modules.imports, shared) if runtime.omittable else []
-        label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
-
-        def task(submitter: Submitter, parcel: Parcel) -> dict[str, Any]:
-            own = {
-                name: submitter.content(read_input(shipment.values[name]))
-                for name in sorted(parcel.values)
-                if name not in shared
-            }
-            return {"stdin": submitter.content(parcel.pickled), "files": own}
-
-        def send(submitter: Submitter, group: Group | None, refresh: bool) -> Any:
-            stored = runtime.store(
-                submitter.agent.control, submitter.plan["memoryMb"], shared, refresh, tailoring
-            )
-            program = {name: stored[name] for name in ("module", "shared")}
-            tasks = [task(submitter, batch.parcel) for batch in batches]
-            work = [self._identify_program(batches, omitted), [batch.parcel.digest for batch in batches]]
-            positions = [[item.index for item in batch.items] for batch in batches]
-            names = list(map(format_positions, positions))
-            fields: dict[str, Any] = {
-                "program": program,
-                "label": label,
-                "args": [*runtime.args, SCRIPT],
-                "env": runtime.env,
-                "tasks": tasks,
-            }
-            with job.submitting:
-                post = functools.partial(submitter.submit, work, job.id, names, **fields)
-                response = (
-                    post() if group is None else job.continuation.submit(submitter, group, positions, post)
-                )
-                job.id = job.id or response["id"]
-            return response
-
+        shared = self._sandbox_files(shared_values(self.shipment, batches))
+        imports = self.shipment.modules.imports
+        options = store_options(omitted, imports, shared) if self.runtime.omittable else []
+        contents = _Contents(batches, omitted, shared, options)
         try:
-            response = send(submitter, group, refresh=False)
+            response = self._send(contents, submitter, group, refresh=False)
         except AskeeError as error:
-            # The agent may have dropped the runtime since this process stored it.
-            if not error.code.startswith(("blocks/", "compute/", "control/unknown-block")):
+            if not error.code.startswith(_DROPPED_RUNTIME_ERRORS):
                 raise
-            response = send(submitter, group, refresh=True)
+            response = self._send(contents, submitter, group, refresh=True)
+
+        def resend() -> None:
+            self._send(contents, submitter.for_repeating(response), group=None, refresh=True)
+
+        # `Calls` has the real inputs, so the campaign needs only their number.
         campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
-        campaign._resend = lambda: send(submitter.for_repeating(response), None, refresh=True)
+        campaign._resend = resend
         return campaign
 
-    def _identify_program(self, batches: Sequence[Batch], omitted: list[str]) -> str:
-        """Returns a digest of what the tasks share. Unlike that of the stored image, it survives an update of Askee."""
-        files = self.shared_files(shared_values(self.shipment, batches))
-        return digest_of(digest_runtime(self.runtime, with_paths=False), omitted, digest_files(files))
+    def _send(
+        self, contents: _Contents, submitter: Submitter, group: Group | None, refresh: bool
+    ) -> Submission:
+        """
+        Uploads a campaign's data, and submits the campaign.
+
+        :param refresh: whether to upload the runtime even if this process has done so before
+        """
+        job, batches = self.job, contents.batches
+        memory_mb = submitter.plan["memoryMb"]
+        stored = self.runtime.store(
+            submitter.agent.control, memory_mb, contents.shared, refresh, contents.store_options
+        )
+        tasks = [self._describe_task(submitter, batch.parcel, contents.shared) for batch in batches]
+        work = [self._identify_program(contents), [batch.parcel.digest for batch in batches]]
+        positions = [[item.index for item in batch.items] for batch in batches]
+        task_names = [format_positions(task) for task in positions]
+        function_name = getattr(batches[0].items[0].function, "__name__", "function")
+
+        def post(record: Callable[[str], None] | None = None) -> Submission:
+            return submitter.submit(
+                work,
+                job.id,
+                task_names,
+                record,
+                program={"module": stored["module"], "shared": stored["shared"]},
+                label=f"{function_name}()",
+                args=[*self.runtime.args, SCRIPT],
+                env=self.runtime.env,
+                tasks=tasks,
+            )
+
+        with job.submitting:
+            response = post() if group is None else job.continuation.submit(submitter, group, positions, post)
+            job.id = job.id or response["id"]
+        return response
+
+    def _describe_task(self, submitter: Submitter, parcel: Parcel, shared: Files) -> dict[str, object]:
+        """Returns a task as a submission lists it, and uploads its large inputs."""
+        own_files = {
+            name: submitter.content(read_input(self.shipment.values[name]))
+            for name in sorted(parcel.values)
+            if name not in shared
+        }
+        return {"stdin": submitter.content(parcel.pickled), "files": own_files}
+
+    def _identify_program(self, contents: _Contents) -> str:
+        """Returns a digest of what the tasks share. Unlike the stored image, it survives an update."""
+        files = self.shared_files(shared_values(self.shipment, contents.batches))
+        runtime = digest_runtime(self.runtime, with_paths=False)
+        return digest_of(runtime, contents.omitted, digest_files(files))
 
     def _sandbox_files(self, values: Iterable[str]) -> Files:
+        """Returns `shared_files`, with a snapshot if one applies."""
         files = self.shared_files(values)
         if not self.job.options.snapshot:
             return files
-        return {
-            **files,
-            **snapshot_files(
-                self.runtime, self.shipment.modules.imports, self.names, files, self.may_skip_snapshot
-            ),
-        }
+        imports = self.shipment.modules.imports
+        snapshot = snapshot_files(self.runtime, imports, self.names, files, self.may_skip_snapshot)
+        return {**files, **snapshot}

@@ -1,0 +1,173 @@
+"""
+Prepares a group of function calls for `Calls`, which sends them and follows them.
+
+`create_shipment` and `prepare` pickle the calls in batches and check them, `identify_group` computes the
+digests for resuming, and `start_sample` starts the comparison with a native run. Nothing is submitted here.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from .._shipping.files import Files
+from .._shipping.modules import Modules
+from .._shipping.settings import Settings
+from .._shipping.shipment import Shipment
+from .batches import Batch, Item, choose_batch_size, make_batches
+from .comparison.fork import fork_process
+from .comparison.sample import Sample
+from .history import History, history_of
+from .job import Job
+from .request import Options, Submitter
+from .resume.continuation import Group
+from .resume.fingerprint import CallDigests, digest_files, digest_of, digest_runtime
+from .runtime import Runtime
+from .tasks import Tasks
+
+#: Each element of a shorter tuple counts as an argument of its own.
+_LONG_TUPLE = 20
+
+
+@dataclass(frozen=True)
+class Prepared:
+    """What all rounds of a group of calls need. Batches are not kept here, because they can be large."""
+
+    tasks: Tasks
+    #: The batch size that spreads the calls over all volunteers.
+    spread_size: int
+    #: Whether the first batches are larger than that, because the function's last calls were short.
+    is_merged: bool
+    #: Identifies the function's code, and is the key of its history.
+    code: Hashable
+    history: History
+    #: The items whose results are compared with a native run.
+    sampled: list[Item]
+
+
+def create_shipment(items: Sequence[Item], options: Options, runtime: Runtime, files: Files) -> Shipment:
+    """Returns a shipment with the modules and the initializer that the options name, but no calls yet."""
+    provided = [path.removesuffix(".py") for path in files if path.endswith(".py")]
+    modules = Modules(runtime, provided)
+    for module in options.modules:
+        modules.add_package(getattr(module, "__name__", module))
+    initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))
+    settings = items[0].settings if items else None
+    return Shipment(modules, settings or Settings.read(), initializer)
+
+
+def prepare(
+    items: Sequence[Item],
+    job: Job,
+    submitter: Submitter | None,
+    runtime: Runtime,
+    files: Files,
+    shipment: Shipment,
+) -> tuple[Prepared, list[Batch]]:
+    """
+    Packs one or more items into batches, warns about likely problems, and selects the calls to compare.
+
+    :param submitter: None for calls that run locally
+    :param files: the files of the option `files`
+    :raises AskeeError: if a call cannot be sent
+    """
+    _seed(shipment, items, job)
+    code, variables = shipment.identify(items[0].call)
+    history = history_of(code)
+
+    spread_size = choose_batch_size(len(items), job.options, submitter)
+    size = spread_size
+    if _may_merge(job, history):
+        size = max(spread_size, math.ceil(len(items) / history.useful_tasks(len(items))))
+    batches = make_batches(shipment, items, size)
+
+    # A snapshot is part of the work that an idempotency key stands for, so with a key it must not depend on
+    # earlier runs.
+    may_skip_snapshot = len(batches) == 1 and job.options.idempotency_key is None
+    names = {name for batch in batches for name in batch.parcel.names}
+    tasks = Tasks(job, runtime, shipment, files, names, may_skip_snapshot)
+
+    arguments = [_list_arguments(item) for item in items]
+    shipment.modules.announce()
+    shipment.modules.check_types([*variables, *arguments[0]])
+    shipment.modules.check_files([*map(str, shipment.item_files), *files])
+    shipment.modules.check_integers(names)
+
+    exceeds_range = history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
+    selected = job.comparison.select(items[0].function, history, exceeds_range, arguments, runtime.sampling)
+    prepared = Prepared(
+        tasks=tasks,
+        spread_size=spread_size,
+        is_merged=size > spread_size,
+        code=code,
+        history=history,
+        sampled=[items[position] for position in selected],
+    )
+    return prepared, batches
+
+
+def identify_group(items: Sequence[Item], tasks: Tasks) -> Group:
+    """Returns the digests by which the items are recognized if an earlier run of the script has sent them."""
+    shipment = tasks.shipment
+    digests = CallDigests(shipment, [item.call for item in items])
+    item_digests = {item.index: digests.of_call(item.call) for item in items}
+    setup = digests.of_shared((shipment.initializer, shipment.settings))
+    files = tasks.shared_files(())
+    paths = [file for file in files.values() if isinstance(file, Path)]
+    return Group(
+        digests=item_digests,
+        context=digest_of(setup, digest_files(files, shipment.modules.remakes_estimators)),
+        sources=[*paths, *shipment.item_files],
+        function=digests.of_shared(items[0].function).hex(),
+        runtime=digest_runtime(tasks.runtime),
+        seed=shipment.seed,
+        reads_clock=shipment.modules.reads_clock,
+    )
+
+
+def start_sample(items: Sequence[Item], prepared: Prepared) -> Sample | None:
+    """Starts the native run of the sampled calls, if there are any."""
+    job, shipment = prepared.tasks.job, prepared.tasks.shipment
+    # An executor has copied the process when it got the group's first call.
+    fork = items[0].fork
+    if not prepared.sampled:
+        if fork is not None:
+            fork.kill()
+        return None
+    parcel = shipment.pack({item.index: item.call for item in prepared.sampled})
+    if job.is_whole_job:
+        fork = fork_process()
+    files = prepared.tasks.shared_files(parcel.values)
+    return Sample(job.comparison, parcel, files, shipment.classes, fork)
+
+
+def _seed(shipment: Shipment, items: Sequence[Item], job: Job) -> None:
+    """Gives the shipment the job's seed, which the job's first group determines."""
+    if job.seed is None:
+        # Only an executor's first call counts, because its groups depend on the timing of the calls.
+        seeding = items if job.is_whole_job else items[:1]
+        job.seed = shipment.derive_seed([item.call for item in seeding])
+    shipment.seed = job.seed
+
+
+def _may_merge(job: Job, history: History) -> bool:
+    """Whether the function's earlier rounds may decide that fewer tasks suffice."""
+    if job.options.batch_size is not None or job.options.local:
+        return False
+    # The second `map` call is often the real job, after a short trial.
+    required_rounds = 2 if job.is_whole_job else 1
+    return history.rounds >= required_rounds
+
+
+def _list_arguments(item: Item) -> list[object]:
+    """Returns the values of a call's arguments, with short tuples replaced by their elements."""
+    _, args, kwargs = item.call
+    arguments: list[object] = []
+    for value in (*args, *kwargs.values()):
+        if isinstance(value, tuple) and len(value) < _LONG_TUPLE:
+            arguments.extend(value)
+        else:
+            arguments.append(value)
+    return arguments
