@@ -11,6 +11,7 @@ import sys
 import traceback
 from collections.abc import Callable
 from concurrent.futures import Future
+from types import FrameType
 from typing import Any
 
 import joblib
@@ -21,18 +22,29 @@ from ._guest.rebuild import call_all
 
 __all__ = ["AskeeBackend"]
 
+#: An object of joblib, which has no type annotations.
+_JoblibObject = Any
+
 #: What `n_jobs=-1` means. joblib hands over twice as many calls at once.
 _ALL_JOBS = 10_000
 #: The parts of scikit-learn whose parallel calls return fitted estimators, which are not data.
-_FITTING = tuple(
-    f"sklearn.{name}"
-    for name in ("calibration", "compose", "ensemble", "multiclass", "multioutput", "pipeline")
+_FITTING = (
+    "sklearn.calibration",
+    "sklearn.compose",
+    "sklearn.ensemble",
+    "sklearn.multiclass",
+    "sklearn.multioutput",
+    "sklearn.pipeline",
 )
 #: The parts that split their data into one slice for each job, and process the slices on this machine.
 _SLICING = ("sklearn.metrics.pairwise", "sklearn.neighbors")
+#: The modules that stand between this backend and the code that uses joblib.
+_INTERMEDIARIES = ("askee.", "joblib.", "sklearn.utils.")
 
 
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
+    """Runs joblib's loops on an `Executor`, except for those that must stay on this machine."""
+
     #: Not -1, so that a loop which stays on this machine takes all cores only if it asks for them.
     default_n_jobs = _ALL_JOBS
     supports_retrieve_callback = True
@@ -47,26 +59,33 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def effective_n_jobs(self, n_jobs: int | None) -> int:
         if n_jobs == 0:
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
-        if _caller().startswith(_SLICING) or _is_fitting():
+        if _must_stay_local():
             return _local_jobs(n_jobs)
         return _ALL_JOBS if n_jobs is None or n_jobs < 0 else n_jobs
 
     def configure(
-        self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any
+        self,
+        n_jobs: int | None = 1,
+        parallel: _JoblibObject = None,
+        prefer: str | None = None,
+        **options: object,
     ) -> int:
-        # Such calls are short, or return live objects: the trees of a random forest, when a search refits its best model.
-        if prefer == "threads" or _caller().startswith(_SLICING) or _is_fitting():
+        # Calls that prefer threads are short, or return live objects: the trees of a random forest, when a
+        # search refits its best model.
+        if prefer == "threads":
+            parallel.n_jobs = _local_jobs(n_jobs)
+            raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
+        if _must_stay_local():
             # An n_jobs that was meant for hundreds of volunteers must not start as many processes here.
-            parallel.n_jobs = (
-                _local_jobs(n_jobs) if prefer == "threads" else min(_local_jobs(n_jobs), joblib.cpu_count())
-            )
-            raise FallbackToBackend(
-                (ThreadingBackend if prefer == "threads" else LokyBackend)(nesting_level=self.nesting_level)
-            )
+            parallel.n_jobs = min(_local_jobs(n_jobs), joblib.cpu_count())
+            raise FallbackToBackend(LokyBackend(nesting_level=self.nesting_level))
         self.parallel = parallel
         return self.effective_n_jobs(n_jobs)
 
-    def submit(self, func: Any, callback: Callable[[Future[Any]], None] | None = None) -> Future[Any]:
+    def submit(
+        self, func: _JoblibObject, callback: Callable[[Future[Any]], None] | None = None
+    ) -> Future[Any]:
+        """Submits one of joblib's batches of calls as a single call."""
         future = self._executor.submit(call_all, list(func.items))
         if callback is not None:
             future.add_done_callback(callback)
@@ -75,7 +94,7 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     #: The name of `submit` before joblib 1.5.
     apply_async = submit
 
-    def retrieve_result_callback(self, future: Future[Any]) -> Any:
+    def retrieve_result_callback(self, future: Future[object]) -> object:
         return future.result()
 
     @property
@@ -93,23 +112,36 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
 
 def _local_jobs(n_jobs: int | None) -> int:
     """Returns the number of workers that a loop would have without this backend."""
-    return 1 if n_jobs in (None, _ALL_JOBS) else int(ThreadingBackend().effective_n_jobs(n_jobs))
+    if n_jobs in (None, _ALL_JOBS):
+        return 1
+    return int(ThreadingBackend().effective_n_jobs(n_jobs))
 
 
-def _caller() -> str:
-    """The name of the module that uses joblib."""
-    names = (str(frame.f_globals.get("__name__", "")) for frame, _ in traceback.walk_stack(sys._getframe()))
-    return next((name for name in names if not name.startswith(("askee.", "joblib.", "sklearn.utils."))), "")
+def _must_stay_local() -> bool:
+    """Whether the calling loop is one of scikit-learn's that cannot run remotely. joblib has no such hint."""
+    return _find_caller().startswith(_SLICING + _FITTING) or _is_refitting()
 
 
-def _is_fitting() -> bool:
-    """Whether the caller is a search that refits its best model, or an estimator that fits its parts. joblib has no hint for this."""
-    frames = [
-        (frame.f_globals.get("__name__", ""), frame) for frame, _ in traceback.walk_stack(sys._getframe())
-    ]
-    return _caller().startswith(_FITTING) or any(
-        name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames
+def _find_caller() -> str:
+    """Returns the name of the module that uses joblib."""
+    for module, _ in _walk_stack():
+        if not module.startswith(_INTERMEDIARIES):
+            return module
+    return ""
+
+
+def _is_refitting() -> bool:
+    """Whether a search of scikit-learn is fitting its best model once more."""
+    return any(
+        module.startswith("sklearn.") and "refit_start_time" in frame.f_locals
+        for module, frame in _walk_stack()
     )
+
+
+def _walk_stack() -> list[tuple[str, FrameType]]:
+    """Returns the frames of this thread from the innermost one, each with the name of its module."""
+    frames = [frame for frame, _ in traceback.walk_stack(sys._getframe(1))]
+    return [(str(frame.f_globals.get("__name__", "")), frame) for frame in frames]
 
 
 joblib.register_parallel_backend("askee", AskeeBackend)

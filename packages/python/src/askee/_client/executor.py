@@ -1,3 +1,10 @@
+"""
+Implements `askee.Executor`, the interface of `concurrent.futures`.
+
+`submit` only queues a call. A thread gathers the calls that arrive together, sends them as one group through
+`Calls`, and completes their futures. Calls that arrive later get a thread of their own.
+"""
+
 from __future__ import annotations
 
 import concurrent.futures
@@ -7,7 +14,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from .._campaign import Result
 from .._errors import AskeeError, TaskFailed
@@ -16,28 +23,42 @@ from .._shipping.settings import Settings
 from .batches import Item
 from .calls import Calls
 from .comparison.fork import fork_process
-from .interrupts import reporting_interrupts
+from .interrupts import has_uncaught_interrupt, reporting_interrupts
 from .job import Job
 from .progress import Progress
-from .request import Options
+from .request import RESTART_ERRORS, Options
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
 #: A campaign collects calls until none has arrived for `_QUIET_SECONDS`, but for at most `_GATHER_SECONDS`.
-_QUIET_SECONDS, _GATHER_SECONDS = 0.1, 2.0
-#: Replaces `_QUIET_SECONDS` once a caller waits for a result, because then only other threads can submit more.
+_QUIET_SECONDS = 0.1
+_GATHER_SECONDS = 2.0
+#: Replaces `_QUIET_SECONDS` once a caller waits for a result, because only other threads can then submit.
 _AWAITED_QUIET_SECONDS = 0.01
 #: How long to wait for a stopped agent. It is longer than an upgrade or a reboot takes.
 _RESTART_SECONDS = 300
 #: Errors that a single call can cause. They must not fail the calls that were submitted with it.
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send", "askee/cannot-read")
 _THREAD_NAME = "askee-executor"
+_SHUTDOWN_REASON = "its executor was shut down"
 
-_Pending = list[tuple[Item, "Future[Any]"]]
+
+class _Pending(NamedTuple):
+    """A call that was submitted, and the future for its result."""
+
+    item: Item
+    future: Future[Any]
+
+
+class _Sent(NamedTuple):
+    """A group of calls that were sent together."""
+
+    calls: Calls
+    pending: list[_Pending]
 
 
 class _Future(Future[_T]):
-    """Sets `awaited` when a caller waits for a call that has not been sent."""
+    """A future that sets `awaited` when a caller waits for a call that has not been sent."""
 
     def __init__(self, awaited: threading.Event) -> None:
         super().__init__()
@@ -58,9 +79,10 @@ class Executor(concurrent.futures.Executor):
     are batched into one campaign. A call's arguments are serialized only when its batch is sent, so do not
     change the arguments after `submit`. Libraries' settings are those at the time of `submit`.
 
-    :param max_workers: the maximum number of tasks for the calls that are submitted together. By default all volunteers
-        get work
-    :param mp_context: ignored, like `max_tasks_per_child`; both exist for code that was written for `ProcessPoolExecutor`
+    :param max_workers: the maximum number of tasks for the calls that are submitted together. By default all
+        volunteers get work
+    :param mp_context: ignored, like `max_tasks_per_child`. Both exist for code that was written for
+        `ProcessPoolExecutor`
     :param initializer: called with `initargs` once in each task, before its calls
     """
 
@@ -85,15 +107,20 @@ class Executor(concurrent.futures.Executor):
         self._job = Job(
             Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options)
         )
+        #: Guards the attributes below, and is notified when a thread ends.
         self._changed = threading.Condition()
-        self._pending: _Pending = []
+        #: The calls that no thread has taken yet.
+        self._pending: list[_Pending] = []
+        #: Set when a caller waits for one of those.
         self._awaited = threading.Event()
         self._running: set[Calls] = set()
-        self._threads = 0
+        self._thread_count = 0
+        #: Whether a thread is about to take the pending calls.
         self._is_gathering = False
         self._is_shut_down = False
         self._is_cancelled = False
-        self._submitted = 0
+        self._submitted_count = 0
+        #: The libraries' settings at the last `submit`. The object is replaced only when they change.
         self._settings = Settings.read()
         self._progress: Progress | None = None
 
@@ -104,173 +131,208 @@ class Executor(concurrent.futures.Executor):
                 raise RuntimeError("cannot schedule new futures after shutdown")
             # A future's callback, as joblib has, runs in a thread that lacks the caller's settings.
             is_callback = threading.current_thread().name == _THREAD_NAME
-            if not is_callback and not is_equal(settings := Settings.read(), self._settings):
-                self._settings = settings
-            fork = (
-                fork_process()
-                if not (is_callback or self._is_gathering) and self._job.comparison.is_due(fn)
-                else None
-            )
-            self._pending.append(
-                (Item(self._submitted, args, (fn, args, kwargs), self._settings, fork), future)
-            )
-            self._submitted += 1
-            self._progress = self._progress or Progress(0, self._job.options.progress)
+            if not is_callback:
+                self._update_settings()
+            starts_group = not self._is_gathering
+            needs_fork = starts_group and not is_callback and self._job.comparison.is_due(fn)
+            fork = fork_process() if needs_fork else None
+            item = Item(self._submitted_count, args, (fn, args, kwargs), self._settings, fork)
+            self._pending.append(_Pending(item, future))
+            self._submitted_count += 1
+            if self._progress is None:
+                self._progress = Progress(0, self._job.options.progress)
             self._progress.update(added=1)
-            if not self._is_gathering:
-                self._is_gathering = True
-                self._threads += 1
-                threading.Thread(
-                    target=self._work, args=(self._progress,), name=_THREAD_NAME, daemon=True
-                ).start()
+            if starts_group:
+                self._start_thread(self._progress)
         return future
 
     def starmap(
         self, fn: Callable[..., _T], iterable: Iterable[Iterable[Any]], chunksize: int | None = None
     ) -> list[_T]:
-        """Returns `fn(*args)` for each element, as `multiprocessing.Pool.starmap` does. `chunksize` is ignored."""
+        """Returns `fn(*args)` for each element, like `multiprocessing.Pool.starmap`. Ignores `chunksize`."""
         futures = [self.submit(fn, *args) for args in iterable]
         return [future.result() for future in futures]
 
     @property
     def comparison(self) -> dict[str, Any]:
-        """How many calls were `compared` with your own Python so far, how many are `differing`, and a `summary`."""
-        return self._job.comparison.report(self._submitted)
-
-    def _conclude(self) -> None:
-        if self._progress is not None:
-            self._progress.conclude(self.comparison["summary"])
+        """The numbers of calls `compared` with your own Python so far and `differing`, and a `summary`."""
+        return self._job.comparison.report(self._submitted_count)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Stops accepting calls. `cancel_futures` also cancels the work that volunteers have begun."""
         with self._changed:
             self._is_shut_down = True
             self._is_cancelled = self._is_cancelled or cancel_futures
-            pending, running = list(self._pending), list(self._running)
+            pending = list(self._pending)
+            running = list(self._running)
         if cancel_futures:
-            for _, future in pending:
-                future.cancel()
+            for call in pending:
+                call.future.cancel()
             for calls in running:
-                calls.cancel("its executor was shut down")
+                calls.cancel(_SHUTDOWN_REASON)
         if wait:
             with reporting_interrupts(), self._changed:
-                self._changed.wait_for(lambda: self._threads == 0)
+                self._changed.wait_for(lambda: self._thread_count == 0)
             self._conclude()
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
         is_interrupted = isinstance(error, KeyboardInterrupt)
         self.shutdown(wait=not is_interrupted, cancel_futures=is_interrupted)
 
+    def _conclude(self) -> None:
+        """Shows the summary of the comparison in place of the progress bar."""
+        if self._progress is not None:
+            self._progress.conclude(self.comparison["summary"])
+
+    def _update_settings(self) -> None:
+        settings = Settings.read()
+        if not is_equal(settings, self._settings):
+            self._settings = settings
+
+    def _start_thread(self, progress: Progress) -> None:
+        self._is_gathering = True
+        self._thread_count += 1
+        threading.Thread(target=self._work, args=(progress,), name=_THREAD_NAME, daemon=True).start()
+
     def _work(self, progress: Progress) -> None:
-        gathered: _Pending = []
+        """Runs in a thread of its own: gathers calls, sends all of them, and then follows them."""
+        gathered: list[_Pending] = []
         try:
             gathered = self._gather()
-            started = [one for one in gathered if one[1].set_running_or_notify_cancel()]
-            progress.update(done=len(gathered) - len(started))
-            groups: dict[int, _Pending] = {}
-            for one in started:
-                groups.setdefault(id(one[0].settings), []).append(one)
-            for calls, part in [one for group in groups.values() for one in self._start(group, progress)]:
-                self._follow(calls, part, progress)
+            wanted = [call for call in gathered if call.future.set_running_or_notify_cancel()]
+            progress.update(done=len(gathered) - len(wanted))
+            sent: list[_Sent] = []
+            for pending in _group_by_settings(wanted):
+                sent += self._send(pending, progress)
+            for calls, pending in sent:
+                self._follow(calls, pending, progress)
         finally:
-            if gathered and (fork := gathered[0][0].fork):
+            # The copy of the process is left over if its call was cancelled or could not be sent.
+            fork = gathered[0].item.fork if gathered else None
+            if fork is not None:
                 fork.kill()
             with self._changed:
-                self._threads -= 1
-                if self._threads == 0:
+                self._thread_count -= 1
+                if self._thread_count == 0:
                     progress.clear()
                 self._changed.notify_all()
 
-    def _gather(self) -> _Pending:
-        end, seen = time.monotonic() + _GATHER_SECONDS, -1
-        while seen != self._submitted and time.monotonic() < end:
-            seen = self._submitted
+    def _gather(self) -> list[_Pending]:
+        """Waits until calls stop arriving, and takes the pending ones."""
+        deadline = time.monotonic() + _GATHER_SECONDS
+        seen_count = None
+        while seen_count != self._submitted_count and time.monotonic() < deadline:
+            seen_count = self._submitted_count
             if self._awaited.wait(_QUIET_SECONDS):
                 time.sleep(_AWAITED_QUIET_SECONDS)
         with self._changed:
             self._awaited.clear()
-            gathered, self._pending, self._is_gathering = self._pending, [], False
+            gathered = self._pending
+            self._pending = []
+            self._is_gathering = False
         return gathered
 
-    def _start(self, pending: _Pending, progress: Progress) -> list[tuple[Calls, _Pending]]:
-        """Submits the pending calls. A call that cannot be sent fails without affecting the others."""
-        if not pending:
-            return []
+    def _send(self, pending: list[_Pending], progress: Progress) -> list[_Sent]:
+        """Sends calls as one group. If one cannot be sent, halves the group until that call fails alone."""
         try:
-            calls = Calls([item for item, _ in pending], self._job, progress)
+            calls = Calls([call.item for call in pending], self._job, progress)
         except Exception as error:
             if len(pending) > 1 and isinstance(error, AskeeError) and error.code in _CALL_ERRORS:
                 middle = len(pending) // 2
-                return self._start(pending[:middle], progress) + self._start(pending[middle:], progress)
+                return self._send(pending[:middle], progress) + self._send(pending[middle:], progress)
             _fail(pending, error, progress)
             return []
         with self._changed:
             self._running.add(calls)
-        return [(calls, pending)]
+        return [_Sent(calls, pending)]
 
-    def _follow(self, calls: Calls, pending: _Pending, progress: Progress) -> None:
+    def _follow(self, calls: Calls, pending: list[_Pending], progress: Progress) -> None:
         futures = {item.index: future for item, future in pending}
         try:
+            # `shutdown` has missed this group if it was called while the group was being sent.
             if self._is_cancelled:
-                calls.cancel("its executor was shut down")
+                calls.cancel(_SHUTDOWN_REASON)
             while (results := _next_results_with_retry(calls)) is not None:
                 for result in results:
-                    future = futures[result.index]
-                    if future.done():
-                        _LOG.warning(
-                            "call %d had a wrong result from volunteers that were caught lying: submit it again",
-                            result.index,
-                        )
-                        continue
-                    progress.update(done=1)
-                    if progress.done == progress.total or result._warnings:
-                        progress.clear()
-                    try:
-                        result._warn(self._job.warned)
-                        future.set_result(result.value)
-                    except (TaskFailed, Warning) as error:
-                        future.set_exception(error)
+                    self._complete(futures[result.index], result, progress)
         except Exception as error:
             _fail(pending, error, progress)
         finally:
             with self._changed:
                 self._running.discard(calls)
 
+    def _complete(self, future: Future[Any], result: Result, progress: Progress) -> None:
+        if future.done():
+            # This result corrects an earlier one, but a future cannot change.
+            _LOG.warning(
+                "call %d had a wrong result from volunteers that were caught lying: submit it again",
+                result.index,
+            )
+            return
+        progress.update(done=1)
+        if progress.done == progress.total or result._warnings:
+            progress.clear()
+        try:
+            # A filter may turn a warning into an exception.
+            result._warn(self._job.warned)
+            future.set_result(result.value)
+        except (TaskFailed, Warning) as error:
+            future.set_exception(error)
+
+
+def _group_by_settings(pending: list[_Pending]) -> list[list[_Pending]]:
+    """Divides calls where the libraries' settings have changed, because a group has one set of them."""
+    groups: dict[int, list[_Pending]] = {}
+    for call in pending:
+        groups.setdefault(id(call.item.settings), []).append(call)
+    return list(groups.values())
+
 
 def _next_results_with_retry(calls: Calls) -> list[Result] | None:
     """Waits for the next results. Retries while the agent restarts, because campaigns survive a restart."""
-    end = None
+    deadline: float | None = None
     while True:
         try:
             return calls.next_results()
         except AskeeError as error:
-            end = end or time.monotonic() + _RESTART_SECONDS
-            if error.code not in ("client/cut", "client/unreachable") or time.monotonic() > end:
+            if deadline is None:
+                deadline = time.monotonic() + _RESTART_SECONDS
+            if error.code not in RESTART_ERRORS or time.monotonic() > deadline:
                 raise
             if error.code == "client/cut":
-                end = time.monotonic() + _RESTART_SECONDS
+                # The agent was running until now, so the wait starts anew.
+                deadline = time.monotonic() + _RESTART_SECONDS
                 _LOG.warning(
                     "The agent has stopped. The calls continue if you restart it within five minutes"
                 )
             time.sleep(1)
 
 
-def _fail(pending: _Pending, error: Exception, progress: Progress) -> None:
-    for _, future in pending:
-        if not future.done():
+def _fail(pending: list[_Pending], error: Exception, progress: Progress) -> None:
+    for call in pending:
+        if not call.future.done():
             progress.update(done=1)
             progress.clear()
-            future.set_exception(error)
+            call.future.set_exception(error)
 
 
 def _finish_pending_calls() -> None:
-    """Delays the exit until all futures are done, as `concurrent.futures` promises, unless Ctrl-C has ended the script."""
-    if isinstance(getattr(sys, "last_value", None), KeyboardInterrupt) and not hasattr(sys, "ps1"):
+    """Delays the exit until all futures are done, as `concurrent.futures` promises, except after Ctrl-C."""
+    is_interactive = hasattr(sys, "ps1")
+    if has_uncaught_interrupt() and not is_interactive:
         return
-    # A future's callback may submit further calls.
-    while threads := [one for one in threading.enumerate() if one.name == _THREAD_NAME and one.is_alive()]:
-        threads[0].join()
+    # A future's callback may submit further calls, and so start further threads.
+    while (thread := _find_executor_thread()) is not None:
+        thread.join()
 
 
-# The standard executors use this hook too. It runs before the handlers of `atexit`, which remove tunnels and temporary folders.
+def _find_executor_thread() -> threading.Thread | None:
+    for thread in threading.enumerate():
+        if thread.name == _THREAD_NAME and thread.is_alive():
+            return thread
+    return None
+
+
+# The standard executors use this hook too. It runs before the handlers of `atexit`, which remove tunnels and
+# temporary folders.
 threading._register_atexit(_finish_pending_calls)  # type: ignore[attr-defined]

@@ -1,4 +1,4 @@
-"""Tells the user what becomes of this process's campaigns after Ctrl-C, and when the process exits."""
+"""Reports what becomes of this process's unfinished campaigns after Ctrl-C, and when the process exits."""
 
 from __future__ import annotations
 
@@ -6,24 +6,37 @@ import atexit
 import contextlib
 import logging
 import sys
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from .._agent import Agent
 from .._errors import AskeeError
+from .api import CampaignSummary
+from .progress import find_ipython_shell
 
 _LOG = logging.getLogger("askee")
-#: The campaigns whose end this process has not seen: each with its agent, and whether it runs a function.
-_unfinished: dict[str, tuple[Agent, bool]] = {}
+#: Messages show so many characters of a campaign's id.
+_SHORT_ID_LENGTH = 12
+
+
+class _Tracked(NamedTuple):
+    id: str
+    agent: Agent
+    runs_function: bool
+
+
+#: The campaigns whose end this process has not seen, by id.
+_unfinished: dict[str, _Tracked] = {}
 
 
 def track(campaign: str, agent: Agent, runs_function: bool) -> None:
-    _unfinished[campaign] = agent, runs_function
-    # Handlers run in reverse order, and this one needs the tunnel to a remote agent.
+    """Includes a campaign in the reports, until `untrack` is called."""
+    _unfinished[campaign] = _Tracked(campaign, agent, runs_function)
+    # Handlers run in reverse order. This one must run first, because it needs the tunnel to a remote agent.
     atexit.unregister(_leave_unfinished)
     atexit.register(_leave_unfinished)
     # A cell may be interrupted outside this package, as in `concurrent.futures.wait`.
-    shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+    shell = find_ipython_shell()
     if shell is not None:
         shell.events.register("post_run_cell", _after_cell)
 
@@ -36,8 +49,9 @@ def cancel(campaign: str, agent: Agent, reason: str) -> None:
     """Cancels a campaign, and reports that if Ctrl-C is the cause."""
     agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
-    if isinstance(sys.exc_info()[1], KeyboardInterrupt):
-        _LOG.warning("Job %s was cancelled", campaign[:12])
+    _, handled_error, _ = sys.exc_info()
+    if isinstance(handled_error, KeyboardInterrupt):
+        _LOG.warning("Job %s was cancelled", campaign[:_SHORT_ID_LENGTH])
 
 
 @contextlib.contextmanager
@@ -50,21 +64,46 @@ def reporting_interrupts() -> Iterator[None]:
         raise
 
 
-def _after_cell(result: Any) -> None:
-    if isinstance(getattr(result, "error_in_exec", None), KeyboardInterrupt):
-        _report(result.error_in_exec)
+def has_uncaught_interrupt() -> bool:
+    """Whether the last exception that nothing has caught was Ctrl-C."""
+    return isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+
+
+def _after_cell(result: object) -> None:
+    error = getattr(result, "error_in_exec", None)
+    if isinstance(error, KeyboardInterrupt):
+        _report(error)
 
 
 def _report(interrupt: KeyboardInterrupt) -> None:
     """Reports each interrupt once, however many blocks it leaves."""
-    if "_askee_reported" not in vars(interrupt):
-        vars(interrupt)["_askee_reported"] = True
-        for campaign, _, _, status in _list_running():
+    if "_askee_reported" in vars(interrupt):
+        return
+    vars(interrupt)["_askee_reported"] = True
+    for campaign, status in _list_running():
+        _log_status(campaign, status)
+
+
+def _leave_unfinished() -> None:
+    """Cancels the function calls of a script that Ctrl-C has ended, and reports all work that goes on."""
+    is_interrupted = has_uncaught_interrupt()
+    for campaign, status in _list_running():
+        is_cancelled = is_interrupted and campaign.runs_function and _try_to_cancel(campaign)
+        if not is_cancelled:
             _log_status(campaign, status)
 
 
-def _log_status(campaign: str, status: str) -> None:
-    name = campaign[:12]
+def _try_to_cancel(campaign: _Tracked) -> bool:
+    try:
+        cancel(campaign.id, campaign.agent, "its script was interrupted")
+    except AskeeError:
+        return False
+    _LOG.warning("Job %s was cancelled, because its script has ended", campaign.id[:_SHORT_ID_LENGTH])
+    return True
+
+
+def _log_status(campaign: _Tracked, status: str) -> None:
+    name = campaign.id[:_SHORT_ID_LENGTH]
     _LOG.warning(
         "Job %s %s unless it is cancelled: askee jobs cancel %s (with your --data or --host)",
         name,
@@ -73,28 +112,25 @@ def _log_status(campaign: str, status: str) -> None:
     )
 
 
-def _list_running() -> Iterator[tuple[str, Agent, bool, str]]:
-    """Yields each campaign with undecided tasks: its id, its agent, whether it runs a function, and its status as text."""
-    unfinished = dict(_unfinished)
-    known = {}
-    for agent in {agent.control: agent for agent, _ in unfinished.values()}.values():
+def _list_running() -> Iterator[tuple[_Tracked, str]]:
+    """Yields each campaign that may have unfinished tasks, with its status as a part of a sentence."""
+    # Other threads may track and untrack campaigns meanwhile.
+    campaigns = list(_unfinished.values())
+    summaries = _fetch_summaries(campaign.agent for campaign in campaigns)
+    for campaign in campaigns:
+        summary = summaries.get(campaign.id)
+        if summary is None:
+            yield campaign, "goes on whenever its agent runs,"
+        elif summary["state"] == "running" and summary["accepted"] + summary["undecided"] < summary["tasks"]:
+            yield campaign, "stays held" if summary.get("held") else "goes on"
+
+
+def _fetch_summaries(agents: Iterable[Agent]) -> dict[str, CampaignSummary]:
+    """Returns the campaigns of those agents that respond, by id."""
+    by_socket = {agent.control: agent for agent in agents}
+    summaries: dict[str, CampaignSummary] = {}
+    for agent in by_socket.values():
         with contextlib.suppress(AskeeError):
-            known.update({one["id"]: one for one in agent.ask("GET", "/v1/campaigns")})
-    for campaign, (agent, runs_function) in unfinished.items():
-        one = known.get(campaign)
-        if one is None:
-            yield campaign, agent, runs_function, "goes on whenever its agent runs,"
-        elif one["state"] == "running" and one["accepted"] + one["undecided"] < one["tasks"]:
-            yield campaign, agent, runs_function, "stays held" if one.get("held") else "goes on"
-
-
-def _leave_unfinished() -> None:
-    """Cancels the function calls of a script that Ctrl-C has ended, and reports other work that outlives the process."""
-    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
-    for campaign, agent, runs_function, status in _list_running():
-        if is_interrupted and runs_function:
-            with contextlib.suppress(AskeeError):
-                cancel(campaign, agent, "its script was interrupted")
-                _LOG.warning("Job %s was cancelled, because its script has ended", campaign[:12])
-                continue
-        _log_status(campaign, status)
+            listed: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns")
+            summaries.update({summary["id"]: summary for summary in listed})
+    return summaries

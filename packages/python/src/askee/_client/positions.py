@@ -1,8 +1,8 @@
 """
 Task names that say which items a task has, so that the agent alone can give a job's results in order.
 
-`4` has the items from position 4 on. Any other batch lists runs of positions, and `x3` for three answers that the job no
-longer uses: `0-2,x3,9`. packages/jobs/src/python/function-results.ts reads these names too.
+`4` has the items from position 4 on. Any other name lists runs of positions, with `x3` for three answers that
+the job no longer uses: `0-2,x3,9`. packages/jobs/src/python/function-results.ts reads these names too.
 """
 
 from __future__ import annotations
@@ -23,31 +23,29 @@ _NAME = re.compile(rf"{_RUN}(?:,{_RUN})*", re.ASCII)
 
 def is_consecutive(positions: Positions) -> bool:
     first = positions[0]
-    return first is not None and all(one == first + offset for offset, one in enumerate(positions))
+    if first is None:
+        return False
+    return all(position == expected for expected, position in enumerate(positions, start=first))
 
 
 def format_positions(positions: Positions) -> str | None:
-    """Returns None for a task that the job no longer uses."""
-    if all(one is None for one in positions):
+    """Returns the name of a task, or None for a task that the job no longer uses."""
+    if all(position is None for position in positions):
         return None
     if is_consecutive(positions):
         return str(positions[0])
     runs: list[list[int | None]] = []
-    for one in positions:
-        last = runs[-1][-1] if runs else -2
-        if one is last is None or (one is not None and last is not None and abs(one - last) == 1):
-            runs[-1].append(one)
+    for position in positions:
+        if runs and _continues(runs[-1], position):
+            runs[-1].append(position)
         else:
-            runs.append([one])
-    return ",".join(
-        f"x{len(run)}" if run[0] is None else str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}"
-        for run in runs
-    )
+            runs.append([position])
+    return ",".join(_format_run(run) for run in runs)
 
 
 def parse_positions(name: str, count: int) -> Positions | None:
     """
-    Returns None for any other name.
+    Returns the positions that a task's name stands for, or None if the name has another form.
 
     :param count: the number of the task's answers, which a single number does not state
     """
@@ -55,11 +53,29 @@ def parse_positions(name: str, count: int) -> Positions | None:
         return None
     if name.isdigit():
         return range(int(name), int(name) + count)
-    positions: list[int | None] = []
-    for run in name.split(","):
-        if run.startswith("x"):
-            positions += [None] * int(run[1:])
-        else:
-            first, last = int(run.partition("-")[0]), int(run.rpartition("-")[2])
-            positions += range(first, last + 1) if first <= last else range(first, last - 1, -1)
-    return positions
+    return [position for run in name.split(",") for position in _parse_run(run)]
+
+
+def _continues(run: Positions, position: int | None) -> bool:
+    """Whether a position extends a run, which ascends, descends or consists of unused items."""
+    last = run[-1]
+    if last is None or position is None:
+        return last is None and position is None
+    return abs(position - last) == 1
+
+
+def _format_run(run: Positions) -> str:
+    if run[0] is None:
+        return f"x{len(run)}"
+    if len(run) == 1:
+        return str(run[0])
+    return f"{run[0]}-{run[-1]}"
+
+
+def _parse_run(run: str) -> Positions:
+    if run.startswith("x"):
+        return [None] * int(run.removeprefix("x"))
+    ends = [int(end) for end in run.split("-")]
+    first, last = ends[0], ends[-1]
+    step = 1 if first <= last else -1
+    return range(first, last + step, step)

@@ -1,4 +1,8 @@
-"""Explains why an agent does not answer, from the record of its process, as packages/client/src/agent-process.ts does."""
+"""
+Explains why an agent does not answer, from the record of its process in its data folder.
+
+packages/client/src/agent-process.ts defines the record, and gives the same explanations for the command.
+"""
 
 from __future__ import annotations
 
@@ -8,47 +12,90 @@ import socket
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
+
+#: The fields of the record, and a `state`: starting, running, stopping, suspended or dead. It is empty if
+#: nothing is known. `_agent` handles it as a plain dictionary.
+AgentProcess = dict[str, Any]
+
+_RECORD_FILE = "agent-process.json"
+#: The state letters of `ps`.
+_ZOMBIE = "Z"
+_STOPPED = "T"
+#: The indexes of fields in /proc/PID/stat, counted after the program's name.
+_STATE_FIELD = 0
+_START_TIME_FIELD = 19
 
 
-def find_agent(data: Path) -> dict[str, Any]:
-    """Returns the record with the agent's `state`, or nothing if there is no record or its process cannot be inspected."""
+class _ProcessInfo(NamedTuple):
+    #: The state letter; empty if the process has ended.
+    state: str
+    #: Distinguishes the process from others that have had its id.
+    identity: str
+
+
+_ENDED = _ProcessInfo(state="", identity="")
+
+
+def find_agent(data: Path) -> AgentProcess:
+    """Returns the agent's process, which is empty if it has no record or cannot be inspected."""
     try:
-        record = json.loads((data / "agent-process.json").read_bytes())
+        record = json.loads((data / _RECORD_FILE).read_bytes())
         if sys.platform == "win32" or _is_on_other_host(data):
             return {}
-        state, identity = _inspect(int(record["pid"]))
-        is_dead = state in ("", "Z") or identity != record["identity"]
-        return {**record, "state": "dead" if is_dead else "suspended" if state == "T" else record["phase"]}
+        process = _inspect(int(record["pid"]))
+        if process.state in (_ENDED.state, _ZOMBIE) or process.identity != record["identity"]:
+            state = "dead"
+        elif process.state == _STOPPED:
+            state = "suspended"
+        else:
+            state = record["phase"]
+        return {**record, "state": state}
     except (OSError, ValueError, KeyError, TypeError, IndexError):
         return {}
 
 
 def explain_absence(data: Path) -> str:
+    """Explains why nothing listens on the socket of a data folder, with the remedy."""
     agent = find_agent(data)
     state = agent.get("state")
+    start = _start_command(agent)
     if state == "suspended":
         return explain_silence(agent)
     if state == "starting":
         return f"The agent (process {agent['pid']}) is still starting. Try again shortly"
     if state == "stopping":
-        return f"The agent (process {agent['pid']}) is stopping. To run it again: {_start_command(agent)}"
+        return f"The agent (process {agent['pid']}) is stopping. To run it again: {start}"
     if state == "running" and "control" in agent:
         return f"The agent was started with another socket. Use control={agent['control']!r}"
     if state == "running":
-        return f"The agent (process {agent['pid']}) runs, but its socket is gone. Run askee stop, and then: {_start_command(agent)}"
+        return (
+            f"The agent (process {agent['pid']}) runs, but its socket is gone. "
+            f"Run askee stop, and then: {start}"
+        )
     if state == "dead" and _has_moved(agent):
-        return f"The last agent ended because its data folder was moved from {agent['directory']}. Start it with: {_start_command(agent)}"
+        return (
+            f"The last agent ended because its data folder was moved from {agent['directory']}. "
+            f"Start it with: {start}"
+        )
     if state == "dead":
         log = f" Its last messages are in {data / 'agent.log'}." if agent.get("hasLog") else ""
-        return f"The last agent (process {agent['pid']}) crashed or was killed.{log} Start it again with: {_start_command(agent)}"
+        return (
+            f"The last agent (process {agent['pid']}) crashed or was killed.{log} "
+            f"Start it again with: {start}"
+        )
     return "Start it with: askee agent. For another or a moved data folder, use data="
 
 
-def explain_silence(agent: dict[str, Any]) -> str:
+def explain_silence(agent: AgentProcess) -> str:
+    """Explains why an agent accepts a connection but does not respond."""
     if agent.get("state") == "suspended":
-        return f"The agent (process {agent['pid']}) is suspended, as by Ctrl-Z. To continue it: kill -CONT {agent['pid']}"
-    return "The agent does not answer. It may be overloaded, suspended or hung. If this lasts, end its process and start it again"
+        pid = agent["pid"]
+        return f"The agent (process {pid}) is suspended, as by Ctrl-Z. To continue it: kill -CONT {pid}"
+    return (
+        "The agent does not answer. It may be overloaded, suspended or hung. "
+        "If this lasts, end its process and start it again"
+    )
 
 
 def explain_move(data: Path) -> str | None:
@@ -57,21 +104,28 @@ def explain_move(data: Path) -> str | None:
     if agent.get("state") != "running":
         return None
     if any(_is_missing(Path(program)) for program in agent.get("programs", [])):
-        return f"The agent's installation was moved or removed, so it cannot run tasks. Run askee stop, and then: {_start_command(agent)}"
+        return (
+            "The agent's installation was moved or removed, so it cannot run tasks. "
+            f"Run askee stop, and then: {_start_command(agent)}"
+        )
     if _has_moved(agent):
-        return f"The data folder was moved from {agent['directory']}, so the agent is about to end. Then start it in its new place"
+        return (
+            f"The data folder was moved from {agent['directory']}, so the agent is about to end. "
+            "Then start it in its new place"
+        )
     return None
 
 
-def _start_command(agent: dict[str, Any]) -> str:
+def _start_command(agent: AgentProcess) -> str:
     return "askee serve" if agent.get("command") == "serve" else "askee start"
 
 
-def _has_moved(agent: dict[str, Any]) -> bool:
-    return "directory" in agent and _is_missing(Path(agent["directory"], "agent-process.json"))
+def _has_moved(agent: AgentProcess) -> bool:
+    return "directory" in agent and _is_missing(Path(agent["directory"], _RECORD_FILE))
 
 
 def _is_missing(path: Path) -> bool:
+    """Whether a file certainly does not exist. One that cannot be accessed may well exist."""
     try:
         path.stat()
     except OSError as error:
@@ -80,21 +134,29 @@ def _is_missing(path: Path) -> bool:
 
 
 def _is_on_other_host(data: Path) -> bool:
-    return (data / "lock-host").exists() and (data / "lock-host").read_text() not in (
-        "",
-        socket.gethostname(),
-    )
+    host_file = data / "lock-host"
+    return host_file.exists() and host_file.read_text() not in ("", socket.gethostname())
 
 
-def _inspect(pid: int) -> tuple[str, str]:
-    """Returns a process's state letter, which is empty if it has ended, and what tells it from others that have had its id."""
-    if not os.path.exists("/proc/self/stat"):
-        command = ["/bin/ps", "-o", "stat=", "-o", "lstart=", "-p", str(pid)]
-        words = subprocess.run(
-            command, capture_output=True, text=True, env={"TZ": "UTC", "LC_ALL": "C"}, check=False
-        ).stdout.split()
-        return (words[0][0], " ".join(words[1:])) if words else ("", "")
+def _inspect(pid: int) -> _ProcessInfo:
+    return _inspect_with_proc(pid) if os.path.exists("/proc/self/stat") else _inspect_with_ps(pid)
+
+
+def _inspect_with_proc(pid: int) -> _ProcessInfo:
     if not os.path.exists(f"/proc/{pid}"):
-        return "", ""
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return fields[0], f"{Path('/proc/sys/kernel/random/boot_id').read_text().strip()} {fields[19]}"
+        return _ENDED
+    # The program's name is in parentheses, and may itself contain spaces and parentheses.
+    _, _, after_name = Path(f"/proc/{pid}/stat").read_text().rpartition(")")
+    fields = after_name.split()
+    boot_id = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+    return _ProcessInfo(fields[_STATE_FIELD], identity=f"{boot_id} {fields[_START_TIME_FIELD]}")
+
+
+def _inspect_with_ps(pid: int) -> _ProcessInfo:
+    command = ["/bin/ps", "-o", "stat=", "-o", "lstart=", "-p", str(pid)]
+    env = {"TZ": "UTC", "LC_ALL": "C"}
+    words = subprocess.run(command, capture_output=True, text=True, env=env, check=False).stdout.split()
+    if not words:
+        return _ENDED
+    state_letters, *start_time = words
+    return _ProcessInfo(state_letters[0], identity=" ".join(start_time))

@@ -8,25 +8,39 @@ import os
 import sys
 import threading
 import time
-from typing import Any
+from typing import Any, Protocol
 
+#: The number of characters in the bar.
 _WIDTH = 30
 _REDRAW_SECONDS = 0.2
 
+#: IPython's `InteractiveShell`. IPython is optional, so its types are not available.
+_Shell = Any
+
+
+class _Display(Protocol):
+    """IPython's handle for an output of a notebook's cell."""
+
+    def update(self, bundle: dict[str, str], /, *, raw: bool) -> None: ...
+
 
 class Progress:
+    """Counts the finished items of a job, and shows the count. Several threads may update it."""
+
     def __init__(self, total: int, is_wanted: bool = True) -> None:
         self.total = total
         self.done = 0
         self._started = time.monotonic()
-        self._due = 0.0
+        self._next_redraw = 0.0
         self._lock = threading.Lock()
+        #: The text that the terminal's current line shows.
         self._line = ""
         self._summary = ""
-        self._display: Any = None
-        shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
+        #: None outside of a notebook.
+        self._display: _Display | None = None
+        is_notebook = hasattr(find_ipython_shell(), "kernel")
         is_terminal = sys.stderr is not None and sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
-        if is_wanted and hasattr(shell, "kernel"):
+        if is_wanted and is_notebook:
             # Created at once, so that it appears in the cell that started the work.
             self._display = sys.modules["IPython.display"].display(self._bundle(), raw=True, display_id=True)
         self.is_shown = is_wanted and (is_terminal or self._display is not None)
@@ -37,20 +51,21 @@ class Progress:
             self.done += done
             self.total += added
             now = time.monotonic()
-            if not self.is_shown or (now < self._due and self.done < self.total):
+            is_due = now >= self._next_redraw or self.done >= self.total
+            if not (self.is_shown and is_due):
                 return
-            self._due = now + _REDRAW_SECONDS
+            self._next_redraw = now + _REDRAW_SECONDS
             if self._display is not None:
                 self._display.update(self._bundle(), raw=True)
             else:
                 line = self._text()
-                self._write(f"\r{line.ljust(len(self._line))}", line)
+                self._write(f"\r{line.ljust(len(self._line))}", visible_line=line)
 
     def clear(self) -> None:
         """Erases the bar from the terminal, so that other output can use the line."""
         with self._lock:
             if self._line:
-                self._write(f"\r{' ' * len(self._line)}\r", "")
+                self._write(f"\r{' ' * len(self._line)}\r", visible_line="")
 
     def conclude(self, summary: str) -> None:
         """Shows a summary in place of the bar, or beside it in a notebook."""
@@ -61,38 +76,44 @@ class Progress:
         if self._display is not None:
             self._display.update(self._bundle(), raw=True)
         elif self.is_shown:
-            self._write(f"askee: {self._counts()}. {summary}\n", "")
+            self._write(f"askee: {self._counts()}. {summary}\n", visible_line="")
         else:
             logging.getLogger("askee").info("%s", summary)
 
-    def _write(self, text: str, line: str) -> None:
-        self._line = line
+    def _write(self, text: str, visible_line: str) -> None:
+        self._line = visible_line
         sys.stderr.write(text)
         sys.stderr.flush()
 
     def _counts(self) -> str:
+        """Returns text such as "3/4, 1m30s, about 30s left"."""
         elapsed = time.monotonic() - self._started
-        left = (
-            f", about {duration_text(elapsed * (self.total / self.done - 1))} left"
-            if 0 < self.done < self.total
-            else ""
-        )
-        return f"{self.done}/{self.total}, {duration_text(elapsed)}{left}"
+        text = f"{self.done}/{self.total}, {duration_text(elapsed)}"
+        if 0 < self.done < self.total:
+            remaining = elapsed * (self.total / self.done - 1)
+            text += f", about {duration_text(remaining)} left"
+        return text
 
     def _text(self) -> str:
         filled = _WIDTH * self.done // max(1, self.total)
         return f"askee [{'#' * filled}{'-' * (_WIDTH - filled)}] {self._counts()}"
 
     def _bundle(self) -> dict[str, str]:
+        """Returns the bar for a notebook, by MIME type."""
         bar = f'<progress value="{self.done}" max="{max(1, self.total)}"></progress> {self._counts()}'
-        return {
-            "text/plain": self._text(),
-            "text/html": f"{bar}. {html.escape(self._summary)}" if self._summary else bar,
-        }
+        if self._summary:
+            bar += f". {html.escape(self._summary)}"
+        return {"text/plain": self._text(), "text/html": bar}
+
+
+def find_ipython_shell() -> _Shell | None:
+    """Returns the shell in which this process runs, if any. It never imports IPython."""
+    return sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
 
 
 def duration_text(seconds: float) -> str:
     """Formats a duration, rounded to seconds, as text such as "1h30m"."""
-    minutes, rest = divmod(round(seconds), 60)
-    parts = zip((*divmod(minutes, 60), rest), "hms")
-    return "".join(f"{amount}{unit}" for amount, unit in parts if amount) or "0s"
+    minutes, seconds = divmod(round(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    amounts = {"h": hours, "m": minutes, "s": seconds}
+    return "".join(f"{amount}{unit}" for unit, amount in amounts.items() if amount) or "0s"

@@ -1,4 +1,4 @@
-"""Reaches an agent on another machine through a local socket, which the `askee` command forwards over ssh."""
+"""Selects the agent's socket. For an agent on another machine, the `askee` command forwards one over ssh."""
 
 from __future__ import annotations
 
@@ -12,20 +12,35 @@ import sys
 import tempfile
 import threading
 from pathlib import Path
-from typing import cast
+from typing import NamedTuple, TypedDict, cast
 
 from .._agent import control_socket
 from .._errors import AskeeError
+from .api import Problem
 from .command import find_command
 
+
+class _Tunnel(NamedTuple):
+    process: subprocess.Popen[bytes]
+    socket: Path
+
+
+class _TunnelReport(TypedDict, total=False):
+    """The line that `askee tunnel --json` prints once it has connected or failed."""
+
+    socket: str
+    error: Problem
+
+
 _lock = threading.Lock()
-_tunnels: dict[str, tuple[subprocess.Popen[bytes], Path]] = {}
+#: The tunnels of this process, by host.
+_tunnels: dict[str, _Tunnel] = {}
 
 
 def select_socket(
     host: str | None, data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None
 ) -> Path:
-    """Returns the socket of the agent that the arguments select. Without any of them, `ASKEE_HOST` applies."""
+    """Returns the socket of the agent that the arguments select. Without any, `ASKEE_HOST` applies."""
     if data is None and control is None:
         host = host or os.environ.get("ASKEE_HOST")
     elif host:
@@ -35,33 +50,43 @@ def select_socket(
     if not host:
         return control_socket(data, control)
     with _lock:
-        if host not in _tunnels or _tunnels[host][0].poll() is not None:
+        is_open = host in _tunnels and _tunnels[host].process.poll() is None
+        if not is_open:
             _tunnels[host] = _open_tunnel(host)
-        return _tunnels[host][1]
+        return _tunnels[host].socket
 
 
-def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
-    """The tunnel ends with this process, because its standard input closes."""
+def _open_tunnel(host: str) -> _Tunnel:
+    """Starts a tunnel. It ends with this process, because its standard input then closes."""
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
     command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
-    # A login may show a link, or ask for a security key. A notebook displays only what is written to `sys.stderr`.
-    is_direct = sys.stderr is None or sys.stderr.isatty()
+    # A login may show a link, or ask for a security key. A notebook displays only what passes `sys.stderr`.
+    needs_relay = sys.stderr is not None and not sys.stderr.isatty()
     process = subprocess.Popen(
-        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=None if is_direct else subprocess.PIPE
+        command,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE if needs_relay else None,
     )
-    if not is_direct:
-        # Unbuffered, because a thread that holds a buffer's lock at exit aborts the interpreter.
-        messages, process.stderr = cast(io.BufferedReader, process.stderr).detach(), None
-        threading.Thread(target=_relay, args=(messages,), name="askee-tunnel", daemon=True).start()
-    answer = json.loads(next(iter(process.stdout or ()), b"{}"))
-    if "socket" in answer:
-        return process, socket
+    if needs_relay:
+        _start_relay(process)
+    line = process.stdout.readline() if process.stdout else b""
+    report: _TunnelReport = json.loads(line) if line else {}
+    if "socket" in report:
+        return _Tunnel(process, socket)
     process.communicate()
-    error = answer.get(
-        "error", {"code": "askee/command", "message": f"{command[0]} could not connect to {host}"}
-    )
-    raise AskeeError(error["code"], error["message"])
+    if "error" in report:
+        raise AskeeError(report["error"]["code"], report["error"]["message"])
+    raise AskeeError("askee/command", f"{command[0]} could not connect to {host}")
+
+
+def _start_relay(process: subprocess.Popen[bytes]) -> None:
+    """Hands the standard error of the process to a thread, which copies it to `sys.stderr`."""
+    # Unbuffered, because a thread that holds a buffer's lock at exit aborts the interpreter.
+    messages = cast(io.BufferedReader, process.stderr).detach()
+    process.stderr = None
+    threading.Thread(target=_relay, args=(messages,), name="askee-tunnel", daemon=True).start()
 
 
 def _relay(messages: io.RawIOBase) -> None:

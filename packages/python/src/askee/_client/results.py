@@ -1,4 +1,4 @@
-"""The iterator that `map` returns."""
+"""The iterator that `map` returns for a function. It puts the results of `Calls` in the items' order."""
 
 from __future__ import annotations
 
@@ -27,9 +27,11 @@ class Results(Iterator[Result], Queued):
     def __init__(self, items: Sequence[Item], options: Options) -> None:
         self._job = Job(options, is_whole_job=True)
         self._calls = Calls(items, self._job)
-        self._progress = self._calls.progress = Progress(len(items), options.progress)
+        self._progress = Progress(len(items), options.progress)
+        self._calls.progress = self._progress
+        #: The results by position; None for those that have not arrived.
         self._results: list[Result | None] = [None] * len(items)
-        self._given = 0
+        self._next_index = 0
 
     @property
     def id(self) -> str | None:
@@ -38,19 +40,28 @@ class Results(Iterator[Result], Queued):
 
     @property
     def _agent(self) -> Agent | None:
-        return next((campaign._agent for campaign in self._calls.campaigns), None)
+        """The agent that has the job, for `askee.record`."""
+        campaigns = self._calls.campaigns
+        return campaigns[0]._agent if campaigns else None
 
     @property
     def confidence(self) -> dict[str, Any] | None:
-        """See `Campaign.confidence`; its `summary` includes that of `comparison`. None with `local=True`."""
-        found = next(
-            (campaign.confidence for campaign in self._calls.campaigns[self._calls.is_respread :]), None
-        )
-        return found and {**found, "summary": f"{found['summary'].rstrip('.')}. {self.comparison['summary']}"}
+        """See `Campaign.confidence`. Its `summary` includes that of `comparison`. None with `local=True`."""
+        campaigns = self._calls.campaigns
+        if self._calls.is_respread:
+            # The first campaign was cancelled in favor of the second.
+            campaigns = campaigns[1:]
+        if not campaigns:
+            return None
+        confidence = campaigns[0].confidence
+        if not confidence:
+            return confidence
+        summary = f"{confidence['summary'].rstrip('.')}. {self.comparison['summary']}"
+        return {**confidence, "summary": summary}
 
     @property
     def comparison(self) -> dict[str, Any]:
-        """How many items were `compared` with your own Python so far, how many are `differing`, and a `summary`."""
+        """The numbers of items `compared` with your own Python so far and `differing`, and a `summary`."""
         return self._job.comparison.report(len(self))
 
     def __len__(self) -> int:
@@ -58,13 +69,14 @@ class Results(Iterator[Result], Queued):
         return len(self._results)
 
     def __repr__(self) -> str:
-        return f"<askee results: {self._progress.done} of {len(self)} received. {self.comparison['summary']}>"
+        received = f"{self._progress.done} of {len(self)} received"
+        return f"<askee results: {received}. {self.comparison['summary']}>"
 
     def __next__(self) -> Result:
-        result = self._wait(self._given)
+        result = self._wait(self._next_index)
         if result is None:
             raise StopIteration
-        self._given += 1
+        self._next_index += 1
         return result
 
     def values(self) -> list[Any]:
@@ -85,26 +97,33 @@ class Results(Iterator[Result], Queued):
 
     @reporting_interrupts()
     def _wait(self, index: int) -> Result | None:
-        """Waits for the result at `index`. For an index past the end, waits until all results are final."""
+        """Waits for the result at `index`. Past the end, waits until all are final and returns None."""
         try:
             while index >= len(self) or self._results[index] is None:
                 self._progress.update()
                 results = self._calls.next_results()
                 if results is None:
                     return None
-                for result in results:
-                    earlier = self._results[result.index]
-                    if earlier is None:
-                        self._results[result.index] = result
-                        self._progress.update(done=1)
-                    else:
-                        earlier._correct(result)
-                if self._progress.done == len(self):
-                    self._progress.conclude(self.comparison["summary"])
                 # A filter may turn a warning into an exception, so all results are stored first.
-                for result in filter(lambda one: one._warnings, results):
-                    self._progress.clear()
-                    result._warn(self._job.warned)
+                self._store(results)
+                self._issue_warnings(results)
             return self._results[index]
         finally:
             self._progress.clear()
+
+    def _store(self, results: Sequence[Result]) -> None:
+        for result in results:
+            earlier = self._results[result.index]
+            if earlier is None:
+                self._results[result.index] = result
+                self._progress.update(done=1)
+            else:
+                earlier._correct(result)
+        if self._progress.done == len(self):
+            self._progress.conclude(self.comparison["summary"])
+
+    def _issue_warnings(self, results: Sequence[Result]) -> None:
+        for result in results:
+            if result._warnings:
+                self._progress.clear()
+                result._warn(self._job.warned)

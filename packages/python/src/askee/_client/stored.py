@@ -1,4 +1,4 @@
-"""Reads a job's results from the agent, without the script that sent it."""
+"""Implements `askee.results`, which reads a job's results from the agent without the script that sent it."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from .._agent import Agent
 from .._campaign import Campaign, Result
 from .._errors import AskeeError, escape_controls
 from .answers import MissingClass, count_answers, has_answers, read_answers
-from .positions import parse_positions
+from .api import CampaignSummary, JobLabels
+from .positions import Positions, parse_positions
 from .remote import select_socket
 
 #: A shorter prefix of an id is probably a typo.
 _MIN_PREFIX_LENGTH = 4
+#: How many of several matching jobs an error lists.
 _MAX_LISTED = 5
 
 
@@ -40,9 +42,10 @@ def results(
     host: str | None = None,
 ) -> StoredResults:
     """
-    Waits for a job, and returns its results in the order of its items. Any process can call this, until the job is deleted.
+    Waits for a job, and returns its results in the order of its items.
 
-    The agent does not have the items, so `input` is None. For a job of `askee run`, it is the task's name.
+    Any process can call this, until the job is deleted. The agent does not have the items, so `input` is
+    None. For a job of `askee run`, it is the task's name.
 
     :param job: the job's name, or the beginning of its id, as `askee jobs` lists them
     :param classes: your own classes whose instances the function returns. They are matched by name
@@ -51,93 +54,127 @@ def results(
     :raises AskeeError: if no job or several jobs match
     """
     agent = Agent(select_socket(host, data, control))
-    parts = _find_job(agent.ask("GET", "/v1/campaigns"), job)
-    known = _ClassesByName(classes)
+    campaigns = _find_job(agent.ask("GET", "/v1/campaigns"), job)
+    known_classes = _ClassesByName(classes)
+    # The results of a later campaign replace those of an earlier one.
     by_position: dict[int, Result] = {}
     by_name: dict[str, Result] = {}
-    for part in parts:
-        labels = part.get("job", {})
-        # An agent that counts no outcomes has no names.
-        given = (
-            agent.ask("GET", f"/v1/campaigns/{part['id']}/names").get("names") if "outcomes" in part else None
-        )
-        names = {
-            index: name
-            for index, name in enumerate(given or map(str, range(part["tasks"])))
-            if name is not None
-        }
-        submitted = {"id": part["id"], "kind": labels.get("format", "program"), "advice": {}}
-        campaign = Campaign(agent, submitted, [b""] * part["tasks"], only=names)
-        tasks = {task.index: task for task in iter(campaign.next_update, None)}
-        for index, name in names.items():
-            task = tasks[index]
-            is_call = has_answers(task)
-            positions = (
-                None
-                if "outputDir" in labels
-                else parse_positions(name, count_answers(task.files) if is_call else 1)
-            )
+    for campaign in campaigns:
+        labels = _labels_of(campaign)
+        for name, task in _read_tasks(agent, campaign):
+            positions = _find_positions(name, task, labels)
             if positions is None:
                 is_accepted = task._exit_code in labels.get("okExit", ())
                 by_name[name] = replace(task, input=name, error=None if is_accepted else task.error)
-                continue
-            items = [(position or 0, None) for position in positions]
-            found = (
-                read_answers(task.files, items, known)
-                if is_call
-                else [replace(task, index=at, input=None) for at, _ in items]
-            )
-            by_position.update(
-                {position: one for position, one in zip(positions, found) if position is not None}
-            )
-    missing = "no result: its task failed, or it was not sent"
-    ordered = [
-        by_position.get(at) or Result(at, None, error=missing)
-        for at in range(max(by_position, default=-1) + 1)
-    ]
-    return StoredResults(
-        [*ordered, *(replace(one, index=at) for at, one in enumerate(by_name.values(), len(ordered)))]
-    )
+            else:
+                by_position.update(_read_items(task, positions, known_classes))
+    return _put_in_order(by_position, by_name.values())
 
 
-def _find_job(campaigns: list[Any], word: str) -> list[Any]:
-    """Returns a job's campaigns, oldest first. It selects the job as `askee results` does."""
-    jobs: dict[str, list[Any]] = {}
-    for one in reversed(campaigns):
-        jobs.setdefault(one.get("job", {}).get("id", one["id"]), []).append(one)
-    found = [
-        job
-        for job, parts in jobs.items()
-        if parts[-1].get("job", {}).get("name", parts[-1]["purpose"]) == word
-    ]
-    if not found and len(word) >= _MIN_PREFIX_LENGTH:
-        found = [job for job, parts in jobs.items() if any(one["id"].startswith(word) for one in parts)]
-    if not found:
-        text = f"no job {word!r} is known here. Give a job's name, or at least {_MIN_PREFIX_LENGTH} characters of its id: askee jobs"
-        raise AskeeError("compute/unknown-campaign", text)
-    if len(found) > 1:
-        listed = ", ".join(job[:12] for job in found[::-1][:_MAX_LISTED])
+def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSummary]:
+    """Returns the campaigns of the job that a word selects, oldest first. `askee results` selects alike."""
+    jobs: dict[str, list[CampaignSummary]] = {}
+    for campaign in reversed(campaigns):
+        job_id = _labels_of(campaign).get("id", campaign["id"])
+        jobs.setdefault(job_id, []).append(campaign)
+
+    matches = [job_id for job_id, parts in jobs.items() if _name_of(parts[-1]) == word]
+    if not matches and len(word) >= _MIN_PREFIX_LENGTH:
+        for job_id, parts in jobs.items():
+            if any(campaign["id"].startswith(word) for campaign in parts):
+                matches.append(job_id)
+
+    if not matches:
+        raise AskeeError(
+            "compute/unknown-campaign",
+            f"no job {word!r} is known here. Give a job's name, or at least {_MIN_PREFIX_LENGTH} characters "
+            "of its id: askee jobs",
+        )
+    if len(matches) > 1:
+        newest = reversed(matches[-_MAX_LISTED:])
+        listed = ", ".join(job_id[:12] for job_id in newest)
         raise AskeeError(
             "compute/ambiguous-campaign",
-            f"{len(found)} jobs match {word!r}. Give an id. The newest comes first: {listed}",
+            f"{len(matches)} jobs match {word!r}. Give an id. The newest comes first: {listed}",
         )
-    return jobs[found[0]]
+    return jobs[matches[0]]
+
+
+def _labels_of(campaign: CampaignSummary) -> JobLabels:
+    return campaign.get("job", {})
+
+
+def _name_of(campaign: CampaignSummary) -> str:
+    return _labels_of(campaign).get("name", campaign["purpose"])
+
+
+def _read_tasks(agent: Agent, summary: CampaignSummary) -> list[tuple[str, Result]]:
+    """Waits for a campaign, and returns the name and the result of each task that its job still uses."""
+    names = _fetch_task_names(agent, summary)
+    submitted = {"id": summary["id"], "kind": _labels_of(summary).get("format", "program"), "advice": {}}
+    campaign = Campaign(agent, submitted, inputs=[b""] * summary["tasks"], only=names)
+    # A task's later result corrects its earlier one.
+    tasks = {task.index: task for task in iter(campaign.next_update, None)}
+    return [(name, tasks[index]) for index, name in names.items()]
+
+
+def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:
+    """Returns the names by the tasks' indexes. A task that was replaced has none."""
+    names: list[str | None] | None = None
+    # An agent that counts no outcomes is too old to store names.
+    if "outcomes" in campaign:
+        names = agent.ask("GET", f"/v1/campaigns/{campaign['id']}/names").get("names")
+    if not names:
+        return {index: str(index) for index in range(campaign["tasks"])}
+    return {index: name for index, name in enumerate(names) if name is not None}
+
+
+def _find_positions(name: str, task: Result, labels: JobLabels) -> Positions | None:
+    """Returns None for a task whose name stands for no positions, as in a job of `askee run`."""
+    if "outputDir" in labels:
+        return None
+    return parse_positions(name, count_answers(task.files) if has_answers(task) else 1)
+
+
+def _read_items(task: Result, positions: Positions, classes: Mapping[str, type]) -> dict[int, Result]:
+    """Returns the results of those items of a task that the job still uses, by position."""
+    indexes = [position or 0 for position in positions]
+    if has_answers(task):
+        decoded = read_answers(task.files, [(index, None) for index in indexes], classes)
+    else:
+        decoded = [replace(task, index=index, input=None) for index in indexes]
+    return {position: result for position, result in zip(positions, decoded) if position is not None}
+
+
+def _put_in_order(by_position: Mapping[int, Result], named: Iterable[Result]) -> StoredResults:
+    """Lists the results by position, with a failure in each gap, and then those that have only a name."""
+    ordered = StoredResults()
+    for position in range(max(by_position, default=-1) + 1):
+        if position in by_position:
+            ordered.append(by_position[position])
+        else:
+            ordered.append(Result(position, None, error="no result: its task failed, or it was not sent"))
+    for result in named:
+        ordered.append(replace(result, index=len(ordered)))
+    return ordered
 
 
 class _ClassesByName(Mapping[str, type]):
-    """Finds a class by the last part of its key, because the rest depends on the process that sent the job."""
+    """Finds a class by the last part of its key, since the rest depends on the process that sent the job."""
 
     def __init__(self, classes: Iterable[type]) -> None:
-        self._classes = {kind.__name__: kind for kind in classes}
+        self._classes = {cls.__name__: cls for cls in classes}
 
     def __getitem__(self, key: str) -> type:
-        kind = self._classes.get(_name_in(key))
-        if kind is None:
-            raise MissingClass(escape_controls(_name_in(key)[:100]))
-        return kind
+        name = _class_name(key)
+        if name not in self._classes:
+            # A volunteer has chosen the name, and it appears in a message.
+            raise MissingClass(escape_controls(name[:100]))
+        return self._classes[name]
 
     def get(self, key: str, default: Any = None) -> Any:
-        return self._classes.get(_name_in(key), default)
+        """Replaces the inherited method, which would let `MissingClass` pass."""
+        return self._classes.get(_class_name(key), default)
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._classes)
@@ -146,5 +183,8 @@ class _ClassesByName(Mapping[str, type]):
         return len(self._classes)
 
 
-def _name_in(key: str) -> str:
-    return key.rpartition(":")[2].rpartition(".")[2]
+def _class_name(key: str) -> str:
+    """Returns `Inner` for a key such as `module:Outer.Inner`."""
+    _, _, qualified_name = key.rpartition(":")
+    _, _, name = qualified_name.rpartition(".")
+    return name
