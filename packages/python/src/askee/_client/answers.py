@@ -1,67 +1,31 @@
-"""Decodes the answers that `_guest.main` wrote. The answers come from untrusted volunteers."""
+"""
+Turns the answers that a task wrote into results. `_guest.wire` defines their format.
+
+The answers come from untrusted volunteers, so the type of each field is checked before it is used.
+"""
 
 from __future__ import annotations
 
-import builtins
 import contextlib
 import functools
-import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Mapping, Sequence
+from typing import cast
 
 from .._campaign import Result
-from .._errors import RemoteError, escape_controls
 from .._guest import codec
 from .._guest.files import CALLS_FOLDER
-from .._guest.main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
-
-#: The only built-in classes that an answer can choose for its exception. Others affect control flow, exit or read files.
-_EXCEPTIONS = {
-    getattr(builtins, name)
-    for name in (
-        "ArithmeticError",
-        "AssertionError",
-        "AttributeError",
-        "EOFError",
-        "FileExistsError",
-        "FileNotFoundError",
-        "FloatingPointError",
-        "ImportError",
-        "IndexError",
-        "KeyError",
-        "LookupError",
-        "MemoryError",
-        "ModuleNotFoundError",
-        "NameError",
-        "NotImplementedError",
-        "OSError",
-        "OverflowError",
-        "PermissionError",
-        "RecursionError",
-        "RuntimeError",
-        "TypeError",
-        "UnboundLocalError",
-        "UnicodeError",
-        "TimeoutError",
-        "ValueError",
-        "ZeroDivisionError",
-    )
-}
-#: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
-_LIBRARIES = (
-    "builtins",
-    "decimal",
-    "json",
-    "networkx",
-    "numpy",
-    "pandas",
-    "patsy",
-    "scipy",
-    "sklearn",
-    "statistics",
-    "statsmodels",
-    "sympy",
+from .._guest.wire import (
+    ANSWER_FILE,
+    CALL_RAISED,
+    RUN_SEPARATELY,
+    Answer,
+    ExceptionDescription,
+    WarningDescription,
 )
+from .remote_exceptions import printable, rebuild_exception, rebuild_warning
+
+__all__ = ["MissingClass", "count_answers", "has_answers", "printable", "read_answers"]
+
 #: Returns advice for an exception, given its summary and its traceback.
 _Adviser = Callable[[str, str], "str | None"]
 
@@ -70,152 +34,142 @@ class MissingClass(ImportError):
     """An answer holds an instance of a class that the reader of a stored job has not named."""
 
 
+class _CreatedFiles:
+    """The files that a task created, by the call that created them."""
+
+    def __init__(self, made: Mapping[str, bytes]) -> None:
+        #: The files that belong to no single call.
+        self._common: dict[str, bytes] = {}
+        #: The files in each folder of `CALLS_FOLDER`, which is named after a call's index.
+        self._by_folder: dict[str, dict[str, bytes]] = {}
+        for path, content in made.items():
+            if path.startswith(f"{CALLS_FOLDER}/") and path.count("/") > 1:
+                _, folder, name = path.split("/", 2)
+                self._by_folder.setdefault(folder, {})[name] = content
+            elif path != ANSWER_FILE:
+                self._common[path] = content
+
+    def of_call(self, call_index: int) -> Mapping[str, bytes]:
+        own = self._by_folder.get(str(call_index))
+        return self._common if own is None else {**self._common, **own}
+
+
 def has_answers(task: Result) -> bool:
     """Whether a task has run a function's calls to their end."""
-    return task.files.get(ANSWER_FILE, RUN_SEPARATELY) != RUN_SEPARATELY and (
-        task.error is None or task._exit_code == CALL_RAISED
-    )
+    has_ended_normally = task.error is None or task._exit_code == CALL_RAISED
+    return has_ended_normally and ANSWER_FILE in task.files and task.files[ANSWER_FILE] != RUN_SEPARATELY
 
 
 def count_answers(made: Mapping[str, bytes]) -> int:
-    """Returns 1 for a failure of the whole batch."""
+    """Returns the number of answers in a task's files, or 1 for a failure of the whole batch."""
     with contextlib.suppress(ValueError, TypeError, ImportError):
-        return max(1, len(codec.expect(codec.loads(made[ANSWER_FILE]), list)))
+        answers = codec.expect(codec.loads(made[ANSWER_FILE]), list)
+        return max(1, len(answers))
     return 1
 
 
 def read_answers(
     made: Mapping[str, bytes],
-    items: Sequence[tuple[int, Any]],
+    items: Sequence[tuple[int, object]],
     classes: Mapping[str, type],
     advise: _Adviser = lambda *_: None,
 ) -> list[Result]:
     """
-    Returns one result for each item of a batch. A malformed answer fails only its own items.
+    Returns one result for each item of a batch. A malformed answer fails only the items of its batch.
 
     :param made: the files that the task created
     :param items: the index and the input of each item
+    :param classes: the researcher's classes whose instances may come back, by their keys
     """
-    common: dict[str, bytes] = {}
-    by_call: dict[str, dict[str, bytes]] = {}
-    for path, content in made.items():
-        if path.startswith(f"{CALLS_FOLDER}/") and path.count("/") > 1:
-            _, index, name = path.split("/", 2)
-            by_call.setdefault(index, {})[name] = content
-        elif path != ANSWER_FILE:
-            common[path] = content
-
-    def files_of(index: int, answer: Any) -> Mapping[str, bytes]:
-        # An answer has the index with which its call was sent, except from releases up to 0.5.0.
-        folder = str(codec.expect(answer[6], int) if len(codec.expect(answer, tuple)) > 6 else index)
-        return {**common, **by_call[folder]} if folder in by_call else common
-
+    files = _CreatedFiles(made)
     try:
-        answers = codec.loads(made.get(ANSWER_FILE, b""))
-        if type(answers) is dict:
-            answers = [(answers, "", "", [], [])] * len(items)
-        if len(codec.expect(answers, list)) != len(items):
-            raise ValueError(f"expected {len(items)} answers")
+        answers = _decode_answers(made.get(ANSWER_FILE, b""), [index for index, _ in items])
         return [
-            _result(*item, answer, files_of(item[0], answer), classes, advise)
-            for item, answer in zip(items, answers)
+            _to_result(index, item, answer, files.of_call(answer.call_index), classes, advise)
+            for (index, item), answer in zip(items, answers)
         ]
     except (ValueError, TypeError, KeyError, ImportError) as error:
-        return [Result(*item, error=_malformed(error)) for item in items]
+        return [Result(index, item, error=_describe_malformed(error)) for index, item in items]
 
 
-def _result(
+def _decode_answers(content: bytes, indexes: list[int]) -> list[Answer]:
+    """Returns an answer for each of the items' indexes."""
+    decoded = codec.loads(content)
+    if type(decoded) is dict:
+        return [_batch_failure(cast(ExceptionDescription, decoded), index) for index in indexes]
+    answers = codec.expect(decoded, list)
+    if len(answers) != len(indexes):
+        raise ValueError(f"expected {len(indexes)} answers")
+    return [_parse_answer(fields, index) for fields, index in zip(answers, indexes)]
+
+
+def _batch_failure(exception: ExceptionDescription, index: int) -> Answer:
+    """Returns the answer of a call that never ran, as when the initializer raised an exception."""
+    return Answer(exception, stdout="", stderr="", warnings=[], streams=[], draws=0, call_index=index)
+
+
+def _parse_answer(fields: object, index: int) -> Answer:
+    """Names the fields of an answer and checks their types, except for the outcome's."""
+    named = dict(zip(Answer._fields, codec.expect(fields, tuple)))
+    # The answers of releases up to 0.5.0 lack these.
+    named.setdefault("draws", 0)
+    named.setdefault("call_index", index)
+    if len(named) < len(Answer._fields):
+        raise ValueError("an answer has too few fields")
+    unchecked = Answer(**named)
+    warnings = codec.expect(unchecked.warnings, list)
+    return Answer(
+        outcome=unchecked.outcome,
+        stdout=codec.expect(unchecked.stdout, str),
+        stderr=codec.expect(unchecked.stderr, str),
+        warnings=[WarningDescription(*codec.expect(warning, tuple)) for warning in warnings],
+        streams=codec.expect(unchecked.streams, list),
+        draws=codec.expect(unchecked.draws, int),
+        call_index=codec.expect(unchecked.call_index, int),
+    )
+
+
+def _to_result(
     index: int,
-    item: Any,
-    answer: Any,
+    item: object,
+    answer: Answer,
     files: Mapping[str, bytes],
     classes: Mapping[str, type],
     advise: _Adviser,
 ) -> Result:
-    outcome, *printed, warned, streams = answer[:5]
-    draws = codec.expect(answer[5], int) if len(answer) > 5 else 0
-    stdout, stderr = (codec.expect(text, str).encode(errors="replace") for text in printed)
-    warnings = tuple(_warning(classes, *codec.expect(one, tuple)) for one in codec.expect(warned, list))
-    drawn = frozenset(codec.expect(streams, list))
-    result = functools.partial(
-        Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn, _draws=draws
+    make_result = functools.partial(
+        Result,
+        index=index,
+        input=item,
+        stdout=answer.stdout.encode(errors="replace"),
+        stderr=answer.stderr.encode(errors="replace"),
+        files=files,
+        _warnings=tuple(rebuild_warning(warning, classes) for warning in answer.warnings),
+        _streams=frozenset(answer.streams),
+        _draws=answer.draws,
     )
-    if type(outcome) is dict:
-        if advice := advise(codec.expect(outcome["summary"], str), codec.expect(outcome["traceback"], str)):
-            outcome = {**outcome, "summary": f"{outcome['summary']}\n{advice}"}
-        return result(printable(outcome["summary"]), _exception=_exception(index, outcome, classes))
+    if type(answer.outcome) is dict:
+        description = _add_advice(answer.outcome, advise)
+        exception = rebuild_exception(index, description, classes)
+        return make_result(error=printable(description["summary"]), _exception=exception)
     try:
-        return result(_value=(codec.loads(codec.expect(outcome, bytes), classes),))
+        value = codec.loads(codec.expect(answer.outcome, bytes), classes)
     except MissingClass as error:
-        return result(f"its result has an instance of your class {error}: pass classes=[{error}]")
+        return make_result(error=f"its result has an instance of your class {error}: pass classes=[{error}]")
     except ImportError as error:
-        return result(f"its result needs {error.name}, which is not installed here")
+        return make_result(error=f"its result needs {error.name}, which is not installed here")
     except codec.Malformed as error:
-        return result(_malformed(error))
+        return make_result(error=_describe_malformed(error))
+    return make_result(_value=(value,))
 
 
-def _known_classes(keys: Any, classes: Mapping[str, type]) -> Iterator[Any]:
-    """Yields the exception classes among `keys` that an answer may choose. Nothing is imported."""
-    for key in codec.expect(keys, tuple):
-        module, _, name = codec.expect(key, str).partition(":")
-        is_loaded = module.partition(".")[0] in _LIBRARIES and module in sys.modules
-        kind = classes.get(key) or (vars(sys.modules[module]).get(name) if is_loaded else None)
-        if (
-            isinstance(kind, type)
-            and issubclass(kind, Exception)
-            and kind is not Exception
-            and not hasattr(kind, "__del__")
-        ):
-            built_in = [
-                base
-                for base in kind.__mro__
-                if base.__module__ == "builtins" and base not in Exception.__mro__
-            ]
-            if all(base in _EXCEPTIONS or issubclass(base, Warning) for base in built_in):
-                yield kind
+def _add_advice(description: ExceptionDescription, advise: _Adviser) -> ExceptionDescription:
+    summary = codec.expect(description["summary"], str)
+    advice = advise(summary, codec.expect(description["traceback"], str))
+    if not advice:
+        return description
+    return {**description, "summary": f"{summary}\n{advice}"}
 
 
-def _exception(index: int, described: dict[str, Any], classes: Mapping[str, type]) -> RemoteError:
-    """Creates the exception without running its constructor."""
-    summary, traceback = (printable(described[name]) for name in ("summary", "traceback"))
-    text = f"{summary}\n\nFor item {index}, at the volunteer:\n{traceback.rstrip()}"
-    base = next(_known_classes(described["bases"], classes), None)
-    error = RemoteError("task/exception", text) if base is None else _error_class(base)(text)
-    for name, encoded in codec.expect(described["attributes"], dict).items() if base is not None else ():
-        with contextlib.suppress(AttributeError, ImportError):
-            value = codec.loads(codec.expect(encoded, bytes), classes)
-            if name in ("args", "errno", "strerror", "filename") and not isinstance(
-                getattr(base, name, None), property
-            ):
-                object.__setattr__(error, name, codec.expect(value, tuple) if name == "args" else value)
-            elif codec.may_set(type(error), name):
-                vars(error)[name] = value
-    vars(error)["traceback"] = traceback
-    return error
-
-
-def _warning(
-    classes: Mapping[str, type], keys: Any, text: Any, filename: Any, line: Any
-) -> tuple[Warning, str, int]:
-    kind = next((one for one in _known_classes(keys, classes) if issubclass(one, Warning)), UserWarning)
-    is_plain = kind.__str__ is Warning.__str__
-    warning = Warning.__new__(kind, printable(text)) if is_plain else _error_class(kind)(printable(text))
-    # Python prints a line of the file that a warning names, unless the name is in angle brackets.
-    return warning, f"<{printable(filename).rpartition('/')[2]}>", codec.expect(line, int) % 2**31
-
-
-@functools.cache
-def _error_class(base: type) -> Any:
-    def initialize(error: Any, text: str) -> None:
-        vars(error).update(code="task/exception", _text_=text)
-
-    members = {"__module__": "askee.remote", "__init__": initialize, "__str__": lambda error: error._text_}
-    return type(base.__name__, (RemoteError, base), members)
-
-
-def _malformed(error: Exception) -> str:
+def _describe_malformed(error: Exception) -> str:
     return f"the volunteer's answer is not valid data ({printable(str(error))})"
-
-
-def printable(text: Any) -> str:
-    return escape_controls(codec.expect(text, str))

@@ -1,6 +1,8 @@
 """
-The code that runs in the sandbox. It imports nothing of the client, and every edit must declare whether results can change:
-docs/internals/execution.md, "Generations".
+The code that runs in the sandbox. It imports nothing of the client.
+
+A task starts in `main`, which runs a `batch` of calls. `wire` defines what it receives and returns.
+Every edit must declare whether results can change: docs/internals/execution.md, "Generations".
 """
 
 from .rebuild import (

@@ -1,4 +1,4 @@
-"""Runs here and in the sandbox. A model travels as a pickle that only the sandbox loads."""
+"""Defines `askee.Model` for the client and for tasks. It travels as a pickle that only the sandbox loads."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ from typing import Any
 
 from .._moved import pickled_as
 
-#: The first bytes of zlib, gzip, bzip2, xz, LZMA and LZ4. joblib also reads a plain pickle that starts with one of them.
+#: The first bytes of zlib, gzip, bzip2, xz, LZMA and LZ4. A plain pickle that starts with one of them does no
+#: harm, because joblib reads that too.
 _COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")
 
 
@@ -24,12 +25,16 @@ class Model:
 
     __slots__ = ("_pickled",)
 
-    def __init__(self, fitted: Any) -> None:
-        self._pickled = pickle.dumps(fitted, 4)
+    def __init__(self, fitted: object) -> None:
+        self._pickled = pickle.dumps(fitted, protocol=4)
 
     @staticmethod
     def from_bytes(content: bytes) -> Model:
-        """Wraps the result of `bytes(model)`, or what a task wrote with `pickle.dump` or `joblib.dump`, without loading it."""
+        """
+        Wraps a pickle without loading it.
+
+        :param content: the result of `bytes(model)`, or what a task wrote with `pickle.dump` or `joblib.dump`
+        """
         model = object.__new__(Model)
         model._pickled = content
         return model
@@ -44,16 +49,18 @@ class Model:
         """Returns the fitted object in a task. Raises `PermissionError` anywhere else."""
         if sys.platform != "wasi":
             raise PermissionError(
-                "an askee.Model is loaded only in the sandbox. Use its predict() or call(), or pass it to askee.map"
+                "an askee.Model is loaded only in the sandbox. "
+                "Use its predict() or call(), or pass it to askee.map"
             )
         # joblib may compress its pickle, and stores arrays between the pickle's instructions.
-        if self._pickled[:1] in _COMPRESSED or b"joblib.numpy_pickle" in self._pickled:
+        if self._pickled.startswith(_COMPRESSED) or b"joblib.numpy_pickle" in self._pickled:
             import joblib
 
             return joblib.load(io.BytesIO(self._pickled))
         return pickle.loads(self._pickled)
 
     def predict(self, samples: Any) -> Any:
+        """Calls the fitted object's `predict` in the sandbox."""
         return self.call("predict", samples)
 
     def call(self, method: str, /, *args: Any, **kwargs: Any) -> Any:
@@ -62,10 +69,11 @@ class Model:
         starmap = getattr(sys.modules["askee"], "starmap", None)
         if starmap is None:
             return _call(self, method, args, kwargs)
-        return starmap(
-            _call, [(self, method, args, kwargs)], local=True, compare="off", progress=False
-        ).values()[0]
+        results = starmap(_call, [(self, method, args, kwargs)], local=True, compare="off", progress=False)
+        (value,) = results.values()
+        return value
 
 
-def _call(model: Model, method: str, args: Any, kwargs: Any) -> Any:
+@pickled_as("askee._guest_model")
+def _call(model: Model, method: str, args: tuple[object, ...], kwargs: dict[str, object]) -> object:
     return getattr(model.load(), method)(*args, **kwargs)

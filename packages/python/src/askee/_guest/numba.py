@@ -1,45 +1,69 @@
-"""Rebuilds what `_shipping.numba` has pickled: with the stand-in in a task, and with the real Numba in a native run."""
+"""
+Rebuilds the objects of Numba that `_shipping.numba` took apart.
+
+A task imports the stand-in under the name `numba`, and a native run imports the real package.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from .._moved import pickled_as
-from .rebuild import make_module, module_value
+from .rebuild import make_module
+
+#: An object of Numba or of its stand-in. Numba has no type annotations.
+NumbaObject = Any
 
 
 @pickled_as("askee._guest_numba")
-def parse_type(text: str) -> Any:
-    return eval(text, dict(vars(make_module("numba.core.types", []))))
+def parse_type(text: str) -> NumbaObject:
+    """Returns the type or signature that a text such as `float64(int64)` describes."""
+    type_names = dict(vars(make_module("numba.core.types", [])))
+    return eval(text, type_names)
 
 
 @pickled_as("askee._guest_numba")
-def make_dispatcher(function: Any, options: dict[str, Any]) -> Any:
+def make_dispatcher(function: Callable[..., object], options: dict[str, object]) -> NumbaObject:
+    """Applies `numba.jit`."""
     return make_module("numba", []).jit(**options)(function)
 
 
 @pickled_as("askee._guest_numba")
-def declare(dispatcher: Any, signatures: list[str]) -> None:
-    """Compiles only now, because a recursive function's globals hold its dispatcher."""
-    for text in signatures:
-        dispatcher.compile(text)
+def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
+    """
+    Restricts a dispatcher to its declared signatures.
+
+    `make_dispatcher` cannot compile them yet, because a recursive function's globals hold its dispatcher.
+    """
+    for signature in signatures:
+        dispatcher.compile(signature)
     dispatcher.disable_compile()
 
 
 @pickled_as("askee._guest_numba")
-def make_ufunc(function: Any, signatures: list[str], layout: str | None) -> Any:
+def make_ufunc(function: Callable[..., object], signatures: list[str], layout: str | None) -> NumbaObject:
+    """Applies `numba.vectorize`, or `numba.guvectorize` if there is a layout such as `(n),()->(n)`."""
     numba = make_module("numba", [])
-    given = [signatures] if signatures else []
-    return (numba.vectorize(*given) if layout is None else numba.guvectorize(*given, layout))(function)
+    if layout is None:
+        decorator = numba.vectorize(signatures) if signatures else numba.vectorize()
+    else:
+        decorator = numba.guvectorize(signatures, layout) if signatures else numba.guvectorize(layout)
+    return decorator(function)
 
 
 @pickled_as("askee._guest_numba")
-def make_list(kind: str | None) -> Any:
-    typed = module_value("numba.typed", "List")
-    return typed() if kind is None else typed.empty_list(parse_type(kind))
+def make_list(item_type: str | None) -> NumbaObject:
+    """Creates an empty typed list. Without a type, its first item decides."""
+    typed_list = make_module("numba.typed", []).List
+    return typed_list() if item_type is None else typed_list.empty_list(parse_type(item_type))
 
 
 @pickled_as("askee._guest_numba")
-def make_dict(kinds: list[str]) -> Any:
-    typed = module_value("numba.typed", "Dict")
-    return typed.empty(*map(parse_type, kinds)) if kinds else typed()
+def make_dict(key_and_value_types: list[str]) -> NumbaObject:
+    """Creates an empty typed dict. Without types, its first item decides."""
+    typed_dict = make_module("numba.typed", []).Dict
+    if not key_and_value_types:
+        return typed_dict()
+    key_type, value_type = key_and_value_types
+    return typed_dict.empty(parse_type(key_type), parse_type(value_type))

@@ -1,4 +1,4 @@
-"""Runs in the researcher's sandbox, and imports modules before the interpreter's memory is saved as a snapshot."""
+"""Prepares the interpreter whose memory `_client.snapshot` saves. This runs in the researcher's sandbox."""
 
 from __future__ import annotations
 
@@ -13,17 +13,24 @@ from .random import Entropy
 
 
 def preload(modules: list[str]) -> None:
+    """
+    Imports modules, and leaves the interpreter in a state from which any task can start.
+
+    :raises OSError: if an import has left a file open, which a snapshot cannot hold
+    """
     stand_ins.install()
-    # It records the generators that the imports create, so that each task can seed them.
+    # Creating it installs hooks. They record the generators that the imports create, for each task to seed.
     Entropy(0)
     for name in modules:
         # The name may be that of a function, as in `from pandas import concat`.
         with contextlib.suppress(ModuleNotFoundError):
             importlib.import_module(name)
-    # Tasks have other files in these folders.
-    for path in [path for path in sys.path_importer_cache if ".zip" not in path]:
-        del sys.path_importer_cache[path]
+    # Python caches the listing of each folder, but tasks have other files there. The archives stay the same.
+    for path in list(sys.path_importer_cache):
+        if ".zip" not in path:
+            del sys.path_importer_cache[path]
     gc.collect()
+    # A task's garbage collections can skip the libraries' objects.
     gc.freeze()
     if has_open_files():
         raise OSError("an import has left a file open")

@@ -1,147 +1,208 @@
-"""Runs in the volunteer's sandbox. Unpickling calls these functions to rebuild the code that `_shipping` sent."""
+"""
+Rebuilds the functions, classes and other objects that `_shipping.pickler` took apart.
+
+Unpickling a call runs the functions here that are marked `pickled_as`. A function or class is rebuilt in two
+steps, `make_*` and `fill_*`, because the values that it uses may refer back to it.
+"""
 
 from __future__ import annotations
 
 import ast
 import contextlib
+import functools
+import importlib
 import sys
-import types
-from typing import Any
+from collections.abc import Callable
+from types import CellType, CodeType, FunctionType, ModuleType
+from typing import TYPE_CHECKING, Any, cast
 
 from .._moved import pickled_as
 from . import codec
+from .wire import (
+    Call,
+    ClassArguments,
+    ClassState,
+    Fields,
+    FunctionArguments,
+    FunctionState,
+    Location,
+    Namespace,
+)
+
+if TYPE_CHECKING:
+    from pathlib import Path
 
 #: The lines of the researcher's files that were sent, by file name and line number.
 sources: dict[str, dict[int, str]] = {}
 #: The globals of the rebuilt code, by `id`.
-scopes: dict[int, dict[str, Any]] = {}
+scopes: dict[int, Namespace] = {}
 #: The rebuilt functions and classes.
-definitions: list[Any] = []
+definitions: list[object] = []
+
+#: The name of the function within which a sent function is compiled.
+_WRAPPER = "_"
 
 
-def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = None) -> Any:
-    """Parses a statement, or the expression at `span`, keeping the line and column numbers of its original file."""
-    lines = text.split("\n")
-    sources.setdefault(filename, {}).update(enumerate(lines, line))
-    if span is None:
-        wrapped = f"if 1:\n{text}" if text[0].isspace() else f"\n{text}"
+@pickled_as("askee._guest")
+def make_function(*fields: Any) -> FunctionType:
+    """Compiles a `def` or a lambda without evaluating its decorators and default arguments."""
+    arguments = FunctionArguments(*fields)
+    code = _compile_function(Location(*arguments.location), arguments.owner, arguments.free_variables)
+    arguments.scope.setdefault("__builtins__", __builtins__)
+    empty_cells = tuple(CellType() for _ in code.co_freevars)
+    return FunctionType(code, arguments.scope, closure=empty_cells)
+
+
+@pickled_as("askee._guest")
+def fill_function(function: FunctionType, fields: Fields) -> None:
+    """Sets the globals, the closure and the attributes of a function from `make_function`."""
+    state = FunctionState(*fields)
+    function.__globals__.update(state.used_globals)
+    scopes[id(function.__globals__)] = function.__globals__
+    definitions.append(function)
+    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
+        if name in state.closure:
+            cell.cell_contents = state.closure[name]
+    for name, value in state.attributes.items():
+        setattr(function, name, value)
+
+
+def _compile_function(location: Location, owner: str | None, free_variables: list[str]) -> CodeType:
+    """
+    Compiles a function inside a wrapper that never runs, and picks its code from the wrapper's constants.
+
+    The wrapper's parameters become the function's free variables, and its class mangles private names:
+
+        def _(free, variables):
+            global Owner
+            class Owner:
+                def function(): ...
+    """
+    statement = _parse(location)
+    name = getattr(statement, "name", "<lambda>")
+    # Without `global`, a function would find its own name or that of its class in the wrapper.
+    bound_name = owner or name
+    is_global = bound_name.isidentifier() and bound_name not in free_variables
+    declaration = f"global {bound_name}" if is_global else "pass"
+    owner_class = f"class {owner}: pass" if owner else ""
+    tree = ast.parse(f"def {_WRAPPER}({', '.join(free_variables)}):\n {declaration}\n {owner_class}")
+    block = cast(ast.FunctionDef, tree.body[0]).body
+    if owner:
+        block = cast(ast.ClassDef, block[-1]).body
+    block.append(statement)
+
+    code = _nested_code(compile_tree(tree, location.filename), _WRAPPER)
+    if owner:
+        code = _nested_code(code, owner)
+    return _nested_code(code, name)
+
+
+def _nested_code(parent: CodeType, name: str) -> CodeType:
+    """Returns the code of the definition `name` within `parent`."""
+    children = [constant for constant in parent.co_consts if isinstance(constant, CodeType)]
+    for child in children:
+        # A definition with type parameters, such as `def first[T]`, lies one level deeper.
+        if child.co_name == f"<generic parameters of {name}>":
+            return _nested_code(child, name)
+    # The lambdas in a lambda's default arguments have the same name, and come before it.
+    return [child for child in children if child.co_name == name][-1]
+
+
+@pickled_as("askee._guest")
+def make_class(*fields: Any) -> object:
+    """Creates a class by running its `class` statement."""
+    arguments = ClassArguments.from_fields(fields)
+    location = Location(*arguments.location)
+    arguments.scope.update(arguments.used_globals)
+    statement = cast(ast.ClassDef, _parse(location))
+    code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
+    exec(code, arguments.scope)  # noqa: S102
+    return arguments.scope[statement.name]
+
+
+@pickled_as("askee._guest")
+def fill_class(kind: type, fields: Fields) -> None:
+    """Gives a new class the members that it has in the client, and the globals that its methods read."""
+    state = ClassState(*fields)
+    state.scope.update(state.used_globals)
+    for name in vars(kind).keys() & state.deleted:
+        delattr(kind, name)
+    for name, value in state.members.items():
+        setattr(kind, name, value)
+    for name, defaults in state.defaults.items():
+        method = vars(kind).get(name)
+        if defaults and isinstance(method, FunctionType):
+            _replace_defaults(method, defaults)
+    codec.CLASS_KEYS[kind] = state.key
+    scopes[id(state.scope)] = state.scope
+    definitions.append(kind)
+
+
+def _replace_defaults(function: FunctionType, defaults: Namespace) -> None:
+    """Replaces the default arguments that `defaults` names, and keeps the others."""
+    code = function.__code__
+    positional = function.__defaults__ or ()
+    # They belong to the last positional parameters.
+    names = code.co_varnames[code.co_argcount - len(positional) : code.co_argcount]
+    function.__defaults__ = tuple(defaults.get(name, old) for name, old in zip(names, positional))
+    keyword_only = function.__kwdefaults__ or {}
+    function.__kwdefaults__ = {name: defaults.get(name, old) for name, old in keyword_only.items()}
+
+
+def _parse(location: Location) -> ast.stmt:
+    """Parses a statement or a lambda, and keeps the line and column numbers of its original file."""
+    lines = location.text.split("\n")
+    sources.setdefault(location.filename, {}).update(enumerate(lines, location.line))
+    # Each of these forms puts one line before the text, which therefore starts in line 2.
+    if location.span is not None:
+        wrapped = "\n".join(["(", *_cut_to_span(lines, location.span), ")"])
+    elif location.text[0].isspace():
+        wrapped = f"if 1:\n{location.text}"
     else:
-        lines[-1] = lines[-1].encode()[: span[1]].decode()
-        lines[0] = " " * span[0] + lines[0].encode()[span[0] :].decode()
-        wrapped = "\n".join(["(", *lines, ")"])
-    statement: Any = ast.increment_lineno(ast.parse(wrapped, filename), line - 2).body[0]
+        wrapped = f"\n{location.text}"
+    tree = ast.increment_lineno(ast.parse(wrapped, location.filename), location.line - 2)
+    statement = tree.body[0]
     return statement.body[0] if isinstance(statement, ast.If) else statement
 
 
-def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> Any:
-    """Compiles a syntax tree. Before Python 3.12, a tree can exceed the recursion limit although its text does not."""
+def _cut_to_span(lines: list[str], span: tuple[int, int]) -> list[str]:
+    """Removes what follows an expression in its last line, and blanks what precedes it in its first."""
+    start, end = span
+    cut = list(lines)
+    cut[-1] = cut[-1].encode()[:end].decode()
+    cut[0] = " " * start + cut[0].encode()[start:].decode()
+    return cut
+
+
+def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> CodeType:
+    """Compiles a syntax tree, even one that is nested more deeply than the recursion limit."""
+
+    def attempt() -> CodeType:
+        code: CodeType = compile(tree, filename, "exec", flags, dont_inherit=True)
+        return code
+
     with contextlib.suppress(RecursionError):
-        return compile(tree, filename, "exec", flags, dont_inherit=True)
+        return attempt()
+    # Before Python 3.12, a tree can exceed the limit although its text does not.
     limit = sys.getrecursionlimit()
     sys.setrecursionlimit(4 * limit)
     try:
-        return compile(tree, filename, "exec", flags, dont_inherit=True)
+        return attempt()
     finally:
         sys.setrecursionlimit(limit)
 
 
 @pickled_as("askee._guest")
-def make_function(
-    location: tuple[Any, ...], owner: str | None, free: list[str], scope: dict[str, Any]
-) -> Any:
-    """
-    Compiles a `def` or a lambda without evaluating its decorators and default arguments.
-
-    `fill_function` later sets the function's globals, closure and attributes.
-
-    :param location: the source text and its location, as the arguments of `_parse`
-    :param owner: the name of the enclosing class, for mangling private names
-    :param free: the names of the variables that the function takes from enclosing functions
-    """
-    statement = _parse(*location)
-    name = getattr(statement, "name", "<lambda>")
-    # Without `global`, a function would find its own name or that of its class in the wrapper.
-    bound = owner or name
-    declaration = f"global {bound}" if bound.isidentifier() and bound not in free else "pass"
-    outer: Any = ast.parse(
-        f"def _({', '.join(free)}):\n {declaration}\n {f'class {owner}: pass' if owner else ''}"
-    )
-    (outer.body[0].body[1] if owner else outer.body[0]).body.append(statement)
-    code = compile_tree(outer, location[1])
-    for wanted in ("_", *([owner] if owner else []), name):
-        inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
-        generic = [one for one in inner if one.co_name == f"<generic parameters of {wanted}>"]
-        code = [
-            one
-            for one in (generic[0].co_consts if generic else inner)
-            if getattr(one, "co_name", "") == wanted
-        ][-1]
-    scope.setdefault("__builtins__", __builtins__)
-    return types.FunctionType(code, scope, closure=tuple(types.CellType() for _ in code.co_freevars))
-
-
-@pickled_as("askee._guest")
-def fill_function(function: Any, state: tuple[dict[str, Any], dict[str, Any], dict[str, Any]]) -> None:
-    used, closure, attributes = state
-    function.__globals__.update(used)
-    scopes[id(function.__globals__)] = function.__globals__
-    definitions.append(function)
-    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
-        if name in closure:
-            cell.cell_contents = closure[name]
-    for name, value in attributes.items():
-        setattr(function, name, value)
-
-
-@pickled_as("askee._guest")
-def make_class(
-    text: str, filename: str, line: int, scope: dict[str, Any], used: dict[str, Any], flags: int
-) -> Any:
-    """
-    Creates a class by running its `class` statement.
-
-    :param used: the globals that the `class` statement reads. `fill_class` later adds the globals that the
-        methods read
-    """
-    scope.update(used)
-    statement = _parse(text, filename, line)
-    exec(compile_tree(ast.Module([statement], []), filename, flags), scope)  # noqa: S102
-    return scope[statement.name]
-
-
-@pickled_as("askee._guest")
-def fill_class(kind: type, state: tuple[Any, ...]) -> None:
-    scope, used, key, values, defaults, deleted = state
-    scope.update(used)
-    for name in vars(kind).keys() & deleted:
-        delattr(kind, name)
-    for name, value in values.items():
-        setattr(kind, name, value)
-    for name, given in defaults.items():
-        method = vars(kind).get(name)
-        if given and isinstance(method, types.FunctionType):
-            old, code = method.__defaults__ or (), method.__code__
-            names = code.co_varnames[code.co_argcount - len(old) : code.co_argcount]
-            method.__defaults__ = tuple(given.get(one, default) for one, default in zip(names, old))
-            method.__kwdefaults__ = {
-                one: given.get(one, default) for one, default in (method.__kwdefaults__ or {}).items()
-            }
-    codec.CLASS_KEYS[kind] = key
-    scopes[id(scope)] = scope
-    definitions.append(kind)
-
-
-@pickled_as("askee._guest")
-def patch_classes(_: type, patches: list[tuple[type, dict[str, Any]]]) -> None:
+def patch_classes(_subclass: type, patches: list[tuple[type, Namespace]]) -> None:
+    """Sets the members that the researcher's script has assigned to an imported class or to its bases."""
     for kind, members in patches:
         for name, value in members.items():
             setattr(kind, name, value)
 
 
 @pickled_as("askee._guest")
-def make_module(name: str, submodules: list[str]) -> Any:
-    import importlib
-
+def make_module(name: str, submodules: list[str]) -> ModuleType:
+    """Imports a module, and those of `submodules` that exist here."""
     for submodule in submodules:
         with contextlib.suppress(ImportError):
             importlib.import_module(submodule)
@@ -149,29 +210,35 @@ def make_module(name: str, submodules: list[str]) -> Any:
 
 
 @pickled_as("askee._guest")
-def module_value(module: str, name: str) -> Any:
-    value = make_module(module, [])
-    for part in name.split("."):
-        value = getattr(value, part)
+def module_value(module: str, qualified_name: str) -> object:
+    value: object = make_module(module, [])
+    for name in qualified_name.split("."):
+        value = getattr(value, name)
     return value
 
 
 @pickled_as("askee._guest")
-def make_cached(function: Any, options: dict[str, Any]) -> Any:
-    import functools
-
+def make_cached(function: Callable[..., object], options: Namespace) -> Callable[..., object]:
     return functools.lru_cache(**options)(function)
 
 
 @pickled_as("askee._guest")
-def fill_dispatcher(dispatcher: Any, registry: dict[type, Any]) -> None:
+def fill_dispatcher(
+    dispatcher: functools._SingleDispatchCallable[object], registry: dict[type, Callable[..., object]]
+) -> None:
+    """Registers the implementations of a function of `functools.singledispatch`."""
     for kind, function in registry.items():
         dispatcher.register(kind, function)
 
 
 @pickled_as("askee._guest")
-def make_path(text: str, _digest: str = "") -> Any:
-    """:param _digest: that of a `File`'s content, which makes calls with different contents different work"""
+def make_path(text: str, _digest: str = "") -> Path:
+    """
+    Creates a path of this platform.
+
+    :param _digest: that of a `File`'s content. It is only pickled, so that other content makes another call
+    """
+    # Only a task with a path pays for this import.
     import pathlib
 
     return pathlib.Path(text)
@@ -179,15 +246,18 @@ def make_path(text: str, _digest: str = "") -> Any:
 
 @pickled_as("askee._guest")
 def make_warning(name: str) -> type:
+    """Creates a placeholder for a category of warnings whose package a task lacks."""
     return type(name, (Warning,), {})
 
 
 @pickled_as("askee._guest")
-def load_value(path: str) -> Any:
+def load_value(path: str) -> object:
+    """Reads a large value that was sent as a file."""
     with open(path, "rb") as file:
         return codec.loads(file.read())
 
 
 @pickled_as("askee._guest")
-def call_all(calls: list[tuple[Any, Any, Any]]) -> list[Any]:
+def call_all(calls: list[Call]) -> list[object]:
+    """Runs one of joblib's batches as a single call."""
     return [function(*args, **kwargs) for function, args, kwargs in calls]

@@ -1,5 +1,10 @@
-"""Works out what a job must send to volunteers, and pickles its calls. `shipment.py` is the place to start."""
+"""
+Works out what a job must send to volunteers, and pickles its calls.
 
-from .shipment import Call, CallPickler, Parcel, Shipment
+`shipment.py` packs the calls of a task, and `pickler.py` serializes their functions, classes and values.
+"""
+
+from .pickler import CallPickler
+from .shipment import Call, Parcel, Shipment
 
 __all__ = ["Call", "CallPickler", "Parcel", "Shipment"]

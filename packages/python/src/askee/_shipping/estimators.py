@@ -1,68 +1,94 @@
-"""Decides how scikit-learn's objects are sent. Their pickles are valid only for the version that made them."""
+"""
+Decides how scikit-learn's objects are sent, because their pickles are valid only for their own version.
+
+If volunteers have another version, an unfitted estimator is sent as its parameters, for `_guest.estimators`.
+"""
 
 from __future__ import annotations
 
-import inspect
 import re
 import sys
 from typing import Any
 
 from .._errors import AskeeError
-from .._guest import estimators as guest_estimators
 from .._guest.codec import is_a
+from .._guest.estimators import constructor_defaults, remake_estimator
 from .._limits import warn_without_raising
 from .modules import Modules
+from .reduction import Reduction, reduce_to
+
+#: An estimator of scikit-learn, which has no type annotations.
+_Estimator = Any
 
 #: The oldest Python that can install the default runtime's scikit-learn.
 _MIN_PYTHON = (3, 11)
 
 
-def reduce_sklearn(value: Any, modules: Modules, stated: frozenset[str]) -> Any:
+def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> Reduction | None:
     """
-    Returns how to pickle an object of scikit-learn, or `NotImplemented` for the default way.
+    Returns how to pickle an object of scikit-learn, or None for the default way.
 
     :param stated: the names of the parameters that the script may have passed
     :raises AskeeError: `askee/cannot-send`, if the object would fail in a task
     """
-    kind, here, there = type(value), sys.modules["sklearn"].__version__, modules.version_of("scikit_learn")
-    if kind.__name__ in ("KDTree", "BallTree") and sys.maxsize > 2**32:
-        advice = 'Fit the model in the function, or with algorithm="brute"'
+    own_version = sys.modules["sklearn"].__version__
+    task_version = modules.version_of("scikit_learn")
+    _refuse_64_bit_tree(value)
+    if task_version is None or _release(own_version) == _release(task_version) or isinstance(value, dict):
+        return None
+    advice = _version_advice(own_version, task_version)
+    modules.limits.failure_advice = advice
+    warn_without_raising(advice)
+    if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
+        return None
+    modules.remakes_estimators = True
+    return _reduce_to_parameters(value, stated)
+
+
+def _refuse_64_bit_tree(value: object) -> None:
+    name = type(value).__name__
+    if name in ("KDTree", "BallTree") and sys.maxsize > 2**32:
         raise AskeeError(
             "askee/cannot-send",
-            f"a fitted {kind.__name__} has 64-bit indexes, which a task cannot load. {advice}",
+            f"a fitted {name} has 64-bit indexes, which a task cannot load. "
+            'Fit the model in the function, or with algorithm="brute"',
         )
-    if there is None or _release(here) == _release(there) or isinstance(value, dict):
-        return NotImplemented
-    python = "" if sys.version_info >= _MIN_PYTHON else " in Python {}.{} or later".format(*_MIN_PYTHON)
-    modules.limits.failure_advice = (
-        f"volunteers have scikit-learn {there}, and you have {here}, so results may differ, and your objects may fail there. "
-        f"Install theirs{python}: pip install scikit-learn=={there}"
-    )
-    warn_without_raising(modules.limits.failure_advice)
-    if not is_a(value, "sklearn.base", "BaseEstimator") or any(name.endswith("_") for name in vars(value)):
-        return NotImplemented
-    modules.remakes_estimators = True
-    return _by_parameters(value, stated)
-
-
-def _by_parameters(estimator: Any, stated: frozenset[str]) -> Any:
-    """Reduces an unfitted estimator as `sklearn.clone` copies it, and adds the attributes that were set later, as by `set_output`."""
-    kind, given = type(estimator), estimator.get_params(deep=False)
-    own = {name: one.default for name, one in inspect.signature(kind).parameters.items()}
-    defaults = {
-        name: one
-        for name, one in given.items()
-        if type(one) is type(own.get(name)) and repr(one) == repr(own.get(name))
-    }
-    changed = {name: one for name, one in given.items() if name not in defaults}
-    constructed = vars(kind(**given))
-    added = {name: one for name, one in vars(estimator).items() if name not in constructed}
-    return (
-        guest_estimators.remake_estimator,
-        (kind, changed, defaults, sorted(stated & defaults.keys())),
-        added or None,
-    )
 
 
 def _release(version: str) -> list[int]:
-    return [int(part) for part in re.findall(r"\d+", version)[:2]]
+    """Returns the major and the minor number of a version."""
+    numbers = re.findall(r"\d+", version)
+    return [int(number) for number in numbers[:2]]
+
+
+def _version_advice(own_version: str, task_version: str) -> str:
+    major, minor = _MIN_PYTHON
+    where = "" if sys.version_info >= _MIN_PYTHON else f" in Python {major}.{minor} or later"
+    return (
+        f"volunteers have scikit-learn {task_version}, and you have {own_version}, so results may differ, "
+        f"and your objects may fail there. Install theirs{where}: pip install scikit-learn=={task_version}"
+    )
+
+
+def _is_fitted(estimator: object) -> bool:
+    """Whether it has an attribute such as `coef_`, which is scikit-learn's sign of a fit."""
+    return any(name.endswith("_") for name in vars(estimator))
+
+
+def _reduce_to_parameters(estimator: _Estimator, stated: frozenset[str]) -> Reduction:
+    """Copies an estimator as `sklearn.clone` does, and adds later attributes, such as `set_output`'s."""
+    kind = type(estimator)
+    parameters = estimator.get_params(deep=False)
+    own_defaults = constructor_defaults(kind)
+    defaults = {}
+    changed = {}
+    for name, value in parameters.items():
+        default = own_defaults.get(name)
+        if type(value) is type(default) and repr(value) == repr(default):
+            defaults[name] = value
+        else:
+            changed[name] = value
+    constructed = vars(kind(**parameters))
+    added = {name: value for name, value in vars(estimator).items() if name not in constructed}
+    stated_defaults = sorted(stated & defaults.keys())
+    return reduce_to(remake_estimator, (kind, changed, defaults, stated_defaults), state=added or None)

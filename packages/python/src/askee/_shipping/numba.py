@@ -1,69 +1,110 @@
-"""Pickles Numba's objects as the Python functions and values that they were made from."""
+"""Pickles Numba's objects as the functions and values that they were made from, for `_guest.numba`."""
 
 from __future__ import annotations
 
 import sys
-from typing import Any
+from types import FunctionType
 
 from .._errors import AskeeError
 from .._guest import numba as guest_numba
 from .._guest import rebuild
+from .._guest.numba import NumbaObject
 from .modules import Modules
+from .reduction import Reduction, reduce_to
 
+#: The options of `numba.jit` that are sent.
 _OPTIONS = ("nopython", "forceobj", "parallel", "fastmath", "error_model", "nogil", "boundscheck")
 
 
-def reduce_numba(value: Any, modules: Modules) -> Any:
-    """Returns None for an object that needs no special treatment."""
+def reduce_numba(value: NumbaObject, modules: Modules) -> Reduction | None:
+    """
+    Returns how to pickle an object of Numba, or None for the default way.
+
+    :raises AskeeError: `askee/unsupported` for CUDA, and `askee/cannot-send` for a jitclass
+    """
     numba = sys.modules["numba"]
-    kinds = {kind.__name__ for kind in type(value).__mro__}
     if type(value).__module__.startswith("numba.cuda"):
-        text = (
-            "the function uses numba.cuda, but a task has no GPU. Use numba.njit or NumPy. Nothing was sent"
+        raise AskeeError(
+            "askee/unsupported",
+            "the function uses numba.cuda, but a task has no GPU. Use numba.njit or NumPy. Nothing was sent",
         )
-        raise AskeeError("askee/unsupported", text)
     modules.require("numba", "the function")
     modules.imports.add("numpy")
-    if "Type" in kinds:
+    if _is_a(value, "Type"):
         return guest_numba.parse_type, (repr(value),)
-    if "Signature" in kinds:
-        return guest_numba.parse_type, (_describe(value),)
+    if _is_a(value, "Signature"):
+        return guest_numba.parse_type, (_format_signature(value),)
     if isinstance(value, numba.typed.List):
-        return guest_numba.make_list, (repr(value._dtype) if value._typed else None,), None, iter(value)
+        return _reduce_list(value)
     if isinstance(value, numba.typed.Dict):
-        types = [repr(value._dict_type.key_type), repr(value._dict_type.value_type)] if value._typed else []
-        return guest_numba.make_dict, (types,), None, None, iter(value.items())
-    if "JitClassType" in kinds or "Box" in kinds:
-        text = "a jitclass cannot be sent from a script or notebook. Create its instances in the function, from a class in a module of yours"
-        if "Box" in kinds or value.__module__ in ("__main__", "abc"):
-            raise AskeeError("askee/cannot-send", text)
-    if kinds.isdisjoint(("Dispatcher", "DUFunc", "GUFunc")):
-        return None
-    builder = getattr(value, "gufunc_builder", None)
-    function = (builder or getattr(value, "_dispatcher", value)).py_func
-    if (
-        function.__module__ != "__main__"
-        and getattr(sys.modules.get(function.__module__), function.__name__, None) is value
-    ):
-        modules.require(function.__module__, function.__name__)
-        return rebuild.module_value, (function.__module__, function.__name__)
-    if builder is not None:
-        return guest_numba.make_ufunc, (
-            function,
-            [] if value.is_dynamic else list(map(_describe, builder._sigs)),
-            builder.signature,
+        return _reduce_dict(value)
+    _refuse_jitclass(value)
+    if _is_a(value, "Dispatcher", "DUFunc", "GUFunc"):
+        return _reduce_compiled_function(value, modules)
+    return None
+
+
+def _is_a(value: NumbaObject, *class_names: str) -> bool:
+    """Like `isinstance`, but by name, so that none of Numba's internal modules needs to be imported."""
+    return any(base.__name__ in class_names for base in type(value).__mro__)
+
+
+def _reduce_list(typed_list: NumbaObject) -> Reduction:
+    item_type = repr(typed_list._dtype) if typed_list._typed else None
+    return reduce_to(guest_numba.make_list, (item_type,), list_items=iter(typed_list))
+
+
+def _reduce_dict(typed_dict: NumbaObject) -> Reduction:
+    types = []
+    if typed_dict._typed:
+        types = [repr(typed_dict._dict_type.key_type), repr(typed_dict._dict_type.value_type)]
+    return reduce_to(guest_numba.make_dict, (types,), dict_items=iter(typed_dict.items()))
+
+
+def _refuse_jitclass(value: NumbaObject) -> None:
+    is_instance = _is_a(value, "Box")
+    is_class_of_script = _is_a(value, "JitClassType") and value.__module__ in ("__main__", "abc")
+    if is_instance or is_class_of_script:
+        raise AskeeError(
+            "askee/cannot-send",
+            "a jitclass cannot be sent from a script or notebook. "
+            "Create its instances in the function, from a class in a module of yours",
         )
-    if "DUFunc" in kinds:
-        signatures = (
-            [_describe(one.signature) for one in value._dispatcher.overloads.values()]
-            if value._frozen
-            else []
-        )
+
+
+def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduction:
+    """Reduces the result of `jit` (a `Dispatcher`), `vectorize` (`DUFunc`) or `guvectorize` (`GUFunc`)."""
+    gufunc_builder = getattr(compiled, "gufunc_builder", None)
+    dispatcher: NumbaObject = getattr(compiled, "_dispatcher", compiled)
+    function: FunctionType = (gufunc_builder or dispatcher).py_func
+    module, name = function.__module__, function.__name__
+    if module != "__main__" and getattr(sys.modules.get(module), name, None) is compiled:
+        modules.require(module, name)
+        return rebuild.module_value, (module, name)
+
+    # Signatures are sent only if the decorator declared them. Otherwise the arguments of each call decide.
+    signatures = []
+    if gufunc_builder is not None:
+        if not compiled.is_dynamic:
+            signatures = [_format_signature(signature) for signature in gufunc_builder._sigs]
+        layout = gufunc_builder.signature
+        return guest_numba.make_ufunc, (function, signatures, layout)
+    if _is_a(compiled, "DUFunc"):
+        if compiled._frozen:
+            signatures = [_format_signature(overload.signature) for overload in dispatcher.overloads.values()]
         return guest_numba.make_ufunc, (function, signatures, None)
-    options = {name: value.targetoptions[name] for name in _OPTIONS if name in value.targetoptions}
-    declared = None if value._can_compile else list(map(_describe, value.nopython_signatures))
-    return guest_numba.make_dispatcher, (function, options), declared or None, None, None, guest_numba.declare
+    if not compiled._can_compile:
+        signatures = [_format_signature(signature) for signature in compiled.nopython_signatures]
+    options = {key: compiled.targetoptions[key] for key in _OPTIONS if key in compiled.targetoptions}
+    return reduce_to(
+        guest_numba.make_dispatcher,
+        (function, options),
+        state=signatures or None,
+        set_state=guest_numba.declare,
+    )
 
 
-def _describe(signature: Any) -> str:
-    return f"{signature.return_type!r}({', '.join(map(repr, signature.args))})"
+def _format_signature(signature: NumbaObject) -> str:
+    """Returns a text such as `float64(int64, int64)`."""
+    parameters = ", ".join(map(repr, signature.args))
+    return f"{signature.return_type!r}({parameters})"

@@ -1,70 +1,120 @@
-"""The child process that `sample` starts or forks. It runs a batch in the researcher's own Python, and writes each answer at once."""
+"""
+The child process that `sample` starts or forks. It runs a batch in the researcher's own Python.
+
+It reports through the scratch folder, which is the parent of its working folder:
+
+- `input`: the pickled batch, from the parent process
+- `INDEX.running`: exists while a call runs, and so remains if the call ends the process
+- `INDEX.answer`: a call's answer, written as soon as the call ends
+- `reason`: why the process stopped early
+- `NAME.done`: marks the file `NAME` as complete
+
+The child's copy of the package has only this file and `_guest`.
+"""
 
 from __future__ import annotations
 
 import os
 import sys
 import threading
-from typing import Any
+from typing import NoReturn
 
-from ..._guest import codec, stand_ins
+from ..._guest import stand_ins, wire
+from ..._guest.batch import Batch
 from ..._guest.files import changed_paths
-from ..._guest.main import Batch, SharedState, describe, load_parts
+from ..._guest.isolation import SharedState
+from ..._guest.report import describe_exception
 from ..._guest.state import copy_call
+
+#: The code that may unpickle. It loads only what this computer has pickled.
+_TRUSTED_LOADERS = (wire.load_body.__code__, copy_call.__code__)
 
 
 def main(seed_offset: int, seconds: float) -> None:
-    # The time limit holds even if the parent is killed.
+    """
+    Runs the batch, and ends the process.
+
+    :param seed_offset: added to the seed of the calls' unseeded random numbers
+    :param seconds: the time limit
+    """
+    _exit_after(seconds)
+    scratch = _ScratchFolder(os.path.realpath(".."))
+    pickled = scratch.read("input")
+    # Worker processes would not have the audit hooks.
+    os.environ["JOBLIB_MULTIPROCESSING"] = "0"
+    stand_ins.install_pools()
+    _protect_files(scratch)
+    _refuse_pickles(scratch)
+    try:
+        for answer in _MarkedBatch(pickled, seed_offset, scratch).answers():
+            scratch.write(f"{answer.call_index}.answer", wire.dump_answers([answer]))
+    except SharedState as error:
+        scratch.stop(f"the items share {error}")
+    except BaseException as error:
+        scratch.stop(describe_exception(error)["summary"])
+    os._exit(0)
+
+
+class _ScratchFolder:
+    def __init__(self, path: str) -> None:
+        self.path = path
+
+    def read(self, name: str) -> bytes:
+        with open(os.path.join(self.path, name), "rb") as file:
+            return file.read()
+
+    def write(self, name: str, content: bytes) -> None:
+        path = os.path.join(self.path, name)
+        with open(path, "wb") as file:
+            file.write(content)
+        # A marker instead of a rename, which fails on Windows while a virus scanner reads the file.
+        os.mkdir(f"{path}.done")
+
+    def stop(self, reason: str) -> NoReturn:
+        """Reports why the batch cannot go on, and ends the process."""
+        self.write("reason", reason.encode(errors="replace"))
+        os._exit(1)
+
+
+class _MarkedBatch(Batch):
+    """A batch that leaves a marker if a call ends the process."""
+
+    def __init__(self, pickled: bytes, seed_offset: int, scratch: _ScratchFolder) -> None:
+        super().__init__(pickled, seed_offset)
+        self._scratch = scratch
+
+    def _run_call(self, index: int, call: wire.Call) -> wire.Answer:
+        marker = os.path.join(self._scratch.path, f"{index}.running")
+        os.mkdir(marker)
+        answer = super()._run_call(index, call)
+        os.rmdir(marker)
+        return answer
+
+
+def _exit_after(seconds: float) -> None:
+    """Enforces the time limit even if the parent is killed."""
     timer = threading.Timer(seconds, os._exit, [1])
     timer.daemon = True
     timer.start()
-    scratch = os.path.realpath("..")
 
-    def write(name: str, content: bytes) -> None:
-        with open(os.path.join(scratch, name), "wb") as file:
-            file.write(content)
-        # A marker instead of a rename, which fails on Windows while a virus scanner reads the file.
-        os.mkdir(f"{file.name}.done")
 
-    def stop(reason: str) -> None:
-        write("reason", reason.encode(errors="replace"))
-        os._exit(1)
+def _protect_files(scratch: _ScratchFolder) -> None:
+    """Stops a function that changes absolute paths, which are harmless in the sandbox but real files here."""
 
-    def protect_files(event: str, args: Any) -> None:
-        """Stops a function that changes absolute paths, which are harmless in the sandbox but real files here."""
+    def audit(event: str, args: tuple[object, ...]) -> None:
         for path in map(os.path.realpath, changed_paths(event, args)):
-            if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
-                stop(f"the function changes {path}, outside of its folder")
+            is_in_scratch = path.startswith(scratch.path + os.sep)
+            if not is_in_scratch and "__pycache__" not in path.split(os.sep):
+                scratch.stop(f"the function changes {path}, outside of its folder")
 
-    def refuse_pickles(event: str, _: Any) -> None:
-        """Stops a function before a pickle can run code, because an earlier round's volunteer may have made it."""
-        if event == "pickle.find_class" and sys._getframe(1).f_code not in (
-            load_parts.__code__,
-            copy_call.__code__,
-        ):
-            stop("the function loads a pickle, which is safe only in the sandbox")
+    sys.addaudithook(audit)
 
-    class MarkedBatch(Batch):
-        def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
-            """Leaves a marker if the call ends the process."""
-            marker = os.path.join(scratch, f"{index}.running")
-            os.mkdir(marker)
-            answer = super()._answer(index, call)
-            os.rmdir(marker)
-            return answer
 
-    with open(os.path.join(scratch, "input"), "rb") as file:
-        pickled = file.read()
-    # Worker processes would not have the hooks.
-    os.environ["JOBLIB_MULTIPROCESSING"] = "0"
-    stand_ins.install_pools()
-    sys.addaudithook(protect_files)
-    sys.addaudithook(refuse_pickles)
-    try:
-        for index, answer in MarkedBatch(pickled, seed_offset).answers():
-            write(f"{index}.answer", codec.dumps([answer]))
-    except SharedState as error:
-        stop(f"the items share {error}")
-    except BaseException as error:
-        stop(describe(error)["summary"])
-    os._exit(0)
+def _refuse_pickles(scratch: _ScratchFolder) -> None:
+    """Stops a function before a pickle can run code: a volunteer of an earlier round may have made it."""
+
+    def audit(event: str, _args: tuple[object, ...]) -> None:
+        if event == "pickle.find_class" and sys._getframe(1).f_code not in _TRUSTED_LOADERS:
+            scratch.stop("the function loads a pickle, which is safe only in the sandbox")
+
+    sys.addaudithook(audit)

@@ -1,0 +1,151 @@
+"""Loads the calls of one task, runs them in order, and puts together the answer of each."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+from collections.abc import Iterator
+
+from . import call_process, wire
+from .call_generators import Draws
+from .isolation import Isolation
+from .own_modules import OwnModules
+from .random import OWN_DRAWS, SHARED_DRAWS, Entropy
+from .report import CapturedStream, WarningLog, describe_exception, encode_result
+from .settings import apply_filters, apply_state, problems
+from .stand_ins import hooks
+from .state import copy_call
+
+#: The interval between the start times of consecutive calls.
+_SECONDS_PER_CALL = 0.001
+
+
+class Batch:
+    """The calls of one task. Each of them starts from the state that the initializer left."""
+
+    def __init__(self, pickled: bytes, seed_offset: int = 0) -> None:
+        """
+        Unpickles a `wire.Envelope`, applies the researcher's settings, and runs the initializer.
+
+        :param seed_offset: gives a native run other random numbers, to see whether results depend on them
+        """
+        self._envelope = wire.load_envelope(pickled)
+        if sys.platform == "wasi":
+            call_process.advance_clock(self._envelope.start_time)
+        self._seed = self._envelope.seed + seed_offset
+        self._entropy = Entropy(self._seed)
+        self._modules = OwnModules()
+        self._isolation = Isolation(self._modules, self._entropy, call_count=len(self._envelope.indexes))
+        hooks.own_scopes = self._modules.scopes
+
+        # Unpickling imports modules and creates generators, so it comes after the hooks above.
+        work, assignments, setup = wire.load_body(self._envelope.body)
+        self._calls = work.calls
+        self._seeded_modules = setup.seeded_modules
+        self._modules.configure(setup, assignments)
+        changes, variables, self._warning_filters = setup.settings
+        apply_state(changes, variables)
+
+        # Unpickling a generator seeds it before it sets its state.
+        self._entropy.has_drawn = False
+        if work.initializer is not None:
+            initializer, args = work.initializer
+            initializer(*args)
+        self._has_initializer_drawn = self._entropy.finish()
+
+    def answers(self) -> Iterator[wire.Answer]:
+        """
+        Yields each call's answer. Starts again if a call may have seen another's change to a large object.
+
+        :raises SharedState: if each call needs a task of its own
+        """
+        self._isolation.save_state()
+        last = len(self._calls) - 1
+        position = 0
+        while position <= last:
+            if position > 0:
+                self._isolation.restore_watched_objects()
+            # Checking the large objects before every call would take quadratic time.
+            if position > 0 and position in (1, last):
+                had_changed = self._isolation.restore_other_objects()
+                if had_changed:
+                    position = 1
+            index = self._envelope.indexes[position]
+            yield self._run_call(index, self._calls[position])
+            self._isolation.set_files_aside(index)
+            position += 1
+
+    def _run_call(self, index: int, call: wire.Call) -> wire.Answer:
+        folder = os.getcwd()
+        stdout, stderr = CapturedStream(), CapturedStream()
+        warnings = WarningLog()
+        outcome: bytes | wire.ExceptionDescription
+        with (
+            contextlib.redirect_stdout(stdout.file),
+            contextlib.redirect_stderr(stderr.file),
+            warnings.recording(),
+        ):
+            try:
+                (function, args, kwargs), passed_generators = copy_call(call)
+                apply_filters(self._warning_filters)
+                self._isolation.start_call(index, passed_generators)
+                self._entropy.start(index)
+                if sys.platform == "wasi":
+                    self._imitate_own_process(index)
+                outcome = encode_result(function(*args, **kwargs))
+            except BaseException as error:
+                outcome = describe_exception(error)
+        draws = self._isolation.finish_call(folder)
+        has_drawn_unseeded = self._entropy.finish()
+        for message in self._differences_from_loop(index, draws):
+            warnings.add_own(message)
+        return wire.Answer(
+            outcome=outcome,
+            stdout=stdout.text(),
+            stderr=stderr.text(),
+            warnings=warnings.descriptions(),
+            streams=draws.fingerprints,
+            draws=self._kind_of_draws(has_own_draws=has_drawn_unseeded or bool(draws.global_names)),
+            call_index=index,
+        )
+
+    def _imitate_own_process(self, index: int) -> None:
+        """Gives a call its own start time, process id and Numba seed. Otherwise all tasks have the same."""
+        delay = (index - self._envelope.first_index + 1) * _SECONDS_PER_CALL
+        # The nanoseconds set the call apart even if an earlier one has slept past its start time.
+        call_process.advance_clock(self._envelope.start_time + delay, nanoseconds=index % 1000)
+        call_process.replace_getpid(index, self._entropy, self._modules)
+
+        def new_seed() -> int:
+            self._entropy.has_drawn = True
+            return self._seed << 64 | index
+
+        hooks.new_seed = new_seed
+
+    def _kind_of_draws(self, has_own_draws: bool) -> int:
+        if self._has_initializer_drawn:
+            return SHARED_DRAWS
+        return OWN_DRAWS if has_own_draws else 0
+
+    def _differences_from_loop(self, index: int, draws: Draws) -> Iterator[str]:
+        """Yields a warning for each reason why the call's result may not be that of a plain loop."""
+        # The first item gets the global generators as they are.
+        if index > 0:
+            for name in draws.global_names:
+                yield (
+                    f"each item draws from its own stream of the global generator {name}, so the numbers are "
+                    "not those of a loop. Create it in the function, with a seed for each item"
+                )
+        for iterator in self._isolation.used_iterators():
+            yield (
+                f"each item gets the same values from a global iterator ({type(iterator).__name__}), and "
+                "needs a task of its own. Pass its values as items"
+            )
+        yield from problems
+        for module in self._seeded_modules:
+            if module in self._entropy.used_modules:
+                yield (
+                    f"{module}.seed() in your script does not reach a task, where each item draws from its "
+                    "own stream. Call it in the function"
+                )

@@ -1,0 +1,76 @@
+"""
+Watches the random generators that the researcher's code holds, to report which of them a call drew from.
+
+A generator that is a global variable also gets another stream for each item, which would otherwise all draw
+the same numbers. The generators behind `random.random()` and `np.random.rand()` belong to `random.Entropy`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from .random import RandomGenerator, fingerprint, is_generator, is_global_generator, reseed
+from .wire import Namespace
+
+#: Only this many generators in variables are checked for use by several calls: each item may have one.
+_MAX_REACHABLE = 16
+
+
+class Draws(NamedTuple):
+    """The generators that a call drew from."""
+
+    #: Their fingerprints before the call drew.
+    fingerprints: list[int]
+    #: The names of those that are global variables.
+    global_names: list[str]
+
+
+class _Variable(NamedTuple):
+    """A generator that is a global variable."""
+
+    generator: RandomGenerator
+    name: str
+    original_fingerprint: int
+
+
+class CallGenerators:
+    """The generators of one batch. Each call runs between a `start` and a `finish`."""
+
+    def __init__(self) -> None:
+        #: The generators that are global variables, by `id`.
+        self._variables: dict[int, _Variable] = {}
+        #: Generators anywhere in the researcher's objects.
+        self._reachable: list[RandomGenerator] = []
+        #: Each generator that the running call may use, and its fingerprint at the start, by `id`.
+        self._started: dict[int, tuple[RandomGenerator, int]] = {}
+
+    def find(self, scopes: list[Namespace], reachable: list[object]) -> None:
+        """Finds the generators among the researcher's globals, and among the objects that those hold."""
+        for scope in scopes:
+            for name, value in scope.items():
+                if is_generator(value) and not is_global_generator(value):
+                    self._variables.setdefault(id(value), _Variable(value, name, fingerprint(value)))
+        self._reachable = [value for value in reachable if is_generator(value)][:_MAX_REACHABLE]
+
+    def start(self, index: int, passed: Iterable[object] = ()) -> None:
+        """Starts to watch those that are new to the call at `index`, including the ones `passed` to it."""
+        in_variables = [variable.generator for variable in self._variables.values()]
+        for generator in (*in_variables, *self._reachable, *passed):
+            if id(generator) in self._started or is_global_generator(generator):
+                continue
+            variable = self._variables.get(id(generator))
+            if variable is not None and index > 0:
+                reseed(generator, variable.original_fingerprint << 64 | index)
+            self._started[id(generator)] = generator, fingerprint(generator)
+
+    def finish(self) -> Draws:
+        """Returns the generators whose state the call has changed, and stops watching."""
+        draws = Draws(fingerprints=[], global_names=[])
+        for generator, at_start in self._started.values():
+            if fingerprint(generator) != at_start:
+                draws.fingerprints.append(at_start)
+                if id(generator) in self._variables:
+                    draws.global_names.append(self._variables[id(generator)].name)
+        self._started = {}
+        return draws

@@ -1,0 +1,38 @@
+"""Sets the clock and the process id that a call sees in the sandbox, because both are common seeds."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+
+from .own_modules import OwnModules
+from .random import Entropy
+
+#: The process id of the call with index 0.
+_FIRST_PID = 1000
+
+
+def advance_clock(seconds: float, nanoseconds: int = 0) -> None:
+    """
+    Moves the clock forward to `seconds` since the epoch, and then to `nanoseconds` past a microsecond.
+
+    The sandbox's clock starts in the year 2000, and runs in whole microseconds. Sleeping advances it, and
+    takes no real time.
+    """
+    time.sleep(max(0, seconds - time.time()))
+    missing_nanoseconds = (nanoseconds - time.time_ns()) % 1000
+    time.sleep(missing_nanoseconds / 1e9)
+
+
+def replace_getpid(index: int, entropy: Entropy, modules: OwnModules) -> None:
+    """Gives the call at `index` its own process id. Reading it counts as drawing an unseeded number."""
+
+    def getpid() -> int:
+        caller = sys._getframe(1).f_globals.get("__name__")
+        # Logging asks for the id too, but only for its own records.
+        if caller == "__main__" or caller in modules.imported_names():
+            entropy.has_drawn = True
+        return _FIRST_PID + index
+
+    vars(os).update(getpid=getpid)

@@ -1,0 +1,125 @@
+"""
+Keeps the calls of a batch from affecting each other, so that a result does not depend on the batch's size.
+
+`state` restores objects, `files` moves files aside, and `call_generators` watches random generators. This
+module applies them at the right moments, which include an import in the middle of a call.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterable
+from types import ModuleType
+
+from . import rebuild, stand_ins
+from .call_generators import CallGenerators, Draws
+from .files import CHANGES, FileTracker
+from .own_modules import OwnModules
+from .random import Entropy
+from .settings import PRECISION, Changes, read_changes, reset_precision
+from .state import Snapshot, is_iterator, reachable
+
+_NUMPY_RANDOM = "numpy.random"
+
+
+class SharedState(Exception):
+    """A call has changed something that cannot be reset for the next one."""
+
+
+class Isolation:
+    """The state from which each call of a batch starts, and the means to return to it."""
+
+    def __init__(self, modules: OwnModules, entropy: Entropy, call_count: int) -> None:
+        """Installs the hooks that observe imports and changes to files."""
+        self._modules = modules
+        self._entropy = entropy
+        self._has_several_calls = call_count > 1
+        #: The index of the running call. None during the setup, and between calls.
+        self._index: int | None = None
+        self._snapshot = Snapshot()
+        self._generators = CallGenerators()
+        self._files = FileTracker()
+        #: The precision of `decimal` and `mpmath` with which each call starts.
+        self._precision: Changes = {}
+        if self._has_several_calls:
+            sys.addaudithook(self._audit)
+        sys.meta_path.insert(0, stand_ins.ImportHook(self._is_observed, self._importing, self._imported))
+
+    def save_state(self) -> None:
+        """Saves the present state as the one from which later calls start."""
+        scopes = self._modules.scopes()
+        self._precision = read_changes(PRECISION)
+        objects = list(reachable(scopes, rebuild.definitions))
+        self._generators.find(scopes, objects)
+        # A single call needs nothing restored, but gets a warning if it uses a global iterator.
+        self._snapshot.update(objects if self._has_several_calls else filter(is_iterator, objects))
+
+    def restore_watched_objects(self) -> None:
+        """
+        Undoes the changes to small objects, and to large ones that have changed before.
+
+        :raises SharedState: if a call has advanced an iterator, which Python cannot rewind
+        """
+        if self.used_iterators():
+            raise SharedState("a global iterator")
+        self._snapshot.restore_watched()
+
+    def restore_other_objects(self) -> bool:
+        """Undoes the changes to the remaining, large objects. Returns whether there were any."""
+        return self._snapshot.restore_others()
+
+    def used_iterators(self) -> list[object]:
+        return self._snapshot.used_iterators()
+
+    def start_call(self, index: int, passed_generators: Iterable[object]) -> None:
+        self._index = index
+        self._generators.start(index, passed_generators)
+
+    def finish_call(self, folder: str) -> Draws:
+        """Returns to the working folder `folder`, resets the precision, and reports the call's draws."""
+        self._index = None
+        os.chdir(folder)
+        reset_precision(self._precision)
+        return self._generators.finish()
+
+    def set_files_aside(self, index: int) -> None:
+        """
+        Moves the files that the call at `index` created out of the next call's sight.
+
+        :raises SharedState: if the call has changed a file that cannot be reset
+        """
+        has_created_files = self._files.set_aside(index)
+        if has_created_files:
+            self._snapshot.clear_caches()
+        if self._files.shared is not None:
+            raise SharedState(f"the file {self._files.shared}")
+
+    def _audit(self, event: str, args: tuple[object, ...]) -> None:
+        if event in CHANGES:
+            self._files.record(event, args, is_in_call=self._index is not None)
+
+    def _is_observed(self, name: str) -> bool:
+        return name == _NUMPY_RANDOM or self._modules.is_own(name)
+
+    def _importing(self, module: ModuleType) -> None:
+        if self._index is None or module.__name__ == _NUMPY_RANDOM:
+            return
+        # An import runs once, so its effects must last. Those of the call before it must not.
+        if self._modules.is_outermost_import(module):
+            self._snapshot.mark()
+
+    def _imported(self, module: ModuleType) -> None:
+        if module.__name__ == _NUMPY_RANDOM:
+            self._entropy.seed_numpy()
+            return
+        self._modules.adopt(module)
+        if self._index is None:
+            return
+        # Python binds a submodule only after its import, and restoring the package must not remove it.
+        package, _, name = module.__name__.rpartition(".")
+        if package:
+            setattr(sys.modules[package], name, module)
+        if self._modules.is_outermost_import(module):
+            self.save_state()
+            self._generators.start(self._index)

@@ -1,0 +1,61 @@
+"""Tracks the researcher's own modules in a task, and gives them the values that they have in the client."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import sys
+from collections.abc import Container
+from types import ModuleType
+
+from . import codec, rebuild
+from .wire import Assignment, Namespace, Setup
+
+
+class OwnModules:
+    """The modules that the researcher wrote, as opposed to libraries. None counts before `configure`."""
+
+    def __init__(self) -> None:
+        self._top_names: list[str] = []
+        self._class_keys: Container[str] = ()
+        #: The assignments to each module, by its name.
+        self._assignments: dict[str, list[Assignment]] = {}
+        self._imported: list[ModuleType] = []
+
+    def configure(self, setup: Setup, assignments: list[Assignment]) -> None:
+        """Takes what the client has sent, and adopts the modules that unpickling has already imported."""
+        self._top_names = setup.own_modules
+        self._class_keys = setup.class_keys
+        for assignment in assignments:
+            self._assignments.setdefault(assignment.module, []).append(assignment)
+        for name, module in list(sys.modules.items()):
+            if self.is_own(name):
+                self.adopt(module)
+
+    def is_own(self, name: str) -> bool:
+        return name.partition(".")[0] in self._top_names
+
+    def adopt(self, module: ModuleType) -> None:
+        """Registers a newly imported module and its classes, and applies the assignments to it."""
+        self._imported.append(module)
+        for key, kind in codec.classes_of(module).items():
+            if key in self._class_keys:
+                codec.CLASS_KEYS[kind] = key
+        for assignment in self._assignments.get(module.__name__, ()):
+            *owner_path, name = assignment.path
+            # The owner may be read-only, or exist only on the researcher's platform.
+            with contextlib.suppress(AttributeError):
+                owner = functools.reduce(getattr, owner_path, module)
+                setattr(owner, name, assignment.value)
+
+    def is_outermost_import(self, module: ModuleType) -> bool:
+        """Whether no other own module is in the middle of its import."""
+        others = [name for name in sys.modules if self.is_own(name) and name != module.__name__]
+        return not any(getattr(sys.modules[name].__spec__, "_initializing", False) for name in others)
+
+    def imported_names(self) -> list[str]:
+        return [module.__name__ for module in self._imported]
+
+    def scopes(self) -> list[Namespace]:
+        """Returns the globals of all of the researcher's code, whether it was rebuilt or imported."""
+        return [*rebuild.scopes.values(), *map(vars, self._imported)]

@@ -1,0 +1,140 @@
+"""Turns what a call returned, printed, warned and raised into the plain data of its `wire.Answer`."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import sys
+import warnings
+from collections.abc import Iterator
+from types import TracebackType
+from typing import TextIO
+
+from . import codec, rebuild
+from .wire import ExceptionDescription, WarningDescription
+
+#: The number of different warnings that are recorded for one call.
+MAX_WARNINGS = 100
+#: The modules that load and run the calls. A traceback starts below their frames.
+_RUNNER_MODULES = (
+    "askee._guest.batch",
+    "askee._guest.call_generators",
+    "askee._guest.call_process",
+    "askee._guest.isolation",
+    "askee._guest.main",
+    "askee._guest.own_modules",
+    "askee._guest.report",
+    "askee._guest.wire",
+)
+
+
+class CapturedStream:
+    """Stands in for standard output or standard error."""
+
+    def __init__(self) -> None:
+        self.file = io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True)
+
+    def text(self) -> str:
+        # The call may have closed the stream.
+        if self.file.closed:
+            return ""
+        return self.file.buffer.getvalue().decode(errors="replace")
+
+
+class WarningLog:
+    """The warnings of one call, in order and without repetitions."""
+
+    def __init__(self) -> None:
+        self._warnings: dict[WarningDescription, None] = {}
+
+    @contextlib.contextmanager
+    def recording(self) -> Iterator[None]:
+        """Records the warnings that Python shows, and restores its filters afterwards."""
+        with warnings.catch_warnings():
+            warnings.showwarning = self._show
+            yield
+
+    def add_own(self, message: str) -> None:
+        """Adds a warning from Askee itself, which no filter or limit suppresses."""
+        self._warnings[WarningDescription(("builtins:UserWarning",), message, "askee", 0)] = None
+
+    def descriptions(self) -> list[WarningDescription]:
+        return list(self._warnings)
+
+    def _show(
+        self,
+        message: Warning | str,
+        category: type[Warning],
+        filename: str,
+        lineno: int,
+        file: TextIO | None = None,
+        line: str | None = None,
+    ) -> None:
+        sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, ""))
+        if len(self._warnings) < MAX_WARNINGS:
+            self._warnings[WarningDescription(_class_keys(category), str(message), filename, lineno)] = None
+
+
+def encode_result(value: object) -> bytes:
+    """Encodes a return value, or raises a `TypeError` with advice."""
+    try:
+        return codec.dumps(value)
+    except codec.NotData as error:
+        raise TypeError(
+            f"the result cannot come back from a volunteer: {error}. Return numbers, text, lists, dicts, "
+            "dataclasses, arrays or data frames, and a fitted model as askee.Model(model)"
+        ) from None
+
+
+def describe_exception(error: BaseException) -> ExceptionDescription:
+    # Only a task with an exception pays for this import.
+    import traceback
+
+    _cache_sent_sources()
+    frames = _without_runner_frames(error.__traceback__)
+    try:
+        summary = "".join(traceback.format_exception_only(type(error), error)).strip()
+        text = "".join(traceback.format_exception(type(error), error, frames))
+    except Exception:
+        # Python's search for similar names fails in a frame whose variables are no dict, as in a formula.
+        summary = f"{type(error).__name__}: {error}"
+        text = "".join(["Traceback (most recent call last):\n", *traceback.format_tb(frames), summary])
+    attributes = _encode_attributes(error)
+    return ExceptionDescription(
+        bases=_class_keys(type(error)), summary=summary, traceback=text, attributes=attributes
+    )
+
+
+def _cache_sent_sources() -> None:
+    """Lets tracebacks quote the researcher's files, of which a task has only the lines that were sent."""
+    import linecache
+
+    for filename, sent_lines in rebuild.sources.items():
+        lines = [sent_lines.get(number, "") + "\n" for number in range(1, max(sent_lines) + 1)]
+        # Without a modification time, `linecache` never compares the entry with a file.
+        size, modified = 0, None
+        linecache.cache[filename] = (size, modified, lines, filename)
+
+
+def _without_runner_frames(frames: TracebackType | None) -> TracebackType | None:
+    while frames is not None and frames.tb_frame.f_globals.get("__name__") in _RUNNER_MODULES:
+        frames = frames.tb_next
+    return frames
+
+
+def _encode_attributes(error: BaseException) -> dict[str, bytes]:
+    """Encodes an exception's attributes, and leaves out those that are not data."""
+    values = dict(vars(error))
+    if isinstance(error, OSError):
+        values.update(errno=error.errno, strerror=error.strerror, filename=error.filename)
+    values["args"] = error.args
+    encoded = {}
+    for name, value in values.items():
+        with contextlib.suppress(codec.NotData):
+            encoded[name] = codec.dumps(value)
+    return encoded
+
+
+def _class_keys(kind: type) -> tuple[str, ...]:
+    """Names a class and its bases, so that the client can choose the closest one that it knows."""
+    return tuple(codec.CLASS_KEYS.get(base) or f"{base.__module__}:{base.__name__}" for base in kind.__mro__)

@@ -1,0 +1,246 @@
+"""
+The wire format between the client and a task, with a name for each field.
+
+A task's input is a pickled `Envelope`, which `_shipping.shipment` writes and `batch` reads. Its output is
+`ANSWER_FILE`, which `main` writes and `_client.answers` reads. So do `function-results.ts` of packages/jobs,
+and packages/record.
+
+The classes here never travel themselves: each is sent as a plain tuple or list of its fields. Keys and seeds
+are digests of those bytes, so the order of the fields belongs to the generation (see `__init__`).
+"""
+
+from __future__ import annotations
+
+import io
+import pickle
+from collections.abc import Callable, Iterable
+from typing import Any, NamedTuple, TypedDict
+
+from . import codec
+from .settings import Changes, PlainFilter, PlainVariable
+
+PICKLE_PROTOCOL = 4
+
+#: A function with its positional and keyword arguments.
+Call = tuple[Callable[..., object], tuple[object, ...], dict[str, object]]
+#: A function that runs before the calls of each task, with its arguments.
+Initializer = tuple[Callable[..., object], tuple[object, ...]]
+#: The researcher's values by name, such as a module's globals.
+Namespace = dict[str, Any]
+#: The fields of one of the classes below, as they travel.
+Fields = tuple[Any, ...]
+
+
+# The input of a task
+
+
+class Envelope(NamedTuple):
+    """A batch of calls, with the numbers that a task needs before it can unpickle them."""
+
+    #: When the run began, in seconds since the epoch. The task's clock starts there.
+    start_time: float
+    #: The index of the first call that the run sent. The calls' own start times count from it.
+    first_index: int
+    #: Seeds the unseeded random numbers of each call, together with its index.
+    seed: int
+    #: The index of each call in the body.
+    indexes: list[int]
+    #: The pickles of a `Body`.
+    body: bytes
+
+
+def dump_envelope(envelope: Envelope) -> bytes:
+    return pickle.dumps(tuple(envelope), PICKLE_PROTOCOL)
+
+
+def load_envelope(pickled: bytes) -> Envelope:
+    return Envelope(*pickle.loads(pickled))
+
+
+class Work(NamedTuple):
+    """What a task runs."""
+
+    initializer: Initializer | None
+    calls: list[Call]
+
+
+class Assignment(NamedTuple):
+    """A value in a module of the researcher that an import would not reproduce, as after `config.N = 7`."""
+
+    module: str
+    #: The attributes that lead from the module to the value.
+    path: tuple[str, ...]
+    value: object
+
+
+class Setup(NamedTuple):
+    """What a task must know about the researcher's process."""
+
+    #: The top-level names of the researcher's own modules.
+    own_modules: list[str]
+    #: The keys of the classes whose instances may come back, as an ordered set.
+    class_keys: dict[str, None]
+    #: The changed settings of libraries, their changed variables, and the filters of `warnings`.
+    settings: tuple[Changes, list[PlainVariable], list[PlainFilter]]
+    #: The modules whose global generator the script seeds.
+    seeded_modules: list[str]
+
+
+class Body(NamedTuple):
+    """
+    The content of an envelope.
+
+    It travels as consecutive pickles that share one memo: the work, any number of tuples of assignments, and
+    the setup. The setup is a list, which marks the end.
+    """
+
+    work: Work
+    assignments: list[Assignment]
+    setup: Setup
+
+
+def load_body(body: bytes) -> Body:
+    """Unpickles a body, which rebuilds the researcher's code."""
+    # A native run refuses pickles that any other function loads, so `load` must be called from this frame.
+    unpickler = pickle.Unpickler(io.BytesIO(body))
+    work = Work(*unpickler.load())
+    assignments: list[Assignment] = []
+    part = unpickler.load()
+    while isinstance(part, tuple):
+        assignments.extend(Assignment(*fields) for fields in part)
+        part = unpickler.load()
+    return Body(work, assignments, Setup(*part))
+
+
+# Functions and classes, which `_shipping.pickler` takes apart and `rebuild` puts together
+
+
+class Location(NamedTuple):
+    """A definition's source text, and its place in the researcher's file."""
+
+    text: str
+    filename: str
+    #: The number of the text's first line.
+    line: int
+    #: The byte offsets at which a lambda starts in its first line and ends in its last. None for a statement.
+    span: tuple[int, int] | None = None
+
+
+class FunctionArguments(NamedTuple):
+    """What `rebuild.make_function` needs to create an empty function."""
+
+    #: The fields of a `Location`.
+    location: Fields
+    #: The name of the enclosing class, for mangling private names.
+    owner: str | None
+    #: The names of the variables that the function takes from enclosing functions.
+    free_variables: list[str]
+    #: The function's globals, which it shares with the other definitions of its module.
+    scope: Namespace
+
+
+class FunctionState(NamedTuple):
+    """What `rebuild.fill_function` adds. These values may refer to the function itself."""
+
+    used_globals: Namespace
+    closure: Namespace
+    #: The function's names, its default arguments and its `__dict__`.
+    attributes: Namespace
+
+
+class ClassArguments(NamedTuple):
+    """What `rebuild.make_class` needs to run a `class` statement."""
+
+    #: The fields of a `Location` without the span. They travel in line with the other arguments.
+    location: Fields
+    #: The globals in which the statement runs.
+    scope: Namespace
+    #: The globals that the statement itself reads.
+    used_globals: Namespace
+    #: The compiler's flags for imports from `__future__`.
+    flags: int
+
+    def to_fields(self) -> Fields:
+        return (*self.location, self.scope, self.used_globals, self.flags)
+
+    @staticmethod
+    def from_fields(fields: Fields) -> ClassArguments:
+        *location, scope, used_globals, flags = fields
+        return ClassArguments(tuple(location), scope, used_globals, flags)
+
+
+class ClassState(NamedTuple):
+    """What `rebuild.fill_class` adds. These values may refer to the class itself."""
+
+    scope: Namespace
+    #: The globals that the methods read.
+    used_globals: Namespace
+    #: The name under which instances come back.
+    key: str
+    #: The attributes and methods that the statement may not reproduce.
+    members: Namespace
+    #: The default arguments of each method, by parameter.
+    defaults: dict[str, Namespace]
+    #: The members that the statement defines and the class no longer has.
+    deleted: list[str]
+
+
+# The output of a task
+
+#: The file with a task's answers. Standard output would mix them with what compiled code prints.
+#: It holds a list of `Answer`, an `ExceptionDescription` if the whole batch has failed, or `RUN_SEPARATELY`.
+ANSWER_FILE = ".askee-answer"
+#: The content of that file if each call of the batch needs a task of its own.
+RUN_SEPARATELY = b"run separately"
+#: The exit code of a task in which a call raised an exception, so that the queue counts the task as failed.
+CALL_RAISED = 70
+
+
+class ExceptionDescription(TypedDict):
+    """An exception as plain data."""
+
+    #: The keys of its class and of that class's bases, such as `builtins:ValueError`.
+    bases: tuple[str, ...]
+    #: The end of the traceback, with the class and the message.
+    summary: str
+    traceback: str
+    #: Those of its attributes that are data, each encoded by `codec`.
+    attributes: dict[str, bytes]
+
+
+class WarningDescription(NamedTuple):
+    """A warning as plain data."""
+
+    #: The keys of its category and of that category's bases.
+    bases: tuple[str, ...]
+    message: str
+    filename: str
+    line: int
+
+
+class Answer(NamedTuple):
+    """What one call did. The answers of releases up to 0.5.0 may end after `streams` or after `draws`."""
+
+    #: The return value, encoded by `codec`, or the exception that the function raised.
+    outcome: bytes | ExceptionDescription
+    stdout: str
+    stderr: str
+    warnings: list[WarningDescription]
+    #: The fingerprints of the random generators that the call drew from, as it found them.
+    streams: list[int]
+    #: `OWN_DRAWS` or `SHARED_DRAWS` if the outcome depends on unseeded random numbers, and otherwise 0.
+    draws: int
+    #: The index with which the call was sent. It names the folder of the files that the call created.
+    call_index: int
+
+    @property
+    def has_raised(self) -> bool:
+        return isinstance(self.outcome, dict)
+
+    def to_fields(self) -> Fields:
+        warnings = [tuple(warning) for warning in self.warnings]
+        return self.outcome, self.stdout, self.stderr, warnings, self.streams, self.draws, self.call_index
+
+
+def dump_answers(answers: Iterable[Answer]) -> bytes:
+    return codec.dumps([answer.to_fields() for answer in answers])

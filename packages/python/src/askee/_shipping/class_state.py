@@ -1,0 +1,43 @@
+"""Reads the values in a class that running its `class` statement again in a task may not reproduce."""
+
+from __future__ import annotations
+
+import enum
+import inspect
+from types import FunctionType
+
+from .._guest.wire import Namespace
+
+#: The classes whose members cannot be assigned afterwards.
+_FIXED_CLASSES = (enum.Enum, tuple)
+#: The prefixes of the attributes that `abc`, `typing` and scikit-learn maintain.
+_LIBRARY_PREFIXES = ("_abc_", "_is_", "_sklearn_")
+
+
+def data_attributes(kind: type) -> Namespace:
+    """Returns the attributes of a class that are neither code nor internals."""
+    if issubclass(kind, _FIXED_CLASSES):
+        return {}
+    attributes = {}
+    for name, value in vars(kind).items():
+        is_internal = name.endswith("__") or name.startswith(_LIBRARY_PREFIXES)
+        if not (is_internal or callable(value) or hasattr(value, "__get__")):
+            attributes[name] = value
+    return attributes
+
+
+def method_defaults(kind: type) -> dict[str, Namespace]:
+    """Returns the default arguments of each method, by parameter."""
+    if issubclass(kind, _FIXED_CLASSES):
+        return {}
+    return {name: _defaults(value) for name, value in vars(kind).items() if isinstance(value, FunctionType)}
+
+
+def _defaults(method: FunctionType) -> Namespace:
+    defaults = {}
+    for name, parameter in inspect.signature(method, follow_wrapped=False).parameters.items():
+        # A dataclass marks a default that a factory makes with an object which it compares by identity.
+        is_marker = type(parameter.default).__module__ == "dataclasses"
+        if parameter.default is not parameter.empty and not is_marker:
+            defaults[name] = parameter.default
+    return defaults

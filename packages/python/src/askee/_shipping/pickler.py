@@ -1,0 +1,425 @@
+"""
+Serializes the functions, classes and values of a call, for `_guest.rebuild`.
+
+Code that volunteers can import is sent by name. Other code is sent as source text, together with the values
+that it uses: see `CallPickler._reduce_function` and `CallPickler._reduce_class`.
+"""
+
+from __future__ import annotations
+import __future__
+
+import ast
+import collections
+import functools
+import inspect
+import io
+import pathlib
+import pickle
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from types import BuiltinFunctionType, CodeType, FunctionType, MethodType, ModuleType
+from typing import Any, Protocol
+
+from .._errors import AskeeError, ResultDiffersWarning
+from .._guest import codec, rebuild, wire
+from .._guest.model import Model
+from .._guest.random import GLOBAL_GENERATORS, is_generator
+from .._guest.state import CACHED_FUNCTION
+from .._guest.wire import Namespace
+from .class_state import data_attributes, method_defaults
+from .clock import CLOCKS
+from .estimators import reduce_sklearn
+from .files import File
+from .library_variables import Script
+from .members import changed_members, deleted_members, patched_members
+from .modules import Modules
+from .numba import reduce_numba
+from .reduction import Reduction, reduce_to
+from .session import closure_of, formula_names
+from .source import ClassSource, Source, class_source, codes_in, function_source, global_names
+
+#: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
+LARGE_BYTES = 256 * 1024
+#: NumPy's codes for numbers, text and times, as opposed to objects and records.
+_PLAIN_DTYPE_KINDS = "biufcSUMm"
+#: The attributes of a function that are sent in addition to its `__dict__`.
+_FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")
+#: The number of fields in a `wire.Location` without its span.
+_FIELDS_BEFORE_SPAN = wire.Location._fields.index("span")
+
+#: A function, a class, or a wrapper from `functools`. Their attributes tell them apart.
+_Definition = Any
+
+
+class Cargo(Protocol):
+    """What travels beside the pickles. `Shipment` implements and documents it."""
+
+    modules: Modules
+    script: Script
+
+    def can_send(self, value: object) -> bool: ...
+    def encode(self, value: object) -> bytes | str: ...
+    def attach(self, file: pathlib.Path) -> tuple[str, str]: ...
+    def allow(self, kind: type) -> str: ...
+
+
+@dataclass
+class _Import:
+    """An imported module and the submodules that a function uses as its attributes, such as `xml.dom`."""
+
+    name: str
+    submodules: list[str]
+
+
+class CallPickler(pickle.Pickler):
+    """Pickles calls, and records the names, files and modules that they use."""
+
+    def __init__(self, file: io.BytesIO, shipment: Cargo, calls: list[wire.Call] | None) -> None:
+        """
+        Creates a pickler that writes to `file`.
+
+        :param calls: searched for formulas. None for a trial, which only tests whether a value can be sent
+        """
+        super().__init__(file, protocol=wire.PICKLE_PROTOCOL)
+        #: All names in the pickled code, including attributes.
+        self.mentioned: set[str] = set()
+        #: The paths in a task of the large values and the `File`s that the pickle refers to.
+        self.files: set[str] = set()
+        #: The identities of the pickled functions and classes.
+        self.code: set[object] = set()
+        #: The values of the functions' globals and closures, and the arguments of partial functions.
+        self.variables: list[object] = []
+        #: The names of the globals that were sent, for messages.
+        self.sent_globals: list[str] = []
+        self._calls = calls
+        self._shipment = shipment
+        self._modules = shipment.modules
+        #: The globals that code has in a task, by the `id` of its globals here.
+        self._task_scopes: dict[int, Namespace] = {}
+
+    def reducer_override(self, value: object) -> Any:
+        """Returns how to rebuild a value. Pickle calls this for all but the basic types."""
+        if str(type(value).__module__).startswith("numba."):
+            reduction = reduce_numba(value, self._modules)
+            if reduction is not None:
+                return reduction
+        self._record_identity(value)
+        if isinstance(value, (FunctionType, type, CACHED_FUNCTION)):
+            reduction = self._reduce_definition(value)
+        else:
+            reduction = self._reduce_object(value)
+        return NotImplemented if reduction is None else reduction
+
+    def _record_identity(self, value: object) -> None:
+        if isinstance(value, functools.partial):
+            self.variables += [*value.args, *value.keywords.values()]
+        if isinstance(value, FunctionType):
+            self.code.add(value.__code__)
+        elif isinstance(value, type):
+            self.code.add(id(value))
+        elif callable(value):
+            self.code.add((type(value), str(getattr(value, "__name__", ""))))
+
+    # Functions and classes. Here and below, a reduction of None leaves the value to pickle's default way.
+
+    def _reduce_definition(self, definition: _Definition) -> Reduction | None:
+        module = definition.__module__ or ""
+        is_class = isinstance(definition, type)
+        is_absent_in_task = definition is ResultDiffersWarning or not self._modules.is_available(module)
+        if is_class and issubclass(definition, Warning) and is_absent_in_task:
+            # scikit-learn sends all warning filters of this process, whichever package set them.
+            return rebuild.make_warning, (definition.__name__,)
+        if module == "builtins" or _is_importable(definition):
+            self._modules.require(module, "the function")
+            self.mentioned.update(definition.__qualname__.split("."))
+            return _reduce_patched_class(definition, module) if is_class else None
+        if is_class:
+            return self._reduce_class(definition)
+        if hasattr(definition, "dispatch") and getattr(definition, "__globals__", None) is vars(functools):
+            return reduce_to(
+                functools.singledispatch,
+                (definition.__wrapped__,),
+                state=dict(definition.registry),
+                set_state=rebuild.fill_dispatcher,
+            )
+        if isinstance(definition, CACHED_FUNCTION):
+            return rebuild.make_cached, (definition.__wrapped__, definition.cache_parameters())
+        return self._reduce_function(definition)
+
+    def _reduce_function(self, function: FunctionType) -> Reduction:
+        """Serializes a function as its source text, the globals that it reads, its closure and attributes."""
+        code = function.__code__
+        source = function_source(code, function.__globals__)
+        self._modules.require_imports(source.node, function.__name__)
+        attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
+        state = wire.FunctionState(
+            used_globals=self._used_globals(list(codes_in(code)), function.__globals__),
+            closure=closure_of(function),
+            attributes={**attributes, **vars(function)},
+        )
+        self.variables += [*state.used_globals.values(), *state.closure.values()]
+        arguments = wire.FunctionArguments(
+            location=self._locate(source),
+            owner=_enclosing_class_name(function),
+            free_variables=list(code.co_freevars),
+            scope=self._task_scope(function.__globals__),
+        )
+        return reduce_to(
+            rebuild.make_function, tuple(arguments), state=tuple(state), set_state=rebuild.fill_function
+        )
+
+    def _reduce_class(self, kind: type) -> Reduction:
+        """Serializes a class as its statement, the globals that it reads, and its present members."""
+        scope = vars(sys.modules[kind.__module__]) if kind.__module__ in sys.modules else {}
+        source = class_source(kind, scope)
+        if source is None:
+            return self._reduce_class_without_source(kind)
+        self._modules.require_imports(source.node, kind.__name__)
+        flags = _future_flags(scope)
+        statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
+        # A class of a function must not change the globals of its module.
+        is_local = "<locals>" in kind.__qualname__
+        task_scope = _new_scope() if is_local else self._task_scope(scope)
+        arguments = wire.ClassArguments(
+            location=self._locate(source)[:_FIELDS_BEFORE_SPAN],
+            scope=task_scope,
+            used_globals=statement_globals,
+            flags=flags,
+        )
+        attributes = data_attributes(kind)
+        defaults = method_defaults(kind)
+        changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
+        state = wire.ClassState(
+            scope=task_scope,
+            used_globals=method_globals,
+            key=self._shipment.allow(kind),
+            members={**attributes, **changed},
+            defaults={name: values for name, values in defaults.items() if name not in changed},
+            deleted=deleted_members(kind, source.node),
+        )
+        return reduce_to(
+            rebuild.make_class, arguments.to_fields(), state=tuple(state), set_state=rebuild.fill_class
+        )
+
+    def _reduce_class_without_source(self, kind: _Definition) -> Reduction:
+        """Serializes a class from `collections.namedtuple`. Raises `askee/no-source` for any other."""
+        if not (issubclass(kind, tuple) and hasattr(kind, "_fields")):
+            raise AskeeError(
+                "askee/no-source",
+                f"volunteers need the source text of the class {kind.__qualname__}: "
+                "define it in a file or a notebook",
+            )
+        create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
+        state = wire.ClassState(
+            scope={},
+            used_globals={},
+            key=self._shipment.allow(kind),
+            members=patched_members(kind),
+            defaults={},
+            deleted=[],
+        )
+        arguments = (kind.__name__, kind._fields)
+        return reduce_to(create, arguments, state=tuple(state), set_state=rebuild.fill_class)
+
+    def _globals_of_class(
+        self, kind: type, source: ClassSource, scope: Namespace, flags: int
+    ) -> tuple[Namespace, Namespace]:
+        """Returns the globals that a `class` statement reads, and those that its methods read later."""
+        statement = rebuild.compile_tree(ast.Module([source.node], []), source.filename, flags)
+        codes = list(codes_in(statement))
+        methods = [member for member in vars(kind).values() if isinstance(member, FunctionType)]
+        visible = collections.ChainMap(*map(closure_of, methods), scope)
+        statement_globals = self._used_globals([code for code in codes if not _runs_later(code)], visible)
+        method_globals = self._used_globals([code for code in codes if _runs_later(code)], visible)
+        # Only the methods can use the class itself, which does not exist while its statement runs.
+        statement_globals = {name: value for name, value in statement_globals.items() if value is not kind}
+        for base in kind.__bases__:
+            if base.__name__ in statement.co_names:
+                statement_globals[base.__name__] = base
+        return statement_globals, method_globals
+
+    def _can_send_member(self, member: object) -> bool:
+        # A trial must not start further trials, which would never end for a method that uses its class.
+        is_trial = self._calls is None
+        return not is_trial and self._shipment.can_send(member)
+
+    def _locate(self, source: Source) -> wire.Fields:
+        """Returns the fields of a `wire.Location`. A subclass for digests replaces them."""
+        return tuple(wire.Location(source.text, source.filename, source.line, source.span))
+
+    def _task_scope(self, scope: Namespace) -> Namespace:
+        """Returns the globals for a task. Functions that share their globals here share them there too."""
+        return self._task_scopes.setdefault(id(scope), _new_scope())
+
+    def _used_globals(self, codes: Sequence[CodeType], scope: Mapping[str, object]) -> Namespace:
+        """Returns the variables in `scope` that the code reads, directly or through a formula."""
+        mentioned = {name for code in codes for name in code.co_names}
+        names = []
+        for code in codes:
+            for name in global_names(code):
+                if name in scope and name not in ("__name__", "__annotations__"):
+                    names.append(name)
+        if self._calls is not None:
+            in_formulas = formula_names(codes, [self._calls, [scope[name] for name in names]])
+            mentioned.update(in_formulas)
+            for name in in_formulas:
+                if name in scope and not name.startswith("_") and self._shipment.can_send(scope[name]):
+                    names.append(name)
+        self.mentioned |= mentioned
+        self.sent_globals.extend(names)
+        used = {}
+        for name in names:
+            value = scope[name]
+            if isinstance(value, ModuleType):
+                value = _Import(value.__name__, list(_used_submodules(value.__name__, mentioned)))
+            used[name] = value
+        return used
+
+    # Other objects
+
+    def _reduce_object(self, value: object) -> Reduction | None:
+        if callable(value):
+            # A compiled function, such as `np.square`, is pickled by its name alone.
+            self._modules.imports.add(getattr(value, "__module__", None) or type(value).__module__)
+        if isinstance(value, ModuleType):
+            return self._reduce_import(_Import(value.__name__, []))
+        if isinstance(value, _Import):
+            return self._reduce_import(value)
+        if isinstance(value, (MethodType, BuiltinFunctionType)) and is_generator(value.__self__):
+            return getattr, (value.__self__, value.__name__)
+        if isinstance(value, BuiltinFunctionType):
+            self._record_builtin(value)
+        return _reduce_global_generator(value) or _reduce_descriptor(value) or self._reduce_data(value)
+
+    def _reduce_import(self, module: _Import) -> Reduction:
+        self._modules.require(module.name, "the function")
+        for submodule in module.submodules:
+            self._modules.require_attribute(submodule)
+        return rebuild.make_module, (module.name, module.submodules)
+
+    def _record_builtin(self, function: BuiltinFunctionType) -> None:
+        """Records the module of a compiled function, and whether the function reads the clock."""
+        if function.__module__:
+            self._modules.require(function.__module__, "the function")
+            self.mentioned.add(function.__name__)
+        # A class method may be `datetime.now`.
+        may_be_clock = function.__module__ == "time" or isinstance(function.__self__, type)
+        if may_be_clock and function.__name__ in CLOCKS:
+            self._modules.reads_clock = True
+
+    def _reduce_data(self, value: object) -> Reduction | None:
+        if isinstance(value, pathlib.Path):
+            return rebuild.make_path, (value.as_posix(),)
+        if isinstance(value, File):
+            path, digest = self._shipment.attach(value.path)
+            self.files.add(path)
+            return rebuild.make_path, (path, digest)
+        if isinstance(value, Model):
+            self._modules.imports.add("sklearn")
+            return self._reduce_with_codec(value)
+        if type(value).__module__.startswith("sklearn."):
+            return reduce_sklearn(value, self._modules, self._shipment.script.words)
+        if _needs_codec(value):
+            return self._reduce_with_codec(value)
+        return None
+
+    def _reduce_with_codec(self, value: object) -> Reduction | None:
+        """Encodes a value, which becomes a file if it is large."""
+        try:
+            encoded = self._shipment.encode(value)
+        except codec.NotData:
+            return None
+        self._modules.imports.add(type(value).__module__)
+        if isinstance(encoded, bytes):
+            return codec.loads, (encoded,)
+        file_name = encoded
+        self.files.add(file_name)
+        return rebuild.load_value, (file_name,)
+
+
+def _is_importable(definition: _Definition) -> bool:
+    """Whether a function or class can be imported by its module and qualified name."""
+    found: object = sys.modules.get(definition.__module__)
+    if found is None or definition.__module__ in ("__main__", "__mp_main__"):
+        return False
+    for name in definition.__qualname__.split("."):
+        found = getattr(found, name, None)
+    return found is definition
+
+
+def _reduce_patched_class(kind: type, module: str) -> Reduction | None:
+    """Sends an importable class with the methods that the script has assigned to it or to its bases."""
+    patches = []
+    for base in filter(_is_importable, kind.__mro__):
+        members = patched_members(base)
+        if members:
+            patches.append((base, members))
+    if not patches:
+        return None
+    return reduce_to(
+        rebuild.module_value, (module, kind.__qualname__), state=patches, set_state=rebuild.patch_classes
+    )
+
+
+def _enclosing_class_name(function: FunctionType) -> str | None:
+    *enclosing, _ = function.__qualname__.split(".")
+    # Within another function, the last part is `<locals>`.
+    if enclosing and enclosing[-1].isidentifier():
+        return enclosing[-1]
+    return None
+
+
+def _new_scope() -> Namespace:
+    return {"__name__": "__main__"}
+
+
+def _future_flags(scope: Mapping[str, object]) -> int:
+    """Returns the compiler's flag for `from __future__ import annotations`, if a module has that import."""
+    flag: int = __future__.annotations.compiler_flag
+    return flag if scope.get("annotations") is __future__.annotations else 0
+
+
+def _runs_later(code: CodeType) -> bool:
+    """Whether code within a `class` statement is a function, which runs only when it is called."""
+    has_own_locals = bool(code.co_flags & inspect.CO_NEWLOCALS)
+    # Their names are `<listcomp>`, `<genexpr>` and so on.
+    is_comprehension = code.co_name.endswith(("comp>", "expr>"))
+    return has_own_locals and not is_comprehension
+
+
+def _used_submodules(package: str, attributes: set[str]) -> Iterator[str]:
+    """Yields the loaded submodules of a package that code can reach through `attributes`."""
+    for attribute in sorted(attributes):
+        submodule = f"{package}.{attribute}"
+        if submodule in sys.modules and hasattr(sys.modules.get(package), "__path__"):
+            yield submodule
+            yield from _used_submodules(submodule, attributes)
+
+
+def _reduce_global_generator(value: object) -> Reduction | None:
+    """Refers to the task's own generator behind `random.random()` or `np.random.rand()`, not to a copy."""
+    for module, name in GLOBAL_GENERATORS:
+        if module in sys.modules and value is getattr(sys.modules[module], name, None):
+            return rebuild.module_value, (module, name)
+    return None
+
+
+def _reduce_descriptor(value: object) -> Reduction | None:
+    """Serializes the wrappers of methods, which pickle refuses. Subclasses may have other constructors."""
+    if type(value) is staticmethod or type(value) is classmethod:
+        return type(value), (value.__func__,)
+    if type(value) is property:
+        return property, (value.fget, value.fset, value.fdel, value.__doc__)
+    if type(value) is functools.cached_property:
+        return reduce_to(functools.cached_property, (value.func,), state={"attrname": value.attrname})
+    return None
+
+
+def _needs_codec(value: Any) -> bool:
+    """Whether the value is a large plain array, or an object of pandas, whose pickles fit one version."""
+    kind = type(value)
+    package = kind.__module__.partition(".")[0]
+    if package == "numpy" and kind.__name__ == "ndarray":
+        return bool(value.dtype.kind in _PLAIN_DTYPE_KINDS and value.nbytes >= LARGE_BYTES)
+    return package == "pandas"
