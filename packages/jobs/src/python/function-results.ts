@@ -1,15 +1,14 @@
-/** Writes the results of a Python function to an output folder: files for each item instead of each task, and their table. */
+/**
+ * Writes the results of a Python function to an output folder. A task runs a batch of items, but the folder
+ * gets files for each item, named after its position, and a table with a row for each.
+ */
 import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
-import { errorCode, errorText, orUndefined, utf8 } from '@askee/core'
-import { escapeTerminalText } from '@askee/core/text'
-import type { ProgramFile } from '@askee/wasi'
-import { z } from 'zod'
 import { collectCampaignResults } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
 import { discardResult } from '../results/doubt.ts'
 import { assertNameIsFree, confirmFetched, type JobPart } from '../results/fetch.ts'
-import { decodeOutcome, describeFailure, type TaskOutcome, writeOutcome } from '../results/outputs.ts'
+import { writeOutcome } from '../results/outputs.ts'
 import { RunRecord } from '../results/record.ts'
 import { writeTable } from '../results/table.ts'
 import {
@@ -19,25 +18,10 @@ import {
   isResultLost,
   warnAboutChanges,
 } from '../results/verify.ts'
-import { decodePythonValue, formatPythonValue } from './values.ts'
+import { type CallResult, readCallResults } from './answers.ts'
+import { isPositionsName, parsePositions } from './positions.ts'
 
-/** These match `_guest/main.py` and `_guest/files.py` of the Python package. */
-const [ANSWER_FILE, CALL_FILE, CALL_RAISED] = ['.askee-answer', /^\.askee-calls\/(\d+)\/(.+)$/s, 70]
-/** Keeps the encoded value if its JSON is incomplete, because the folder may become the only copy. */
-const VALUE_FILE = '.askee-value'
-/** A longer value is only in its file. */
-const MAX_CELL_LENGTH = 1000
-/** The names of `_client/positions.py`. */
-const POSITIONS = /^(?:x\d{1,7}|\d{1,8}(?:-\d{1,8})?)(?:,(?:x\d{1,7}|\d{1,8}(?:-\d{1,8})?))*$/
-
-const exceptionSchema = z
-  .map(z.string(), z.unknown())
-  .transform((fields) => Object.fromEntries(fields))
-  .pipe(z.object({ summary: z.string(), traceback: z.string() }))
-/** The outcome, the standard output and error, and further fields, of which the last is the index that the call was sent with. */
-const answersSchema = z
-  .array(z.tuple([z.union([z.instanceof(Uint8Array), exceptionSchema]), z.string(), z.string()], z.unknown()))
-  .min(1)
+const TABLE_HEADER = ['item', 'status', 'value', 'output', 'error']
 
 export interface ItemResult {
   /** The item's position. */
@@ -48,8 +32,13 @@ export interface ItemResult {
   readonly error: string
 }
 
-interface Answer extends Pick<ItemResult, 'value' | 'error'> {
-  readonly outcome: TaskOutcome
+/** Where an item's result comes from, as the folder's record stores it. */
+interface Origin {
+  /** The digest of the task's output, and the offset of the item's answer in it. */
+  readonly key: string
+  readonly campaign: string
+  /** The task's index in its campaign. */
+  readonly index: number
 }
 
 /** Whether `askee.map` or an executor sent the job, with a function. */
@@ -59,7 +48,7 @@ export function isFunctionJob(parts: readonly JobPart[]): boolean {
       isNamed &&
       job?.program?.endsWith('()') === true &&
       job.outputDir === undefined &&
-      names.values().every((name) => POSITIONS.test(name)),
+      names.values().every(isPositionsName),
   )
 }
 
@@ -73,154 +62,130 @@ export async function fetchFunctionResults(
   outputDir: string,
   emit: Emit,
 ): Promise<{ record: RunRecord; items: ItemResult[] }> {
-  const record = new RunRecord(outputDir)
-  const own = new Set(parts.map(({ campaign }) => campaign.id))
-  const found = new Map<string, ItemResult>()
-  const changes = new Map<string, string>()
-  const detectChange = (name: string): string | undefined => {
-    const { failure, written } = record.entries.get(name) ?? {}
-    if (failure !== null || isResultLost(outputDir, name, written)) return undefined
-    return detectResultChange(outputDir, name, written) ?? detectFileChange(outputDir, name, written)
+  const folder = new ItemFolder(outputDir, new Set(parts.map(({ campaign }) => campaign.id)))
+  for (const part of parts) await fetchPart(client, part, folder)
+  folder.discardObsolete()
+  const items = folder.listItems()
+  writeTable(outputDir, [TABLE_HEADER, ...items.map(toRow)], emit)
+  warnAboutChanges(folder.changes, emit)
+  await confirmFetched(client, folder.record, folder.changes)
+  return { record: folder.record, items }
+}
+
+/** Writes the items of one of the job's campaigns, until that has ended. */
+async function fetchPart(client: ControlClient, part: JobPart, folder: ItemFolder): Promise<void> {
+  const campaign = part.campaign.id
+  /** The positions that were written for each task, by the task's index. */
+  const written = new Map<number, number[]>()
+  const withdraw = (index: number): void => {
+    for (const position of written.get(index) ?? []) folder.discard(position)
   }
-  let length = 0
-  for (const { campaign, names } of parts) {
-    const written = new Map<number, string[]>()
-    const withdraw = (index: number): void => {
-      for (const name of written.get(index) ?? []) {
-        discardResult(record, outputDir, name)
-        found.delete(name)
+  await collectCampaignResults(
+    client,
+    campaign,
+    async ({ index, trap, digest }, chunks) => {
+      const taskName = part.names.get(index)
+      if (taskName === undefined) return
+      const results = await readCallResults(await buffer(chunks), trap, Number.parseInt(taskName, 10))
+      const positions = parsePositions(taskName, results.length)
+      // This result may correct an earlier one.
+      withdraw(index)
+      // A task that has failed as a whole has one result for all of its items.
+      const isPerItem = results.length === positions.length
+      for (const [offset, position] of positions.entries()) {
+        if (position === null) continue
+        const result = results[isPerItem ? offset : 0] as CallResult
+        folder.save(position, { key: `${digest}/${offset}`, campaign, index }, result)
       }
-    }
-    const save = (name: string, index: number, key: string, { outcome, value, error }: Answer): void => {
-      assertNameIsFree(outputDir, name, record, own)
-      const entry = record.entries.get(name)
-      if (entry?.key !== key || entry.failure === undefined || isResultLost(outputDir, name, entry.written)) {
-        // Recorded first, so that after a kill the files are not taken for the user's.
-        record.save([[name, { key, campaign: campaign.id, index }]])
-        const failure = writeOutcome(outputDir, name, outcome)
-        record.save([
-          [name, { key, campaign: campaign.id, index, failure, written: describeWritten(outcome) }],
-        ])
-      } else {
-        const change = detectChange(name)
-        if (change !== undefined) changes.set(name, change)
-      }
-      const failure = record.entries.get(name)?.failure ?? null
-      found.set(name, {
-        name,
-        status: failure === null ? 'ok' : 'failed',
-        value,
-        error: error || (failure ?? ''),
-      })
-    }
-    await collectCampaignResults(
-      client,
-      campaign.id,
-      async ({ index, trap, digest }, pieces) => {
-        const taskName = names.get(index)
-        if (taskName === undefined) return
-        const answers = await readAnswers(await buffer(pieces), trap, Number.parseInt(taskName, 10))
-        const positions = parsePositions(taskName, answers.length)
-        withdraw(index)
-        for (const [place, position] of positions.entries()) {
-          const answer = answers[answers.length === positions.length ? place : 0] as Answer
-          if (position !== null) save(String(position), index, `${digest}/${place}`, answer)
-        }
-        const used = positions.filter((position) => position !== null)
-        written.set(index, used.map(String))
-        length = used.reduce((most, position) => Math.max(most, position + 1), length)
-      },
-      { withdraw },
-    )
-    for (const name of names.values())
-      length = parsePositions(name, 1).reduce<number>((most, at) => Math.max(most, (at ?? -1) + 1), length)
-  }
-  // The script has since removed or changed these items.
-  for (const [name, { campaign }] of [...record.entries])
-    if (own.has(campaign) && !found.has(name) && detectChange(name) === undefined)
-      discardResult(record, outputDir, name)
-  const items = Array.from(
-    { length },
-    (_, at): ItemResult => found.get(`${at}`) ?? { name: `${at}`, status: 'no result', value: '', error: '' },
+      const used = positions.filter((position) => position !== null)
+      written.set(index, used)
+    },
+    { withdraw },
   )
-  const rows = items.map(({ name, status, value, error }) => {
-    const output = { ok: `${name}.out`, failed: `${name}.err`, 'no result': '' }[status]
-    return [name, status, value, output, error]
-  })
-  writeTable(outputDir, [['item', 'status', 'value', 'output', 'error'], ...rows], emit)
-  warnAboutChanges(changes, emit)
-  await confirmFetched(client, record, changes)
-  return { record, items }
+  // A task without a result gets rows too. If its name is a single number, only its first item is known.
+  for (const taskName of part.names.values())
+    for (const position of parsePositions(taskName, 1)) if (position !== null) folder.include(position)
 }
 
-/** The positions of a task's items. Null stands for an answer that the job no longer uses. */
-function parsePositions(name: string, count: number): (number | null)[] {
-  if (/^\d+$/.test(name)) return Array.from({ length: count }, (_, offset) => Number(name) + offset)
-  return name.split(',').flatMap((run): (number | null)[] => {
-    if (run.startsWith('x')) return Array(Number(run.slice(1))).fill(null)
-    const [first = 0, last = first] = run.split('-').map(Number)
-    return Array.from({ length: Math.abs(last - first) + 1 }, (_, i) => first + i * Math.sign(last - first))
-  })
+function toRow({ name, status, value, error }: ItemResult): string[] {
+  const outputFile = { ok: `${name}.out`, failed: `${name}.err`, 'no result': '' }[status]
+  return [name, status, value, outputFile, error]
 }
 
-/**
- * Returns an answer for each call of a task, or one for all if the task has failed as a whole.
- * @param first the index of the first call, which the answers of releases up to 0.5.0 do not state
- */
-async function readAnswers(output: Uint8Array, trap: string | null, first: number): Promise<Answer[]> {
-  let task: TaskOutcome
-  try {
-    task = await decodeOutcome('program', { output, trap })
-  } catch (error) {
-    if (errorCode(error) !== 'wasi/output') throw error
-    return [failed(errorText(error))]
+/** The output folder of a function's job, during one fetch. */
+class ItemFolder {
+  readonly record: RunRecord
+  /** How the user has changed the files that an earlier fetch wrote, by the item's name. */
+  readonly changes = new Map<string, string>()
+  readonly #path: string
+  readonly #campaigns: ReadonlySet<string>
+  /** The items that have a result in this fetch, by name. */
+  readonly #fetched = new Map<string, ItemResult>()
+  #itemCount = 0
+
+  /** @param campaigns the ids of the job's campaigns */
+  constructor(path: string, campaigns: ReadonlySet<string>) {
+    this.record = new RunRecord(path)
+    this.#path = path
+    this.#campaigns = campaigns
   }
-  const encoded = task.output.files.find(({ path }) => path === ANSWER_FILE)?.bytes
-  const failure = describeFailure(task)
-  if (failure !== null && (encoded === undefined || failure !== `exit code ${CALL_RAISED}`))
-    return [{ outcome: task, value: '', error: '' }]
-  const decoded = encoded && orUndefined(() => decodePythonValue(encoded).value)
-  const whole = exceptionSchema.safeParse(decoded).data
-  if (whole !== undefined) return [failed(whole.summary, whole.traceback)]
-  const answers = answersSchema.safeParse(decoded).data
-  if (answers === undefined) return [failed('the task has no valid answers')]
-  const files = Map.groupBy(
-    task.output.files.filter(({ path }) => path !== ANSWER_FILE),
-    ({ path }) => CALL_FILE.exec(path)?.[1],
-  )
-  return answers.map(([result, stdout, stderr, , , , index], place) => {
-    const ofCall = files.get(String(typeof index === 'number' ? index : first + place)) ?? []
-    // Files that belong to no call, such as those of compiled code, are written once.
-    const common = place === 0 ? (files.get(undefined) ?? []) : []
-    const moved = ofCall.map(({ path, bytes }) => ({ path: path.replace(CALL_FILE, '$2'), bytes }))
-    const made = [...new Map([...common, ...moved].map((file) => [file.path, file])).values()]
-    if (result instanceof Uint8Array) return returned(result, stdout + stderr, made)
-    return failed(result.summary, stdout + stderr + result.traceback, made)
-  })
-}
 
-function returned(encoded: Uint8Array, printed: string, files: readonly ProgramFile[]): Answer {
-  const shown = orUndefined(() => {
-    const { value, isPartial } = decodePythonValue(encoded)
-    const json = formatPythonValue(value)
-    return {
-      ...json,
-      isPartial: isPartial || json.isPartial,
-      cell: typeof value === 'string' ? value : json.text,
+  /** Makes the job's list of items reach at least to `position`. */
+  include(position: number): void {
+    this.#itemCount = Math.max(this.#itemCount, position + 1)
+  }
+
+  /** Writes an item's files, unless an earlier fetch has written the same result. */
+  save(position: number, origin: Origin, { outcome, value, error }: CallResult): void {
+    const name = String(position)
+    assertNameIsFree(this.#path, name, this.record, this.#campaigns)
+    if (this.#isWritten(name, origin.key)) {
+      const change = this.#detectChange(name)
+      if (change !== undefined) this.changes.set(name, change)
+    } else {
+      // Recorded first, so that after a kill the files are not taken for the user's.
+      this.record.save([[name, origin]])
+      const failure = writeOutcome(this.#path, name, outcome)
+      this.record.save([[name, { ...origin, failure, written: describeWritten(outcome) }]])
     }
-  })
-  if (shown === undefined) return failed("the volunteer's answer is not valid data")
-  const all = [...files, ...(shown.isPartial ? [{ path: VALUE_FILE, bytes: encoded }] : [])]
-  const output = { stdout: utf8(`${shown.text}\n`), stderr: utf8(printed), files: all, exitCode: 0 }
-  const value = shown.cell.length > MAX_CELL_LENGTH ? '' : escapeTerminalText(shown.cell)
-  return { outcome: { output, trap: null }, value, error: '' }
-}
+    const failure = this.record.entries.get(name)?.failure ?? null
+    const status = failure === null ? 'ok' : 'failed'
+    this.#fetched.set(name, { name, status, value, error: error || (failure ?? '') })
+    this.include(position)
+  }
 
-function failed(summary: string, details = `${summary}\n`, files: ProgramFile[] = []): Answer {
-  const output = { stdout: new Uint8Array(), stderr: utf8(details), files, exitCode: CALL_RAISED }
-  return {
-    outcome: { output, trap: null },
-    value: '',
-    error: escapeTerminalText(summary.slice(0, MAX_CELL_LENGTH)),
+  discard(position: number): void {
+    const name = String(position)
+    discardResult(this.record, this.#path, name)
+    this.#fetched.delete(name)
+  }
+
+  /** Discards the results of items that the script has since removed or changed, unless the user edited them. */
+  discardObsolete(): void {
+    for (const [name, { campaign }] of [...this.record.entries]) {
+      const isObsolete = this.#campaigns.has(campaign) && !this.#fetched.has(name)
+      if (isObsolete && this.#detectChange(name) === undefined) discardResult(this.record, this.#path, name)
+    }
+  }
+
+  /** Lists all items in order, including those without a result. */
+  listItems(): ItemResult[] {
+    return Array.from({ length: this.#itemCount }, (_, position) => {
+      const name = String(position)
+      return this.#fetched.get(name) ?? { name, status: 'no result', value: '', error: '' }
+    })
+  }
+
+  /** Whether the result with this key was written completely, and its files are still there. */
+  #isWritten(name: string, key: string): boolean {
+    const entry = this.record.entries.get(name)
+    return entry?.key === key && entry.failure !== undefined && !isResultLost(this.#path, name, entry.written)
+  }
+
+  /** Describes how the files of a successful item differ from what was written, if they do. */
+  #detectChange(name: string): string | undefined {
+    const { failure, written } = this.record.entries.get(name) ?? {}
+    if (failure !== null || isResultLost(this.#path, name, written)) return undefined
+    return detectResultChange(this.#path, name, written) ?? detectFileChange(this.#path, name, written)
   }
 }

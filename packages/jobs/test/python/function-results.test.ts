@@ -18,20 +18,30 @@ function withLength(bytes: number, ...parts: Uint8Array[]): Buffer {
 const message = (json: string, ...buffers: Uint8Array[]): Buffer =>
   withLength(8, Buffer.from(json), ...buffers)
 
-/** The output of a task whose calls have returned these values, or raised an exception for `undefined`. */
-function taskOutput(values: (string | undefined)[], files: Record<string, string> = {}): Buffer {
+/**
+ * The output of a task whose calls have returned these values, or raised an exception for `undefined`.
+ * @param fieldCount the number of each answer's fields, by default all
+ */
+function taskOutput(
+  values: (string | undefined)[],
+  files: Record<string, string> = {},
+  fieldCount?: number,
+): Buffer {
   const encoded = values.map((json) => (json === undefined ? undefined : message(json)))
   const raised = ['dict', 'summary', 'ValueError: \u001b', 'traceback', 'Traceback']
-  const answers = encoded.map((one, i) => [
-    'tuple',
-    one ? ['bytes', one.length] : raised,
-    '',
-    '',
-    ['list'],
-    ['list'],
-    0,
-    i,
-  ])
+  const answers = encoded.map((value, callIndex) => {
+    const outcome = value === undefined ? raised : ['bytes', value.length]
+    const fields = {
+      outcome,
+      stdout: '',
+      stderr: '',
+      warnings: ['list'],
+      streams: ['list'],
+      draws: 0,
+      callIndex,
+    }
+    return ['tuple', ...Object.values(fields).slice(0, fieldCount)]
+  })
   const answer = message(JSON.stringify(['list', ...answers]), ...encoded.filter((one) => one !== undefined))
   const records = Object.entries({ ...files, '.askee-answer': answer }).flatMap(([path, content]) => [
     Buffer.of(3),
@@ -116,4 +126,10 @@ it("CMP-24 follows items that a later run has moved or removed, and leaves the u
   await fetch('x1,1-0')
   await expect(fetch('x2,7')).rejects.toThrow('name a new or empty folder')
   expect(['1.out', '7.out'].map(read)).toEqual(['mine', 'mine'])
+})
+
+it("CMP-24 finds an item's files by its position if an answer of 0.5.0 does not state its index", async () => {
+  const { fetch, read } = createFolder([taskOutput(['10', '11'], { '.askee-calls/5/plot.txt': 'plot' }, 5)])
+  await fetch('4')
+  expect(['4.out', '5.out', '5.files/plot.txt'].map(read)).toEqual(['10\n', '11\n', 'plot'])
 })
