@@ -2,7 +2,7 @@
 The wire format between the client and a task, with a name for each field.
 
 A task's input is a pickled `Envelope`, which `_shipping.shipment` writes and `batch` reads. Its output is
-`ANSWER_FILE`, which `main` writes and `_client.answers` reads. So do `function-results.ts` of packages/jobs,
+`ANSWER_FILE`, which `main` writes and `_client.answers` reads. So do `python/answers.ts` of packages/jobs,
 and packages/record.
 
 The classes here never travel themselves: each is sent as a plain tuple or list of its fields. Keys and seeds
