@@ -1,35 +1,65 @@
 """
-Serializes values without pickle, so that decoding cannot run code. Volunteers run this file too.
+Serializes values without pickle, so that decoding cannot run code. Runs in the client and in the sandbox.
 
 A message has three parts: the length of a JSON text, the JSON text, and the binary buffers that the text
-refers to. Every JSON array holds a type tag, followed by the fields of that type.
+refers to. Every JSON array is a node: a type tag, followed by the fields of that type.
 
 The decoder looks each tag up in a fixed table. It never imports, calls or instantiates anything that the
 message names. It rejects a message that uses a buffer twice.
+
+This module handles containers and the researcher's classes. `codec_stdlib` and `codec_science` add the types
+of libraries. The latter imports NumPy, so it is imported only when a value needs it.
 """
 
 from __future__ import annotations
 
 import collections
-import datetime
+import itertools
 import json
-import sys
-import types
-from collections.abc import Callable, Container, Mapping
-from typing import Any
+from collections.abc import Container, Iterable, Mapping
+from types import ModuleType
 
 from .._moved import pickled_as
+from . import codec_stdlib
+from .codec_base import (
+    Builder,
+    Node,
+    NotData,
+    UserValue,
+    expect,
+    is_a,
+    may_set,
+    with_attributes,
+)
 from .model import Model
 
-#: At a volunteer: the researcher's classes, with the names under which their instances come back.
+__all__ = [
+    "CLASS_KEYS",
+    "Bunch",
+    "Decoder",
+    "Encoder",
+    "Malformed",
+    "NotData",
+    "Record",
+    "classes_of",
+    "dumps",
+    "expect",
+    "field_names",
+    "is_a",
+    "loads",
+    "may_set",
+]
+
+#: In a task: the researcher's classes, with the keys under which their instances come back.
 CLASS_KEYS: dict[type, str] = {}
+
+#: The size of a message's first part, which is the length of its JSON text.
+_HEADER_BYTES = 8
 #: The only functions that a `defaultdict` can come back with.
 _FACTORIES = {kind.__name__: kind for kind in (int, float, str, list, set, dict, collections.Counter)}
+#: The types that come back as a list, with their subclasses.
+_LIST_LIKE: tuple[type[Iterable[object]], ...] = (list, type({}.keys()), type({}.values()), type({}.items()))
 _SCIENCE_PACKAGES = ("numpy", "pandas", "scipy")
-
-
-class NotData(TypeError):
-    """Raised for a value that cannot be encoded."""
 
 
 class Malformed(ValueError):
@@ -40,31 +70,32 @@ class Malformed(ValueError):
 class Record(tuple):  # type: ignore[type-arg]
     """A named tuple of a class that stayed at the volunteer, such as a result of `scipy.stats`."""
 
-    _names: Mapping[str, Any] = {}
+    _names: Mapping[str, object] = {}
 
-    def __getattr__(self, name: str) -> Any:
+    def __getattr__(self, name: str) -> UserValue:
         return _public_item(self._names, name)
 
     def __repr__(self) -> str:
-        return f"Record({', '.join(f'{name}={value!r}' for name, value in self._names.items())})"
+        fields = ", ".join(f"{name}={value!r}" for name, value in self._names.items())
+        return f"Record({fields})"
 
 
 @pickled_as("askee._codec")
 class Bunch(dict):  # type: ignore[type-arg]
     """A dict whose keys are attributes too, such as a result of `scipy.optimize`."""
 
-    def __getattr__(self, name: str) -> Any:
+    def __getattr__(self, name: str) -> UserValue:
         return _public_item(self, name)
 
 
-def _public_item(items: Mapping[str, Any], name: str) -> Any:
+def _public_item(items: Mapping[str, object], name: str) -> object:
     # Libraries act on attributes such as __array_interface__, which holds a memory address, and _repr_html_.
     if name.startswith("_") or name not in items:
         raise AttributeError(name)
     return items[name]
 
 
-def dumps(value: Any) -> bytes:
+def dumps(value: object) -> bytes:
     """
     Encodes a value as a message.
 
@@ -75,41 +106,78 @@ def dumps(value: Any) -> bytes:
         text = json.dumps(encoder.encode(value), separators=(",", ":")).encode()
     except RecursionError:
         raise NotData("the value contains itself, or is nested too deeply") from None
-    return b"".join((len(text).to_bytes(8, "little"), text, *encoder.buffers))
+    header = len(text).to_bytes(_HEADER_BYTES, "little")
+    return b"".join((header, text, *encoder.buffers))
 
 
 @pickled_as("askee._codec")
-def loads(message: bytes, classes: Mapping[str, type] | None = None) -> Any:
+def loads(message: bytes, classes: Mapping[str, type] | None = None) -> object:
     """
     Decodes a message from `dumps`.
 
-    :param classes: the classes whose instances the message may contain, by their names in `CLASS_KEYS`
+    :param classes: the classes whose instances the message may contain, by their keys in `CLASS_KEYS`
     :raises Malformed: if the message is invalid
     :raises ImportError: if the value needs NumPy, pandas or SciPy, and that is not installed
     """
-    end = 8 + int.from_bytes(message[:8], "little")
+    text_end = _HEADER_BYTES + int.from_bytes(message[:_HEADER_BYTES], "little")
     try:
-        return Decoder(memoryview(message)[end:], {} if classes is None else classes).decode(
-            json.loads(message[8:end])
-        )
+        buffers = memoryview(message)[text_end:]
+        decoder = Decoder(buffers, {} if classes is None else classes)
+        return decoder.decode(json.loads(message[_HEADER_BYTES:text_end]))
     except ImportError:
         raise
     except Exception as error:
         raise Malformed(f"{type(error).__name__}: {str(error)[:200]}") from None
 
 
+def classes_of(module: ModuleType) -> dict[str, type]:
+    """Returns the classes that a module defines, by their keys in `CLASS_KEYS`."""
+    return {
+        f"{module.__name__}:{member.__qualname__}": member
+        for member in vars(module).values()
+        if isinstance(member, type) and member.__module__ == module.__name__
+    }
+
+
+def field_names(kind: type) -> list[str]:
+    """Returns the field names of a dataclass or a named tuple, and an empty list for other classes."""
+    if hasattr(kind, "__dataclass_fields__"):
+        import dataclasses
+
+        return [field.name for field in dataclasses.fields(kind)]
+    if issubclass(kind, tuple):
+        return list(getattr(kind, "_fields", ()))
+    return []
+
+
+def _is_plain_class(kind: type, own_classes: Container[type]) -> bool:
+    """Whether an instance is only its attributes, and runs no code when it is discarded."""
+    for base in kind.__mro__:
+        if base is object or base.__module__ in ("abc", "typing"):
+            continue
+        if base not in own_classes or "__slots__" in vars(base):
+            return False
+    return not hasattr(kind, "__del__")
+
+
 class Encoder:
+    """Converts values to nodes, and collects their binary buffers in the order in which they are decoded."""
+
     def __init__(self) -> None:
         self.buffers: list[bytes] = []
 
     def buffer(self, content: bytes) -> int:
+        """Appends a binary buffer to the message, and returns its length."""
         self.buffers.append(content)
         return len(content)
 
-    def node(self, tag: str, *fields: Any) -> list[Any]:
+    def node(self, tag: str, *fields: object) -> Node:
+        """Encodes the fields, and returns their node."""
         return [tag, *map(self.encode, fields)]
 
-    def encode(self, value: Any) -> Any:
+    def encode(self, value: UserValue) -> object:
+        """Returns a value's node, or the value itself if it is a JSON scalar."""
+        # Common types are handled inline: a helper would cost time, and a stack frame for each nesting level.
         kind = type(value)
         if value is None or kind in (str, float, bool):
             return value
@@ -121,136 +189,90 @@ class Encoder:
             return [kind.__name__, self.buffer(bytes(value))]
         if kind is Model:
             return self.node("model", bytes(value))
-        if kind in CLASS_KEYS and (node := self._sent_instance(value)) is not None:
-            return node
+        if kind in CLASS_KEYS:
+            node = self._encode_own_instance(value)
+            if node is not None:
+                return node
         if kind is collections.defaultdict and value.default_factory in _FACTORIES.values():
             return self.node("defaultdict", value.default_factory.__name__, dict(value))
         if isinstance(value, dict):
-            named = kind in (collections.Counter, collections.OrderedDict)
-            tag = kind.__name__ if named else "bunch" if hasattr(kind, "__getattr__") else "dict"
-            return self.node(tag, *(part for item in value.items() for part in item))
-        if any(base.__module__.partition(".")[0] in _SCIENCE_PACKAGES for base in kind.__mro__):
+            keys_and_values = itertools.chain.from_iterable(value.items())
+            return self.node(_dict_tag(kind), *keys_and_values)
+        if _is_scientific(kind):
             from .codec_science import encode_science
 
-            if (node := encode_science(self, value)) is not None:
+            node = encode_science(self, value)
+            if node is not None:
                 return node
-        return self._other(value)
+        return codec_stdlib.encode_stdlib(self, value) or self._encode_without_class(value)
 
-    def _sent_instance(self, value: Any) -> list[Any] | None:
-        key, names = CLASS_KEYS[type(value)], field_names(type(value))
+    def _encode_own_instance(self, value: UserValue) -> Node | None:
+        """Encodes an instance of the researcher's class. Returns None if the decoder could not rebuild it."""
+        kind = type(value)
+        key = CLASS_KEYS[kind]
         if is_a(value, "enum", "Enum"):
             return ["enum", key, value._name_]
-        if _is_plain_class(type(value), CLASS_KEYS):
+        if _is_plain_class(kind, CLASS_KEYS):
             return self.node("object", key, vars(value))
-        if names and (extra := set(getattr(value, "__dict__", ())) - set(names)):
-            raise NotData(f"{type(value).__name__}.{min(extra)} is no field of its class; declare it as one")
-        return self.node("instance", key, *(getattr(value, name) for name in names)) if names else None
+        names = field_names(kind)
+        if not names:
+            return None
+        undeclared = set(getattr(value, "__dict__", ())) - set(names)
+        if undeclared:
+            raise NotData(f"{kind.__name__}.{min(undeclared)} is no field of its class; declare it as one")
+        fields = [getattr(value, name) for name in names]
+        return self.node("instance", key, *fields)
 
-    def _other(self, value: Any) -> list[Any]:
-        if isinstance(value, collections.deque):
-            return self.node("deque", value.maxlen, *value)
-        if isinstance(value, types.SimpleNamespace):
-            return self.node("namespace", vars(value))
-        if is_a(value, "array", "array"):
-            return self.node("typed-list", value.typecode, value.tolist())
-        if isinstance(value, complex):
-            return self.node("complex", value.real, value.imag)
-        if isinstance(value, (range, slice)):
-            return self.node(type(value).__name__, value.start, value.stop, value.step)
-        if isinstance(value, (datetime.datetime, datetime.time)):
-            tag = "datetime" if isinstance(value, datetime.datetime) else "time"
-            return self.node(tag, value.replace(tzinfo=None).isoformat(), value.tzinfo, value.fold)
-        if isinstance(value, datetime.date):
-            return ["date", value.isoformat()]
-        if isinstance(value, datetime.timedelta):
-            return ["timedelta", value.days, value.seconds, value.microseconds]
-        if isinstance(value, datetime.tzinfo):
-            if key := getattr(value, "key", None) or getattr(value, "zone", None):
-                return ["zone", key]
-            if (offset := value.utcoffset(None)) is not None:
-                return self.node("timezone", offset)
-        if is_a(value, "fractions", "Fraction"):
-            return self.node("fraction", value.numerator, value.denominator)
-        for tag, module, name in (
-            ("decimal", "decimal", "Decimal"),
-            ("uuid", "uuid", "UUID"),
-            ("path", "pathlib", "PurePath"),
-        ):
-            if is_a(value, module, name):
-                return [tag, str(value)]
-        if names := field_names(type(value)):
-            fields = {name: getattr(value, name) for name in (*names, *getattr(value, "_extra_fields", ()))}
-            return (
-                self.node("record", len(value), fields)
-                if isinstance(value, tuple)
-                else self.encode(Bunch(fields))
-            )
-        if isinstance(value, (list, tuple, type({}.keys()), type({}.values()), type({}.items()))):
-            return self.node("tuple" if isinstance(value, tuple) else "list", *value)
-        raise NotData(f"{type(value).__module__}.{type(value).__qualname__} is not data")
+    def _encode_without_class(self, value: object) -> object:
+        """Encodes only the fields or elements of a value whose class the decoder does not have."""
+        kind = type(value)
+        names = field_names(kind)
+        if names:
+            # SciPy's results have further fields, which are not elements of the tuple.
+            names += getattr(value, "_extra_fields", ())
+            fields = {name: getattr(value, name) for name in names}
+            if isinstance(value, tuple):
+                return self.node("record", len(value), fields)
+            return self.encode(Bunch(fields))
+        if isinstance(value, tuple):
+            return self.node("tuple", *value)
+        if isinstance(value, _LIST_LIKE):
+            return self.node("list", *value)
+        raise NotData(f"{kind.__module__}.{kind.__qualname__} is not data")
 
 
-def field_names(kind: type) -> list[str]:
-    """Returns the field names of a dataclass or a named tuple, and an empty list for other classes."""
-    if hasattr(kind, "__dataclass_fields__"):
-        import dataclasses
-
-        return [field.name for field in dataclasses.fields(kind)]
-    return list(getattr(kind, "_fields", ())) if issubclass(kind, tuple) else []
-
-
-def classes_of(module: Any) -> dict[str, type]:
-    """Returns the classes that a module defines, by their names in `CLASS_KEYS`."""
-    found = [
-        one for one in vars(module).values() if isinstance(one, type) and one.__module__ == module.__name__
-    ]
-    return {f"{module.__name__}:{one.__qualname__}": one for one in found}
+def _dict_tag(kind: type) -> str:
+    if kind is dict:
+        return "dict"
+    if kind in (collections.Counter, collections.OrderedDict):
+        return kind.__name__
+    return "bunch" if hasattr(kind, "__getattr__") else "dict"
 
 
-def _is_plain_class(kind: type, own: Container[type]) -> bool:
-    """Whether an instance is only its attributes, and runs no code when it is discarded."""
-    bases = [base for base in kind.__mro__[:-1] if base.__module__ not in ("abc", "typing")]
-    return all(base in own and "__slots__" not in vars(base) for base in bases) and not hasattr(
-        kind, "__del__"
-    )
-
-
-def may_set(kind: type, name: Any) -> bool:
-    """Whether a message may set an attribute: it replaces no method, and is none that libraries act on."""
-    is_special = expect(name, str).startswith("__") or (name.startswith("_") and name.endswith("_"))
-    return not is_special and not callable(getattr(kind, name, None))
-
-
-def is_a(value: Any, module: str, name: str) -> bool:
-    """Like `isinstance`, but does not import the class's module, which would slow down every task."""
-    return isinstance(value, getattr(sys.modules.get(module), name, ()))
-
-
-def expect(value: Any, *kinds: type) -> Any:
-    """
-    Returns a decoded value, or raises TypeError unless its exact type is one of `kinds`.
-
-    This keeps a value of an unexpected type from reaching a constructor that might misinterpret it.
-    """
-    if type(value) not in kinds:
-        raise TypeError(f"expected {kinds[0].__name__}, received {type(value).__name__}")
-    return value
+def _is_scientific(kind: type) -> bool:
+    """Whether the class or one of its bases belongs to NumPy, pandas or SciPy."""
+    for base in kind.__mro__:
+        if base.__module__.partition(".")[0] in _SCIENCE_PACKAGES:
+            return True
+    return False
 
 
 class Decoder:
+    """Builds values from the nodes of one untrusted message."""
+
     def __init__(self, buffers: memoryview, classes: Mapping[str, type]) -> None:
-        self._buffers = buffers
+        self._unread_buffers = buffers
         self._classes = classes
-        self._builders: dict[str, Callable[..., Any]] = {
+        self._builders: dict[str, Builder] = {
             **_BUILDERS,
-            "bytes": lambda length: bytes(self._take(length)),
-            "bytearray": lambda length: bytearray(self._take(length)),
-            "enum": lambda key, name: self._classes[key].__members__[name],  # type: ignore[attr-defined]
-            "instance": self._instance,
-            "object": self._object,
+            "bytes": lambda length: bytes(self._take_buffer(length)),
+            "bytearray": lambda length: bytearray(self._take_buffer(length)),
+            "enum": self._build_enum,
+            "instance": self._build_instance,
+            "object": self._build_object,
         }
 
-    def decode(self, node: Any) -> Any:
+    def decode(self, node: object) -> object:
         if type(node) is not list:
             return expect(node, str, int, float, bool, type(None))
         tag, *fields = node
@@ -260,114 +282,71 @@ class Decoder:
             self._builders[tag] = BUILDERS[tag]
         return self._builders[tag](*map(self.decode, fields))
 
-    def _take(self, length: int) -> memoryview:
-        if not 0 <= expect(length, int) <= len(self._buffers):
+    def _take_buffer(self, length: object) -> memoryview:
+        length = expect(length, int)
+        if not 0 <= length <= len(self._unread_buffers):
             raise ValueError("a buffer is missing")
-        taken, self._buffers = self._buffers[:length], self._buffers[length:]
+        taken = self._unread_buffers[:length]
+        self._unread_buffers = self._unread_buffers[length:]
         return taken
 
-    def _instance(self, key: str, *values: Any) -> Any:
-        """Creates an instance of an allowed class by setting its declared fields, without running its constructor."""
-        kind = self._classes[key]
+    def _build_enum(self, key: object, name: object) -> object:
+        kind = self._classes[expect(key, str)]
+        return kind.__members__[name]  # type: ignore[attr-defined]
+
+    def _build_instance(self, key: object, *values: object) -> object:
+        """Creates a dataclass or named tuple by setting its fields, without running its constructor."""
+        kind = self._classes[expect(key, str)]
         names = field_names(kind)
         if not names or len(names) != len(values):
             raise ValueError(f"expected {len(names)} fields")
         if issubclass(kind, tuple):
             return tuple.__new__(kind, values)
-        instance: Any = object.__new__(kind)
+        instance: object = object.__new__(kind)
         for name, value in zip(names, values):
             object.__setattr__(instance, name, value)
         return instance
 
-    def _object(self, key: str, attributes: Any) -> Any:
-        if not _is_plain_class(self._classes[key], self._classes.values()):
+    def _build_object(self, key: object, attributes: object) -> object:
+        """Creates an instance of a plain class by setting its attributes, without running its constructor."""
+        kind = self._classes[expect(key, str)]
+        if not _is_plain_class(kind, self._classes.values()):
             raise TypeError("expected a plain class")
-        return _filled(object.__new__(self._classes[key]), attributes)
+        return with_attributes(object.__new__(kind), attributes)
 
 
-def _filled(instance: Any, attributes: Any) -> Any:
-    for name in expect(attributes, dict):
-        if not may_set(type(instance), name):
-            raise ValueError(f"unexpected attribute {name}")
-    vars(instance).update(attributes)
-    return instance
+def _build_dict(*keys_and_values: object) -> dict[object, object]:
+    keys = keys_and_values[::2]
+    values = keys_and_values[1::2]
+    return dict(zip(keys, values))
 
 
-def _typed_list(code: str, items: list[Any]) -> Any:
-    from array import array
-
-    return array(expect(code, str), expect(items, list))
-
-
-def _dict(*parts: Any) -> dict[Any, Any]:
-    return dict(zip(parts[::2], parts[1::2]))
+def _build_defaultdict(factory_name: object, items: object) -> object:
+    factory = _FACTORIES[expect(factory_name, str)]
+    return collections.defaultdict(factory, expect(items, dict))
 
 
-def _record(length: int, fields: dict[str, Any]) -> Record:
-    record = Record(list(expect(fields, dict).values())[:length])
+def _build_record(length: object, fields: object) -> Record:
+    """Creates a tuple of the first `length` fields. All fields are available by name."""
+    fields = expect(fields, dict)
+    values = list(fields.values())
+    record = Record(values[: expect(length, int)])
     record._names = fields
     return record
 
 
-def _fraction(numerator: int, denominator: int) -> Any:
-    from fractions import Fraction
-
-    return Fraction(expect(numerator, int), expect(denominator, int))
-
-
-def _decimal(text: str) -> Any:
-    from decimal import Decimal
-
-    return Decimal(expect(text, str))
-
-
-def _uuid(text: str) -> Any:
-    from uuid import UUID
-
-    return UUID(expect(text, str))
-
-
-def _path(text: str) -> Any:
-    from pathlib import Path
-
-    return Path(expect(text, str))
-
-
-def _zone(key: str) -> Any:
-    from zoneinfo import ZoneInfo
-
-    return ZoneInfo(expect(key, str))
-
-
-_BUILDERS: dict[str, Callable[..., Any]] = {
+_BUILDERS: dict[str, Builder] = {
     "int": lambda digits: int(expect(digits, str), 16),
     "list": lambda *items: list(items),
     "tuple": lambda *items: items,
     "set": lambda *items: set(items),
     "frozenset": lambda *items: frozenset(items),
-    "deque": lambda limit, *items: collections.deque(items, limit),
-    "defaultdict": lambda factory, items: collections.defaultdict(_FACTORIES[factory], expect(items, dict)),
-    "namespace": lambda attributes: _filled(types.SimpleNamespace(), attributes),
-    "typed-list": _typed_list,
-    "dict": _dict,
-    "bunch": lambda *parts: Bunch(_dict(*parts)),
-    "Counter": lambda *parts: collections.Counter(_dict(*parts)),
-    "OrderedDict": lambda *parts: collections.OrderedDict(_dict(*parts)),
-    "record": _record,
-    "complex": lambda real, imag: complex(expect(real, float), expect(imag, float)),
-    "range": range,
-    "slice": slice,
-    "date": datetime.date.fromisoformat,
-    "datetime": lambda text, zone, fold: datetime.datetime.fromisoformat(text).replace(
-        tzinfo=zone, fold=fold
-    ),
-    "time": lambda text, zone, fold: datetime.time.fromisoformat(text).replace(tzinfo=zone, fold=fold),
-    "timedelta": datetime.timedelta,
-    "timezone": datetime.timezone,
-    "zone": _zone,
-    "fraction": _fraction,
-    "decimal": _decimal,
-    "uuid": _uuid,
-    "path": _path,
+    "dict": _build_dict,
+    "bunch": lambda *keys_and_values: Bunch(_build_dict(*keys_and_values)),
+    "Counter": lambda *keys_and_values: collections.Counter(_build_dict(*keys_and_values)),
+    "OrderedDict": lambda *keys_and_values: collections.OrderedDict(_build_dict(*keys_and_values)),
+    "defaultdict": _build_defaultdict,
+    "record": _build_record,
     "model": lambda content: Model.from_bytes(expect(content, bytes)),
+    **codec_stdlib.BUILDERS,
 }

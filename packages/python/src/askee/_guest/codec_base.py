@@ -1,0 +1,66 @@
+"""Defines the types and checks that `codec` shares with its extensions, so that none of them imports it."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from typing import Any, Protocol, TypeVar
+
+_T = TypeVar("_T")
+
+#: A value of the researcher's code. Its type is tested in ways that mypy cannot follow, such as `is_a`.
+UserValue = Any
+#: An encoded value that is not a JSON scalar: a type tag, followed by the encoded fields of that type.
+Node = list[object]
+#: Creates a value from the decoded fields of its node. The fields are untrusted, and may have any type.
+Builder = Callable[..., object]
+
+
+class NotData(TypeError):
+    """Raised for a value that cannot be encoded."""
+
+
+class NodeEncoder(Protocol):
+    """The part of `codec.Encoder` that extensions use."""
+
+    def encode(self, value: object) -> object:
+        """Returns a value's node, or the value itself if it is a JSON scalar."""
+
+    def node(self, tag: str, *fields: object) -> Node:
+        """Encodes the fields, and returns their node."""
+
+    def buffer(self, content: bytes) -> int:
+        """Appends a binary buffer to the message, and returns its length."""
+
+
+def is_a(value: object, module: str, name: str) -> bool:
+    """Works like `isinstance`, but does not import the class's module, which would slow down every task."""
+    return isinstance(value, getattr(sys.modules.get(module), name, ()))
+
+
+def expect(value: object, *kinds: type[_T]) -> _T:
+    """
+    Returns a decoded value, or raises TypeError unless its exact type is one of `kinds`.
+
+    This keeps a value of an unexpected type from reaching a constructor that might misinterpret it.
+    """
+    if type(value) not in kinds:
+        raise TypeError(f"expected {kinds[0].__name__}, received {type(value).__name__}")
+    return value  # type: ignore[return-value]
+
+
+def may_set(kind: type, name: object) -> bool:
+    """Whether a message may set an attribute: it replaces no method, and is none that libraries act on."""
+    name = expect(name, str)
+    is_special = name.startswith("__") or (name.startswith("_") and name.endswith("_"))
+    return not is_special and not callable(getattr(kind, name, None))
+
+
+def with_attributes(instance: object, attributes: object) -> object:
+    """Sets the decoded attributes of a new instance if all of them are allowed, and returns the instance."""
+    attributes = expect(attributes, dict)
+    for name in attributes:
+        if not may_set(type(instance), name):
+            raise ValueError(f"unexpected attribute {name}")
+    vars(instance).update(attributes)
+    return instance
