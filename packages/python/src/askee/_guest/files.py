@@ -1,84 +1,129 @@
-"""Runs in the volunteer's sandbox. Keeps a call from seeing the files that earlier calls of its batch created."""
+"""
+Keeps a call from seeing the files that earlier calls of its batch created. Runs in the sandbox.
+
+After each call, its new files move to a folder of their own, from which the client collects them.
+"""
 
 from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
+from types import FrameType
 from typing import Any
+
+#: The arguments of an audit event. Their number and types depend on the event.
+AuditArgs = Sequence[Any]
 
 #: Has a folder for each call of a batch, with the files that the call created.
 CALLS_FOLDER = ".askee-calls"
 #: The audit events that change files, with the positions of the arguments that are the changed paths.
 CHANGES = {
-    **dict.fromkeys(
-        ("open", "os.mkdir", "os.remove", "os.rmdir", "os.truncate", "shutil.rmtree", "sqlite3.connect"), (0,)
-    ),
+    "open": (0,),
     "os.link": (1,),
-    "os.symlink": (1,),
+    "os.mkdir": (0,),
+    "os.remove": (0,),
     "os.rename": (0, 1),
+    "os.rmdir": (0,),
+    "os.symlink": (1,),
+    "os.truncate": (0,),
+    "shutil.rmtree": (0,),
+    "sqlite3.connect": (0,),
 }
+_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+#: How the relative path of a temporary file starts: it is outside the task's folder, or in its `tmp`.
+_TEMPORARY_PREFIXES = (os.pardir + os.sep, "tmp/")
 
 
-def changed_paths(event: str, args: Any) -> list[str]:
+def changed_paths(event: str, args: AuditArgs) -> list[str]:
     """Returns the paths that the operation of an audit event may create, change or remove."""
-    if event not in CHANGES or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR | os.O_CREAT)):
+    if event not in CHANGES:
         return []
-    paths = [os.fsdecode(args[at]) for at in CHANGES[event] if not isinstance(args[at], int)]
-    return [
-        path
-        for path in paths
-        if path not in (os.devnull, "") and not (event == "os.mkdir" and os.path.isdir(path))
-    ]
+    if event == "open":
+        _path, _mode, flags = args
+        if not flags & _WRITE_FLAGS:
+            return []
+    paths = []
+    for position in CHANGES[event]:
+        is_descriptor = isinstance(args[position], int)
+        if is_descriptor:
+            continue
+        path = os.fsdecode(args[position])
+        is_existing_folder = event == "os.mkdir" and os.path.isdir(path)
+        if path not in (os.devnull, "") and not is_existing_folder:
+            paths.append(path)
+    return paths
 
 
 class FileTracker:
-    """Tracks new files through audit events, because listing the runtime's folders after each call would be slow."""
+    """Tracks new files through audit events. Listing the runtime's folders after each call would be slow."""
 
     def __init__(self) -> None:
         #: A file that a call changed and that cannot be reset.
         self.shared: str | None = None
-        self._folder = os.getcwd()
+        self._task_folder = os.getcwd()
         #: The paths that imports and the initializer created. They stay for all calls.
-        self._lasting: set[str] = set()
-        self._created: set[str] = set()
+        self._created_by_setup: set[str] = set()
+        self._created_by_call: set[str] = set()
+        #: Whether `set_aside` is running, whose own operations must not be recorded.
         self._is_moving = False
 
-    def record(self, event: str, args: Any, is_in_call: bool) -> None:
-        for path in () if self._is_moving else map(os.path.abspath, changed_paths(event, args)):
-            is_setup = not is_in_call or _is_importing()
-            if not os.path.lexists(path):
-                (self._lasting if is_setup else self._created).add(path)
-            elif not is_setup and path in self._lasting and path not in self._created:
+    def record(self, event: str, args: AuditArgs, is_in_call: bool) -> None:
+        """Handles an audit event. Python raises it before the operation, so a new path does not exist yet."""
+        if self._is_moving:
+            return
+        for path in map(os.path.abspath, changed_paths(event, args)):
+            is_new = not os.path.lexists(path)
+            if not is_in_call or _is_importing():
+                if is_new:
+                    self._created_by_setup.add(path)
+            elif is_new:
+                self._created_by_call.add(path)
+            elif path in self._created_by_setup and path not in self._created_by_call:
                 self.shared = os.path.basename(path)
 
     def set_aside(self, index: int) -> bool:
-        """Moves what a call created to its own folder, and removes its temporary files. Returns whether there were any."""
-        own = os.path.join(self._folder, CALLS_FOLDER, str(index))
-        paths, self._created = sorted(filter(os.path.lexists, self._created)), set()
+        """
+        Moves what the call at `index` created to its own folder, and removes its temporary files.
+
+        Returns whether the call left any files.
+        """
+        paths = sorted(filter(os.path.lexists, self._created_by_call))
+        self._created_by_call = set()
         if not paths:
             return False
         self._is_moving = True
         try:
-            # The call may have run before.
-            _remove(own)
-            for path in filter(os.path.lexists, paths):
-                name = os.path.relpath(path, self._folder)
-                if name.startswith((os.pardir + os.sep, "tmp/")):
-                    _remove(path)
-                else:
-                    os.makedirs(os.path.dirname(os.path.join(own, name)), exist_ok=True)
-                    os.rename(path, os.path.join(own, name))
+            self._move(paths, os.path.join(self._task_folder, CALLS_FOLDER, str(index)))
         except OSError as error:
             self.shared = str(error.filename)
         self._is_moving = False
         return True
 
+    def _move(self, paths: list[str], call_folder: str) -> None:
+        # The call may have run before.
+        _remove(call_folder)
+        for path in paths:
+            # It may have moved with its folder.
+            if not os.path.lexists(path):
+                continue
+            relative_path = os.path.relpath(path, self._task_folder)
+            if relative_path.startswith(_TEMPORARY_PREFIXES):
+                _remove(path)
+            else:
+                destination = os.path.join(call_folder, relative_path)
+                os.makedirs(os.path.dirname(destination), exist_ok=True)
+                os.rename(path, destination)
+
 
 def _is_importing() -> bool:
-    frame: Any = sys._getframe()
-    while frame is not None and frame.f_code.co_name != "_find_and_load":
+    """Whether a function of `importlib` that loads a module is on the stack."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        if frame.f_code.co_name == "_find_and_load":
+            return True
         frame = frame.f_back
-    return frame is not None
+    return False
 
 
 def _remove(path: str) -> None:

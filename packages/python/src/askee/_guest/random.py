@@ -1,4 +1,9 @@
-"""Runs in the volunteer's sandbox. Gives each call random numbers that do not depend on the other calls of its batch."""
+"""
+Gives each call random numbers that do not depend on the other calls of its batch. Runs in the sandbox.
+
+`Entropy` derives unseeded numbers from the job's seed and the call's index. The functions below it give the
+generators of `random` and of NumPy one interface.
+"""
 
 from __future__ import annotations
 
@@ -8,17 +13,40 @@ import pickle
 import random
 import sys
 import zlib
-from typing import Any
+from collections.abc import Callable
+from types import FrameType
+from typing import Any, Final, NamedTuple
 
-#: The generators behind `random.random()` and `np.random.rand()`.
+#: A `random.Random`, or NumPy's `RandomState` or `Generator`. They have no common type.
+RandomGenerator = Any
+#: The state of such a generator, in the form that its class uses.
+GeneratorState = Any
+
+#: The module and the name of the generators behind `random.random()` and `np.random.rand()`.
 GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 
-#: What a call's result owes to unseeded numbers: those of its own position, or those that the initializer drew for all calls.
-OWN_DRAWS, SHARED_DRAWS = 1, 2
+#: A call's result depends on unseeded numbers that the call drew, and so on its own position.
+OWN_DRAWS: Final = 1
+#: A call's result depends on unseeded numbers that the initializer drew for all calls.
+SHARED_DRAWS: Final = 2
 
-_seed_generator = random.Random.seed
-#: What imports have drawn so far: the module, the number of bytes, and the generator that they seeded, if any.
-_import_draws: list[tuple[str, int, random.Random | None]] = []
+#: The index whose streams are in use before the first call.
+_SETUP_INDEX = -1
+_SEED_BYTES = 16
+
+_original_seed = random.Random.seed
+
+
+class _ImportDraw(NamedTuple):
+    """Random bytes that were read while a module was imported."""
+
+    module: str
+    size: int
+    #: The generator that they seeded, if any.
+    generator: random.Random | None
+
+
+_import_draws: list[_ImportDraw] = []
 
 
 class Entropy:
@@ -26,139 +54,179 @@ class Entropy:
 
     def __init__(self, seed: int) -> None:
         self._seed = seed
-        self._imports: dict[str, random.Random] = {}
+        #: The stream that serves each module's import.
+        self._import_streams: dict[str, random.Random] = {}
         #: The state in which the call has found each global generator that it has not seeded itself.
-        self._unseeded: dict[Any, Any] = {}
-        self._seed_numpy: Any = None
-        self.start(-1)
-        # A snapshot's imports ran before the job's seed was known.
-        for name, size, generator in _import_draws:
-            drawn = self._read_for_import(name, size)
-            if generator is not None:
-                _seed_generator(generator, int.from_bytes(drawn, "little"))
+        self._unseeded_states: dict[RandomGenerator, object] = {}
+        self._original_numpy_seed: Callable[[object], None] | None = None
+        self.start(_SETUP_INDEX)
+        self._repeat_import_draws()
+        self._install()
 
-        def seed_from_stream(generator: Any, a: Any = None, version: int = 2) -> None:
-            self._settle(generator)
-            _seed_generator(
-                generator, int.from_bytes(self._read(16, generator), "little") if a is None else a, version
-            )
+    def _repeat_import_draws(self) -> None:
+        """Seeds the generators of a snapshot's imports, which ran before the job's seed was known."""
+        for draw in _import_draws:
+            drawn = self._read_for_import(draw.module, draw.size)
+            if draw.generator is not None:
+                _original_seed(draw.generator, int.from_bytes(drawn, "little"))
+
+    def _install(self) -> None:
+        def seed_from_stream(generator: random.Random, a: int | None = None, version: int = 2) -> None:
+            self._check_for_draws(generator)
+            if a is None:
+                a = int.from_bytes(self._read(_SEED_BYTES, generator), "little")
+            _original_seed(generator, a, version)
 
         random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
-        vars(random).update(_urandom=self._read, seed=vars(random)["_inst"].seed)
+        vars(random).update(
+            _urandom=self._read,
+            # `random.seed` is still bound to the method that was just replaced.
+            seed=_global_python_generator().seed,
+            setstate=self._counting_as_draw(random.setstate),
+        )
         vars(os).update(urandom=self._read)
-        vars(random).update(setstate=self._counting_as_draw(random.setstate))
 
     def start(self, index: int) -> None:
         """Starts the streams of the call at `index`."""
-        self._unseeded.clear()
+        self._unseeded_states.clear()
         self.has_drawn = False
         #: The modules from whose global generator the call has drawn before seeding it.
         self.used_modules: set[str] = set()
-        self._stream = random.Random(self._seed << 64 | index + 1)
+        self._stream = random.Random((self._seed << 64) | (index + 1))
         random.seed(self._stream.getrandbits(128))
-        self._unseeded[vars(random)["_inst"]] = random.getstate()
+        self._unseeded_states[_global_python_generator()] = random.getstate()
         self._numpy_seed = [self._stream.getrandbits(32) for _ in range(4)]
         self.seed_numpy()
 
     def seed_numpy(self) -> None:
+        """Seeds NumPy's global generator for the current call, if NumPy has been imported."""
         if "numpy.random" not in sys.modules:
             return
-        module, generator = sys.modules["numpy.random"], sys.modules["numpy.random.mtrand"]._rand
-        if self._seed_numpy is None:
-            self._seed_numpy = module.seed
+        generator = sys.modules["numpy.random.mtrand"]._rand
+        if self._original_numpy_seed is None:
+            self._original_numpy_seed = self._install_in_numpy(generator)
+        self._original_numpy_seed(self._numpy_seed)
+        self._unseeded_states[generator] = _comparable_state(generator)
 
-            def seed(seed: Any = None) -> None:
-                self._settle(generator)
-                self._seed_numpy(seed)
+    def _install_in_numpy(self, generator: RandomGenerator) -> Callable[[object], None]:
+        """Wraps the functions that set the state of NumPy's global generator. Returns the original `seed`."""
+        module = sys.modules["numpy.random"]
+        original_seed: Callable[[object], None] = module.seed
 
-            vars(module).update(seed=seed, set_state=self._counting_as_draw(module.set_state))
-        self._seed_numpy(self._numpy_seed)
-        self._unseeded[generator] = _comparable_state(generator)
+        def seed(seed: object = None) -> None:
+            self._check_for_draws(generator)
+            original_seed(seed)
+
+        vars(module).update(seed=seed, set_state=self._counting_as_draw(module.set_state))
+        return original_seed
 
     def finish(self) -> bool:
         """Returns whether unseeded numbers were drawn since `start`."""
-        for generator in list(self._unseeded):
-            self._settle(generator)
+        for generator in list(self._unseeded_states):
+            self._check_for_draws(generator)
         return self.has_drawn
 
-    def _settle(self, generator: Any) -> None:
+    def _check_for_draws(self, generator: RandomGenerator) -> None:
+        """Records whether a global generator has advanced while unseeded, and stops tracking it."""
         # A subclass may not be hashable.
-        if any(generator is one for one in self._unseeded) and self._unseeded.pop(
-            generator
-        ) != _comparable_state(generator):
+        if not any(generator is unseeded for unseeded in self._unseeded_states):
+            return
+        initial_state = self._unseeded_states.pop(generator)
+        if initial_state != _comparable_state(generator):
             self.has_drawn = True
             self.used_modules.add("random" if isinstance(generator, random.Random) else "numpy.random")
 
-    def _counting_as_draw(self, restore: Any) -> Any:
-        """A state that is restored may be the unseeded one."""
+    def _counting_as_draw(self, restore: Callable[[GeneratorState], None]) -> Callable[[object], None]:
+        """Makes restoring a generator's state count as a draw, because that state may be the unseeded one."""
 
-        def set_state(state: Any) -> None:
+        def set_state(state: object) -> None:
             self.has_drawn = True
             restore(state)
 
         return set_state
 
     def _read(self, size: int, generator: random.Random | None = None) -> bytes:
+        """Replaces `os.urandom`. If the bytes are the seed of a generator, that is passed too."""
         # A module is imported by only one call of a batch, so the import must not advance that call's stream.
-        # Nor must `tempfile`, which seeds its names on first use.
-        frame: Any = sys._getframe()
-        while frame is not None:
-            name = frame.f_globals.get("__name__", "__main__")
-            if name == "tempfile" or (name != "__main__" and frame.f_code.co_name == "<module>"):
-                _import_draws.append((name, size, generator))
-                return self._read_for_import(name, size)
-            frame = frame.f_back
+        module = _initializing_module()
+        if module is not None:
+            _import_draws.append(_ImportDraw(module, size, generator))
+            return self._read_for_import(module, size)
         self.has_drawn = True
         return self._stream.randbytes(size)
 
-    def _read_for_import(self, name: str, size: int) -> bytes:
-        return self._imports.setdefault(
-            name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))
-        ).randbytes(size)
+    def _read_for_import(self, module: str, size: int) -> bytes:
+        if module not in self._import_streams:
+            self._import_streams[module] = random.Random((self._seed << 32) | zlib.crc32(module.encode()))
+        return self._import_streams[module].randbytes(size)
 
 
-def is_generator(value: Any) -> bool:
+def _global_python_generator() -> random.Random:
+    generator: random.Random = vars(random)["_inst"]
+    return generator
+
+
+def _initializing_module() -> str | None:
+    """Returns the innermost module on the stack that is being imported, or is `tempfile`."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        name: str = frame.f_globals.get("__name__", "__main__")
+        is_import = name != "__main__" and frame.f_code.co_name == "<module>"
+        # `tempfile` seeds its names on first use, which also happens in only one call of a batch.
+        if is_import or name == "tempfile":
+            return name
+        frame = frame.f_back
+    return None
+
+
+def is_generator(value: object) -> bool:
+    """Whether the value is a `RandomGenerator`. Subclasses do not count."""
     kind = type(value)
-    return kind.__name__ in ("Random", "RandomState", "Generator") and kind.__module__.partition(".")[0] in (
-        "random",
-        "numpy",
-    )
+    if kind.__name__ not in ("Random", "RandomState", "Generator"):
+        return False
+    return kind.__module__.partition(".")[0] in ("random", "numpy")
 
 
-def is_global_generator(value: Any) -> bool:
+def is_global_generator(value: object) -> bool:
     return any(value is getattr(sys.modules.get(module), name, None) for module, name in GLOBAL_GENERATORS)
 
 
-def get_state(generator: Any) -> Any:
+def get_state(generator: RandomGenerator) -> GeneratorState:
     if hasattr(generator, "bit_generator"):
         return generator.bit_generator.state
-    return generator.getstate() if isinstance(generator, random.Random) else generator.get_state(legacy=False)
+    if isinstance(generator, random.Random):
+        return generator.getstate()
+    return generator.get_state(legacy=False)
 
 
-def _comparable_state(generator: Any) -> Any:
-    return (
-        generator.getstate() if isinstance(generator, random.Random) else pickle.dumps(get_state(generator))
-    )
-
-
-def set_state(generator: Any, state: Any) -> None:
+def set_state(generator: RandomGenerator, state: GeneratorState) -> None:
     if hasattr(generator, "bit_generator"):
         generator.bit_generator.state = state
+    elif isinstance(generator, random.Random):
+        generator.setstate(state)
     else:
-        (generator.setstate if isinstance(generator, random.Random) else generator.set_state)(state)
+        generator.set_state(state)
 
 
-def fingerprint(generator: Any) -> int:
+def _comparable_state(generator: RandomGenerator) -> object:
+    if isinstance(generator, random.Random):
+        return generator.getstate()
+    # NumPy's states contain arrays, whose comparison has no truth value.
+    return pickle.dumps(get_state(generator))
+
+
+def fingerprint(generator: RandomGenerator) -> int:
     """Returns 64 bits that identify a generator's state."""
     text = json.dumps(get_state(generator), default=lambda array: array.tolist(), sort_keys=True).encode()
-    return zlib.crc32(text) << 32 | zlib.crc32(text[::-1])
+    return (zlib.crc32(text) << 32) | zlib.crc32(text[::-1])
 
 
-def reseed(generator: Any, seed: int) -> None:
+def reseed(generator: RandomGenerator, seed: int) -> None:
     if isinstance(generator, random.Random):
         generator.seed(seed)
-    else:
-        # This also resets the sequence that `spawn` uses.
-        (
-            generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator
-        ).__init__(seed)
+        return
+    bit_generator = (
+        generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator
+    )
+    # Initializing it again also resets the sequence that `spawn` uses.
+    bit_generator.__init__(seed)

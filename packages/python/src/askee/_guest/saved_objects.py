@@ -1,0 +1,314 @@
+"""Saves, compares and restores the content of one mutable object. `state.Snapshot` does so for a batch."""
+
+from __future__ import annotations
+
+import abc
+import collections
+import enum
+import functools
+import operator
+import sys
+import types
+from collections.abc import Collection, Sequence
+from typing import Any, NamedTuple
+
+from .codec import CLASS_KEYS
+from .codec_base import UserValue, is_a
+from .random import RandomGenerator, fingerprint, get_state, is_generator, is_global_generator, set_state
+
+DICTS = {dict, collections.defaultdict, collections.OrderedDict, collections.Counter}
+COLLECTIONS = {list, set, collections.deque}
+#: One of the `DICTS` or `COLLECTIONS`, which have no common interface.
+_ContainerType = Any
+
+#: Comparing this many elements of an array counts as much as comparing one reference.
+_ARRAY_ELEMENTS_PER_UNIT = 100
+#: The fixed costs of comparing a random generator and a data frame, in the units of `Saved.size`.
+_GENERATOR_SIZE = 100
+_FRAME_OVERHEAD = 500
+#: Arrays are compared in chunks of this many elements, so that no further full copy is needed.
+_CHUNK_LENGTH = 1 << 16
+
+
+class Saved(abc.ABC):
+    """An object and its earlier content. There may be millions, so all subclasses use slots."""
+
+    __slots__ = ("size", "value")
+
+    value: UserValue
+    #: The approximate cost of `has_changed`, as a number of compared references.
+    size: int
+
+    @abc.abstractmethod
+    def has_changed(self) -> bool:
+        """Whether the object's content differs from the saved one."""
+
+    @abc.abstractmethod
+    def write_back(self) -> None:
+        """Replaces the object's content with the saved one, in place."""
+
+    def restore(self) -> bool:
+        """Undoes the object's changes, and returns whether there were any."""
+        if not self.has_changed():
+            return False
+        self.write_back()
+        return True
+
+
+def save(value: UserValue) -> Saved | None:
+    """Saves an object's content. Returns None if it is immutable, or if its content is unknown."""
+    kind = type(value)
+    if kind in DICTS or kind in COLLECTIONS:
+        return _SavedContainer(value)
+    if kind is types.CellType and cell_content(value):
+        return _SavedCell(value)
+    if is_own_class(value):
+        return _SavedClass(value)
+    if is_own_class(kind) and _layout(value.__class__).has_elements():
+        return _SavedInstance(value)
+    if kind is bytearray or is_a(value, "array", "array"):
+        return _SavedBuffer(value)
+    if is_generator(value) and not is_global_generator(value):
+        return _SavedGenerator(value)
+    if is_a(value, "numpy", "ndarray") and value.flags.writeable:
+        return _SavedArray(value)
+    if is_a(value, "pandas", "DataFrame") or is_a(value, "pandas", "Series"):
+        return _SavedFrame(value)
+    return None
+
+
+def is_own_class(value: object) -> bool:
+    """Whether the value is a class of the researcher's, other than an enumeration."""
+    return isinstance(value, type) and value in CLASS_KEYS and not issubclass(value, enum.Enum)
+
+
+def _are_identical(present: Collection[object], saved: Collection[object]) -> bool:
+    return len(present) == len(saved) and all(map(operator.is_, present, saved))
+
+
+class _SavedContainer(Saved):
+    """A dict, list, set or deque. Its elements are saved separately, so only their identity is compared."""
+
+    __slots__ = ("_elements",)
+
+    def __init__(self, container: object) -> None:
+        self.value = container
+        self._elements = _read_elements(container, type(container))
+        self.size = len(self._elements)
+
+    def has_changed(self) -> bool:
+        return not _are_identical(_read_elements(self.value, type(self.value)), self._elements)
+
+    def write_back(self) -> None:
+        _write_elements(self.value, type(self.value), self._elements)
+
+
+def _read_elements(container: object, kind: _ContainerType) -> tuple[object, ...]:
+    """
+    Returns a container's elements, or a dict's keys and then its values.
+
+    It calls the methods of `kind`, not those of a subclass.
+    """
+    if kind in DICTS:
+        return (*kind.keys(container), *kind.values(container))
+    return tuple(kind.__iter__(container))
+
+
+def _write_elements(container: UserValue, kind: _ContainerType, elements: Sequence[object]) -> None:
+    """Replaces a container's content with a result of `_read_elements`."""
+    kind.clear(container)
+    if kind in DICTS:
+        count = len(elements) // 2
+        for key, value in zip(elements[:count], elements[count:]):
+            kind.__setitem__(container, key, value)
+    elif kind is set:
+        kind.update(container, elements)
+    else:
+        kind.extend(container, elements)
+
+
+class _SavedCell(Saved):
+    """A variable of a closure."""
+
+    __slots__ = ("_content",)
+
+    def __init__(self, cell: types.CellType) -> None:
+        self.value = cell
+        self._content = cell.cell_contents
+        self.size = 1
+
+    def has_changed(self) -> bool:
+        return not _are_identical(cell_content(self.value), [self._content])
+
+    def write_back(self) -> None:
+        self.value.cell_contents = self._content
+
+
+def cell_content(cell: types.CellType) -> list[object]:
+    """Returns a list with the cell's value, or an empty list if the cell is empty."""
+    try:
+        return [cell.cell_contents]
+    except ValueError:
+        return []
+
+
+class _SavedClass(Saved):
+    """The attributes of a class of the researcher's."""
+
+    __slots__ = ("_attributes",)
+
+    def __init__(self, kind: type) -> None:
+        self.value = kind
+        self._attributes = _class_attributes(kind)
+        self.size = len(self._attributes)
+
+    def has_changed(self) -> bool:
+        return not _are_identical(_class_attributes(self.value).values(), self._attributes.values())
+
+    def write_back(self) -> None:
+        added = _class_attributes(self.value).keys() - self._attributes.keys()
+        for name in added:
+            delattr(self.value, name)
+        for name, attribute in self._attributes.items():
+            setattr(self.value, name, attribute)
+
+
+def _class_attributes(kind: type) -> dict[str, object]:
+    return {name: value for name, value in vars(kind).items() if not name.startswith("__")}
+
+
+class _SavedInstance(Saved):
+    """What an instance of the researcher's class holds outside its `__dict__`, which is saved separately."""
+
+    __slots__ = ("_elements",)
+
+    def __init__(self, instance: object) -> None:
+        self.value = instance
+        self._elements = instance_elements(instance)
+        self.size = len(self._elements)
+
+    def has_changed(self) -> bool:
+        return not _are_identical(instance_elements(self.value), self._elements)
+
+    def write_back(self) -> None:
+        slots, container_type = _layout(self.value.__class__)
+        for slot, content in zip(slots, self._elements):
+            # Deleting a slot that is already empty would raise, so it is set first in either case.
+            slot.__set__(self.value, content)
+            if content is slot:
+                slot.__delete__(self.value)
+        if container_type is not None:
+            _write_elements(self.value, container_type, self._elements[len(slots) :])
+
+
+class _Layout(NamedTuple):
+    """Where the instances of a researcher's class hold values, apart from their `__dict__`."""
+
+    slots: list[types.MemberDescriptorType]
+    #: The one of the `DICTS` or `COLLECTIONS` that the class extends.
+    container_type: type | None
+
+    def has_elements(self) -> bool:
+        return bool(self.slots) or self.container_type is not None
+
+
+@functools.cache
+def _layout(kind: type) -> _Layout:
+    slots = []
+    for base in filter(is_own_class, kind.__mro__):
+        slots += [member for member in vars(base).values() if isinstance(member, types.MemberDescriptorType)]
+    container_types = (base for base in kind.__mro__ if base in DICTS or base in COLLECTIONS)
+    return _Layout(slots, next(container_types, None))
+
+
+def instance_elements(instance: UserValue) -> list[object]:
+    """
+    Returns the values of an instance's slots, and then the elements of the container that it extends.
+
+    An empty slot is represented by its descriptor.
+    """
+    slots, container_type = _layout(instance.__class__)
+    elements: list[object] = []
+    for slot in slots:
+        try:
+            elements.append(slot.__get__(instance))
+        except AttributeError:
+            elements.append(slot)
+    if container_type is not None:
+        elements += _read_elements(instance, container_type)
+    return elements
+
+
+class _SavedBuffer(Saved):
+    """A `bytearray` or an `array.array`."""
+
+    __slots__ = ("_copy",)
+
+    def __init__(self, buffer: UserValue) -> None:
+        self.value = buffer
+        self._copy = buffer[:]
+        self.size = len(buffer) // _ARRAY_ELEMENTS_PER_UNIT
+
+    def has_changed(self) -> bool:
+        return bytes(self.value) != bytes(self._copy)
+
+    def write_back(self) -> None:
+        self.value[:] = self._copy
+
+
+class _SavedGenerator(Saved):
+    """The state of a random generator."""
+
+    __slots__ = ("_fingerprint", "_state")
+
+    def __init__(self, generator: RandomGenerator) -> None:
+        self.value = generator
+        self._fingerprint = fingerprint(generator)
+        self._state = get_state(generator)
+        self.size = _GENERATOR_SIZE
+
+    def has_changed(self) -> bool:
+        return fingerprint(self.value) != self._fingerprint
+
+    def write_back(self) -> None:
+        set_state(self.value, self._state)
+
+
+class _SavedArray(Saved):
+    """The elements of a NumPy array."""
+
+    __slots__ = ("_copy", "_view")
+
+    def __init__(self, array: object) -> None:
+        self.value = array
+        # A plain view keeps its shape and stays writable, whatever a call does to the array's attributes.
+        self._view = sys.modules["numpy"].asarray(array).view()
+        self._copy = self._view.copy()
+        self.size = self._view.size // _ARRAY_ELEMENTS_PER_UNIT
+
+    def has_changed(self) -> bool:
+        for start in range(0, self._view.size, _CHUNK_LENGTH):
+            chunk = slice(start, start + _CHUNK_LENGTH)
+            if self._view.flat[chunk].tobytes() != self._copy.flat[chunk].tobytes():
+                return True
+        return False
+
+    def write_back(self) -> None:
+        self._view[...] = self._copy
+
+
+class _SavedFrame(Saved):
+    """A DataFrame or Series of pandas."""
+
+    __slots__ = ("_copy",)
+
+    def __init__(self, frame: UserValue) -> None:
+        self.value = frame
+        self._copy = frame.copy()
+        self.size = _FRAME_OVERHEAD + frame.size // _ARRAY_ELEMENTS_PER_UNIT
+
+    def has_changed(self) -> bool:
+        return not type(self.value).equals(self.value, self._copy)
+
+    def write_back(self) -> None:
+        self.value._update_inplace(self._copy.copy())
