@@ -1,9 +1,13 @@
-"""Finds the variables of libraries that the researcher's code sets, as in `Image.MAX_IMAGE_PIXELS = None`, from its source text."""
+"""
+Finds the variables of libraries that the researcher's code may set, as in `Image.MAX_IMAGE_PIXELS = None`.
+
+`scan_script` finds such statements in the source text. `resolve` and `set_by_call` then look up the live
+variables, and `settings` decides which of them a task gets.
+"""
 
 from __future__ import annotations
 
 import ast
-import contextlib
 import dis
 import functools
 import os
@@ -12,31 +16,54 @@ import sys
 import types
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Literal, NamedTuple
 
-from .._guest.settings import follow
+from .._guest.settings import ItemStep, Step, Variable, follow
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
 from .source import codes_in
 
+#: What code does with an object: it replaces it, changes it in place, or calls it.
+Action = Literal["assign", "mutate", "call"]
+
+#: The containers whose changes in place can be sent.
+MUTABLE_CONTAINERS = (dict, list, set)
+
+#: The methods that change a container in place.
 _MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "remove", "setdefault", "update"}
+#: The name of a function that probably changes a setting.
 _SETTER = re.compile(r"^set(?!up)|(^|_)(set|use|enable|disable|config|configure)(_|$)")
+#: A setter often leaves the work to a private function, so the functions that it uses are searched too.
+_SETTER_DEPTH = 2
+#: A string of this length or more is not taken for the name of a parameter.
+_MAX_WORD_LENGTH = 100
+
+
+class Reference(NamedTuple):
+    """An expression such as `library.options["size"]`."""
+
+    #: The name of a top-level module. Within a `_Scan`'s sites, it is the name that the source text uses.
+    root: str
+    steps: tuple[Step, ...]
+
+
+class Change(NamedTuple):
+    action: Action
+    target: Reference
 
 
 class Site(NamedTuple):
     """A place in the researcher's code that may change something that it has imported."""
 
-    #: `assign`, `mutate` or `call`.
-    action: str
-    #: The name of a module, and steps as in `Variable`.
-    path: tuple[Any, ...]
+    action: Action
+    target: Reference
     is_in_function: bool
 
 
 class Script(NamedTuple):
-    """What the researcher's script, notebook and modules state."""
+    """What the source text of the researcher's script, notebook and modules contains."""
 
-    #: By the name of the researcher's module.
+    #: The sites of each of the researcher's modules, by its name.
     sites: dict[str, list[Site]]
     #: Its keyword arguments and short strings, which may name parameters.
     words: frozenset[str]
@@ -45,53 +72,83 @@ class Script(NamedTuple):
 
 
 class _Scan(NamedTuple):
-    aliases: dict[str, tuple[str, ...]]
+    """What one file or one cell of a notebook contains. `words` and `written` are as in `Script`."""
+
+    #: What each name that an import binds refers to.
+    imports: dict[str, Reference]
     sites: list[Site]
     words: frozenset[str]
     written: frozenset[str]
 
 
 def scan_script() -> Script:
-    sites, words, written = {}, set[str](), set[str]()
-    for name, scans in _own_modules():
-        aliases = {alias: path for scan in scans for alias, path in scan.aliases.items()}
-        found = (one for scan in scans for one in scan.sites if one.path[0] in aliases)
-        sites[name] = list(
-            dict.fromkeys(one._replace(path=aliases[one.path[0]] + one.path[1:]) for one in found)
-        )
-        words.update(*(scan.words for scan in scans))
-        written.update(*(scan.written for scan in scans))
+    """Scans the researcher's modules that are loaded now."""
+    sites: dict[str, list[Site]] = {}
+    words: set[str] = set()
+    written: set[str] = set()
+    for name, scans in _scan_own_modules():
+        sites[name] = _sites_in_imports(scans)
+        for scan in scans:
+            words.update(scan.words)
+            written.update(scan.written)
     return Script(sites, frozenset(words), frozenset(written))
 
 
-def _own_modules() -> Iterator[tuple[str, list[_Scan]]]:
-    # Packages elsewhere may be large, as after an editable installation, and their statements are not the researcher's settings.
-    script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "notebook")
-    folders = tuple(
-        os.path.join(one, "")
-        for one in (os.getcwd(), os.path.dirname(script), os.path.dirname(os.path.realpath(script)))
-    )
+def _sites_in_imports(scans: list[_Scan]) -> list[Site]:
+    """Returns the distinct sites of one module that start at an imported name, with that name expanded."""
+    imports: dict[str, Reference] = {}
+    for scan in scans:
+        imports.update(scan.imports)
+
+    sites = []
+    for scan in scans:
+        for site in scan.sites:
+            imported = imports.get(site.target.root)
+            if imported is not None:
+                target = Reference(imported.root, imported.steps + site.target.steps)
+                sites.append(site._replace(target=target))
+    return list(dict.fromkeys(sites))
+
+
+def _scan_own_modules() -> Iterator[tuple[str, list[_Scan]]]:
+    """Yields the name of each module, with a scan of its file or of each of its cells."""
+    folders = _project_folders()
     for name, module in list(sys.modules.items()):
+        if not issubclass(type(module), types.ModuleType):
+            continue
         # Any other access would load a lazy module.
-        scope = (
-            object.__getattribute__(module, "__dict__") if issubclass(type(module), types.ModuleType) else {}
-        )
+        scope = object.__getattribute__(module, "__dict__")
         file = scope.get("__file__")
-        if name == "__main__" and type(scope.get("_ih")) is list:
-            # IPython's history has the cells that have run.
-            yield name, [_scan(cell) for cell in scope["_ih"]]
-        elif type(file) is str and (name == "__main__" or (file.startswith(folders) and _is_own(name, file))):
+        # IPython's input history has the cells that have run.
+        cells = scope.get("_ih")
+        is_main = name == "__main__"
+        if is_main and type(cells) is list:
+            yield name, [_scan(cell) for cell in cells]
+        elif type(file) is str and (is_main or (file.startswith(folders) and _is_own(name, file))):
             yield name, [_scan_file(file)]
+
+
+def _project_folders() -> tuple[str, ...]:
+    """
+    Returns the working folder and the script's folder, each with a final separator.
+
+    Packages elsewhere may be large, as after an editable installation, and their statements are not the
+    researcher's settings.
+    """
+    script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "notebook")
+    folders = (os.getcwd(), os.path.dirname(script), os.path.dirname(os.path.realpath(script)))
+    return tuple(os.path.join(folder, "") for folder in folders)
 
 
 @functools.cache
 def _is_own(name: str, file: str) -> bool:
-    return file.endswith(".py") and not (
-        is_standard(file) or is_installed(Path(file)) or name.partition(".")[0] in ("askee", "__mp_main__")
-    )
+    if not file.endswith(".py") or name.partition(".")[0] in ("askee", "__mp_main__"):
+        return False
+    return not is_standard(file) and not is_installed(Path(file))
 
 
 def is_standard(file: str) -> bool:
+    """Whether a file belongs to the standard library."""
     return file.startswith("<frozen ") or is_in_standard_library(Path(file))
 
 
@@ -104,95 +161,158 @@ def _scan_file(file: str) -> _Scan:
 
 @functools.lru_cache(maxsize=4096)
 def _scan(source: str | bytes) -> _Scan:
-    aliases: dict[str, tuple[str, ...]] = {}
-    sites, words = [], set()
-    pending: list[tuple[ast.AST, bool]] = []
-    with contextlib.suppress(SyntaxError, ValueError, RecursionError, MemoryError, Warning):
-        pending.append((ast.parse(source), False))
-    while pending:
-        node, is_in_function = pending.pop()
-        is_function = isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda))
-        pending += (
-            (child, is_in_function or is_function) for child in reversed(list(ast.iter_child_nodes(node)))
-        )
-        if isinstance(node, ast.Import):
-            for one in node.names:
-                parts = tuple(one.name.split("."))
-                aliases[one.asname or parts[0]] = parts if one.asname else parts[:1]
-        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            aliases.update(
-                {one.asname or one.name: (*node.module.split("."), one.name) for one in node.names}
-            )
+    imports: dict[str, Reference] = {}
+    sites: list[Site] = []
+    words: set[str] = set()
+    for node, is_in_function in _walk(source):
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            imports.update(_names_bound_by(node))
         elif isinstance(node, ast.keyword) and node.arg:
             words.add(node.arg)
-        elif isinstance(node, ast.Constant) and isinstance(node.value, str) and len(node.value) < 100:
-            # A pipeline's parameters have names such as `model__penalty`.
-            words.add(node.value.rpartition("__")[2])
-        elif change := _change(node):
-            sites.append(Site(*change, is_in_function))
-    return _Scan(aliases, sites, frozenset(words), words_in(source))
+        elif isinstance(node, ast.Constant):
+            if isinstance(node.value, str) and len(node.value) < _MAX_WORD_LENGTH:
+                # A pipeline's parameters have names such as `model__penalty`.
+                words.add(node.value.rpartition("__")[2])
+        elif change := _change_made_by(node):
+            sites.append(Site(change.action, change.target, is_in_function))
+    return _Scan(imports, sites, frozenset(words), words_in(source))
 
 
-def _change(node: Any) -> tuple[str, tuple[Any, ...]] | None:
-    if isinstance(node, (ast.Attribute, ast.Subscript)) and not isinstance(node.ctx, ast.Load):
-        action, node = ("assign", node) if isinstance(node.ctx, ast.Store) else ("mutate", node.value)
-    elif isinstance(node, ast.Call) and getattr(node.func, "id", "") == "setattr" and len(node.args) == 3:
-        name = getattr(node.args[1], "value", None)
-        action, node = "assign", ast.Attribute(node.args[0], name) if isinstance(name, str) else None
-    elif isinstance(node, ast.Call):
-        action, node = (
-            ("mutate", node.func.value)  # type: ignore[attr-defined]
-            if getattr(node.func, "attr", "") in _MUTATORS
-            else ("call", node.func)
-        )
-    else:
+def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, bool]]:
+    """Yields each node in source order, and whether it is in a function. Yields nothing for invalid text."""
+    try:
+        tree = ast.parse(source)
+    except (SyntaxError, ValueError, RecursionError, MemoryError, Warning):
+        return
+    # Generated code can be nested too deeply for recursion.
+    pending: list[tuple[ast.AST, bool]] = [(tree, False)]
+    while pending:
+        node, is_in_function = pending.pop()
+        yield node, is_in_function
+        is_function = isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda))
+        for child in reversed(list(ast.iter_child_nodes(node))):
+            pending.append((child, is_in_function or is_function))
+
+
+def _names_bound_by(statement: ast.Import | ast.ImportFrom) -> dict[str, Reference]:
+    """Returns what each name that an absolute import binds refers to."""
+    names = {}
+    if isinstance(statement, ast.Import):
+        for alias in statement.names:
+            package, *submodules = alias.name.split(".")
+            if alias.asname:
+                names[alias.asname] = Reference(package, tuple(submodules))
+            else:
+                names[package] = Reference(package, ())
+    elif statement.module and not statement.level:
+        for alias in statement.names:
+            package, *submodules = statement.module.split(".")
+            names[alias.asname or alias.name] = Reference(package, (*submodules, alias.name))
+    return names
+
+
+def _change_made_by(node: ast.AST) -> Change | None:
+    """Returns what an assignment, a deletion or a call may change."""
+    if isinstance(node, (ast.Attribute, ast.Subscript)):
+        if isinstance(node.ctx, ast.Store):
+            return _change_to(node, "assign")
+        if isinstance(node.ctx, ast.Del):
+            return _change_to(node.value, "mutate")
+    if not isinstance(node, ast.Call):
         return None
-    steps: list[Any] = []
-    while isinstance(node, (ast.Attribute, ast.Subscript)):
-        if isinstance(node, ast.Attribute):
-            steps.append(node.attr)
-        elif isinstance(node.slice, ast.Constant):
-            steps.append((node.slice.value,))
+    function = node.func
+    if isinstance(function, ast.Name) and function.id == "setattr" and len(node.args) == 3:
+        owner, name, _value = node.args
+        if isinstance(name, ast.Constant) and isinstance(name.value, str):
+            return _change_to(ast.Attribute(owner, name.value), "assign")
+        return None
+    if isinstance(function, ast.Attribute) and function.attr in _MUTATORS:
+        return _change_to(function.value, "mutate")
+    return _change_to(function, "call")
+
+
+def _change_to(target: ast.expr, action: Action | None) -> Change | None:
+    """Returns None unless the target is a name that is followed only by attributes and items."""
+    steps: list[Step] = []
+    # The syntax tree has the last step outermost.
+    while isinstance(target, (ast.Attribute, ast.Subscript)):
+        if isinstance(target, ast.Attribute):
+            steps.append(target.attr)
+        elif isinstance(target.slice, ast.Constant):
+            steps.append(ItemStep(target.slice.value))
         else:
-            action, steps = "mutate" if action != "call" else "", []
-        node = node.value
-    return (action, (node.id, *reversed(steps))) if action and isinstance(node, ast.Name) else None
+            # A computed key is unknown, so a change counts for the whole container, and a call is ignored.
+            action = None if action == "call" else "mutate"
+            steps = []
+        target = target.value
+    if action is None or not isinstance(target, ast.Name):
+        return None
+    return Change(action, Reference(target.id, tuple(reversed(steps))))
 
 
-def resolve(path: tuple[Any, ...]) -> tuple[str, tuple[Any, ...], Any]:
-    """Returns the last module on a path, the steps from there, and the value at the end. Raises if there is none."""
-    value = module = sys.modules[path[0]]
-    start = 1
-    for at, step in enumerate(path[1:], 1):
+def resolve(target: Reference, is_in_place: bool = False) -> Variable:
+    """Returns the live variable, with a path from the last module on the way. Raises if there is none."""
+    module = sys.modules[target.root]
+    steps_from_module = target.steps
+    value: object = module
+    for position, step in enumerate(target.steps):
         if isinstance(value, types.ModuleType):
-            module, start = value, at
+            module = value
+            steps_from_module = target.steps[position:]
         value = follow(value, step)
-    return module.__name__, path[start:], value
+    return Variable(module.__name__, steps_from_module, value, is_in_place)
 
 
-def set_by_call(path: tuple[Any, ...]) -> list[tuple[str, tuple[Any, ...]]]:
-    """Returns the actions and paths of the global variables that a call such as `package.set_units("SI")` may change."""
-    if not (isinstance(path[-1], str) and _SETTER.search(path[-1])):
+def set_by_call(callee: Reference) -> list[Change]:
+    """Returns the changes that a call such as `package.set_units("SI")` may make to its package."""
+    if not callee.steps:
         return []
-    called = resolve(path)[2]
-    if isinstance(called, types.MethodType) and not isinstance(called.__self__, type):
-        return [("assign", (*path[:-1], name)) for name in vars(called.__self__)]
-    pending = (
-        [*vars(called).values()] if isinstance(called, type) else [getattr(called, "__wrapped__", called)]
-    )
-    changes: dict[tuple[Any, ...], str] = {}
-    # A setter often leaves the work to a private function.
-    for _ in range(2):
-        functions, pending = [one for one in pending if isinstance(one, types.FunctionType)], []
+    *owner_steps, name = callee.steps
+    if not isinstance(name, str) or not _SETTER.search(name):
+        return []
+    setter = resolve(callee).value
+    if isinstance(setter, types.MethodType) and not isinstance(setter.__self__, type):
+        # A method may assign any attribute of its instance.
+        targets = (Reference(callee.root, (*owner_steps, attribute)) for attribute in vars(setter.__self__))
+        return [Change("assign", target) for target in targets]
+    return [change for change in _changes_to_globals(setter) if change.target.root == callee.root]
+
+
+def _changes_to_globals(setter: object) -> list[Change]:
+    """Returns the global variables that a function or class assigns, and the global containers it uses."""
+    if isinstance(setter, type):
+        candidates = list(vars(setter).values())
+    else:
+        candidates = [getattr(setter, "__wrapped__", setter)]
+
+    actions: dict[Reference, Action] = {}
+    for _ in range(_SETTER_DEPTH):
+        functions = [candidate for candidate in candidates if isinstance(candidate, types.FunctionType)]
+        candidates = []
         for function in functions:
-            scope = function.__globals__
-            for one in (one for code in codes_in(function.__code__) for one in dis.get_instructions(code)):
-                if one.opname not in ("STORE_GLOBAL", "LOAD_GLOBAL") or one.argval not in scope:
-                    continue
-                variable, value = (*scope["__name__"].split("."), one.argval), scope[one.argval]
-                pending.append(value)
-                if one.opname == "STORE_GLOBAL":
-                    changes[variable] = "assign"
-                elif type(value) in (dict, list, set):
-                    changes.setdefault(variable, "mutate")
-    return [(action, variable) for variable, action in changes.items() if variable[0] == path[0]]
+            for use in _uses_of_globals(function):
+                candidates.append(use.value)
+                if use.is_assignment:
+                    actions[use.variable] = "assign"
+                elif type(use.value) in MUTABLE_CONTAINERS:
+                    actions.setdefault(use.variable, "mutate")
+    return [Change(action, variable) for variable, action in actions.items()]
+
+
+class _GlobalUse(NamedTuple):
+    """An instruction that reads or assigns a global variable."""
+
+    variable: Reference
+    value: object
+    is_assignment: bool
+
+
+def _uses_of_globals(function: types.FunctionType) -> Iterator[_GlobalUse]:
+    scope = function.__globals__
+    for code in codes_in(function.__code__):
+        for instruction in dis.get_instructions(code):
+            name = instruction.argval
+            if instruction.opname in ("STORE_GLOBAL", "LOAD_GLOBAL") and name in scope:
+                package, *submodules = scope["__name__"].split(".")
+                variable = Reference(package, (*submodules, name))
+                yield _GlobalUse(variable, scope[name], is_assignment=instruction.opname == "STORE_GLOBAL")

@@ -1,62 +1,85 @@
-"""Decides whether a library's variable may be private. Volunteers can read what is sent, and the researcher has not asked to send it."""
+"""
+Decides whether the value of a library's variable may be private, in which case `settings` withholds it.
+
+Volunteers can read what is sent, and the researcher has not asked to send such a variable.
+"""
 
 from __future__ import annotations
 
 import functools
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import NamedTuple
 
-_NAME = re.compile(
+from .._guest.settings import Step
+
+#: A name or key under which credentials are commonly stored.
+_PRIVATE_NAME = re.compile(
     r"(api|access|private).?key|(?<![a-z])(key|auth|user|login|pass|pwd)(?![a-z])|token(?![a-z])"
     r"|secret|passw|credential|username|authoriz|email|prox(y|ies)|cookie|header",
     re.IGNORECASE,
 )
-#: An address with a user or a query.
-_ADDRESS = re.compile(r"://[^/\s@]{0,500}@|://[^\s?]{0,500}\?\w")
+#: A URL with a user or a query.
+_PRIVATE_URL = re.compile(r"://[^/\s@]{0,500}@|://[^\s?]{0,500}\?\w")
+#: A number of up to this many digits is harmless even if the code does not state it, as in `f"Run {n}"`.
 _MAX_PLAIN_DIGITS = 4
 
 
+class _Text(NamedTuple):
+    """A string within a variable's value."""
+
+    content: str
+    #: The names of the attributes and the keys that lead to it.
+    names: tuple[object, ...]
+
+
 def words_in(text: str | bytes) -> frozenset[str]:
+    """Returns the words of a text, in lower case."""
     return frozenset(re.findall(r"\w+", _decoded(text).lower()))
 
 
-def may_be_private(package: str, steps: tuple[Any, ...], value: Any, written: frozenset[str]) -> bool:
+def may_be_private(package: str, steps: tuple[Step, ...], value: object, written: frozenset[str]) -> bool:
     """
-    Whether plain data has text that looks like a credential, or that came from outside the code, such as the environment or a file.
+    Whether plain data has text that looks like a credential, or that came from outside the code.
 
+    Text counts as coming from outside, such as from the environment or a file, if it has a word that is
+    neither in the researcher's source text nor in the package's.
+
+    :param steps: the path to the variable within the package
     :param written: the words of the researcher's source text
     """
-    unknown: set[str] = set()
-    for names, text in _texts(value, steps):
-        if _NAME.search(str(names)) or _ADDRESS.search(text):
+    names = tuple(step if isinstance(step, str) else step.key for step in steps)
+    unknown_words: set[str] = set()
+    for text in _texts_in(value, names):
+        if _PRIVATE_NAME.search(str(text.names)) or _PRIVATE_URL.search(text.content):
             return True
-        unknown.update(
-            word
-            for word in words_in(text) - written
-            if not (word.isdigit() and len(word) <= _MAX_PLAIN_DIGITS)
-        )
+        unknown_words.update(word for word in words_in(text.content) - written if not _is_short_number(word))
+
     # A container may still hold the library's defaults.
     for file in _loaded_files(package):
-        if not unknown:
+        if not unknown_words:
             break
-        unknown -= unknown & _words_of(file)
-    return bool(unknown)
+        # The intersection takes time only for the few unknown words, and not for all those of the file.
+        unknown_words -= unknown_words & _words_in_file(file)
+    return bool(unknown_words)
 
 
-def _texts(value: Any, names: tuple[Any, ...]) -> Iterator[tuple[tuple[Any, ...], str]]:
-    """Yields each text with the names and keys that lead to it."""
+def _is_short_number(word: str) -> bool:
+    return word.isdigit() and len(word) <= _MAX_PLAIN_DIGITS
+
+
+def _texts_in(value: object, names: tuple[object, ...]) -> Iterator[_Text]:
     if isinstance(value, (str, bytes)):
-        yield names, _decoded(value)
+        yield _Text(_decoded(value), names)
     elif isinstance(value, dict):
-        for key, one in value.items():
-            yield from _texts(key, names)
-            yield from _texts(one, (*names, key))
+        for key, item in value.items():
+            yield from _texts_in(key, names)
+            yield from _texts_in(item, (*names, key))
     elif isinstance(value, (list, tuple, set, frozenset)):
-        for one in value:
-            yield from _texts(one, names)
+        for item in value:
+            yield from _texts_in(item, names)
 
 
 def _decoded(text: str | bytes) -> str:
@@ -64,19 +87,19 @@ def _decoded(text: str | bytes) -> str:
     return text.decode(errors="backslashreplace") if isinstance(text, bytes) else text
 
 
-def _loaded_files(package: str) -> Iterable[str]:
-    modules = (
-        module
-        for name, module in list(sys.modules.items())
-        if module is not None and name.partition(".")[0] == package
-    )
-    # Any other access would load a lazy module.
-    files = (object.__getattribute__(module, "__dict__").get("__file__") for module in modules)
-    return (file for file in files if type(file) is str and file.endswith(".py"))
+def _loaded_files(package: str) -> Iterator[str]:
+    """Yields the source files of the package's modules that have been imported."""
+    for name, module in list(sys.modules.items()):
+        if module is None or name.partition(".")[0] != package:
+            continue
+        # Any other access would load a lazy module.
+        file = object.__getattribute__(module, "__dict__").get("__file__")
+        if type(file) is str and file.endswith(".py"):
+            yield file
 
 
 @functools.lru_cache(maxsize=2048)
-def _words_of(file: str) -> frozenset[str]:
+def _words_in_file(file: str) -> frozenset[str]:
     try:
         return words_in(Path(file).read_bytes())
     except OSError:

@@ -1,4 +1,8 @@
-"""Chooses the settings of the researcher's process that a task gets, and warns about those that it cannot get."""
+"""
+Selects the settings, library variables and warning filters of the researcher's process that a task gets.
+
+It warns about those that a task cannot get. In the sandbox, `_guest.settings` applies the selection.
+"""
 
 from __future__ import annotations
 
@@ -10,20 +14,43 @@ import re
 import sys
 import types
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import NamedTuple
 
-from .._guest.settings import GROUPS, Changes, Filter, Variable, category_name, format_path, read_changes
+from .._guest.setting_groups import GROUPS
+from .._guest.settings import (
+    Changes,
+    Filter,
+    PlainFilter,
+    PlainState,
+    PlainStep,
+    PlainVariable,
+    Step,
+    Variable,
+    category_name,
+    format_path,
+    read_changes,
+)
 from .._limits import warn_without_raising
-from .library_variables import Script, is_standard, resolve, set_by_call
+from .library_variables import (
+    MUTABLE_CONTAINERS,
+    Change,
+    Reference,
+    Script,
+    Site,
+    is_standard,
+    resolve,
+    set_by_call,
+)
 from .modules import Modules
 from .private_values import may_be_private
 from .session import is_portable
 
-#: The libraries whose settings a job gets only if it may use them, each with the packages and names that are signs of that.
-#: Otherwise a script's plot style would load Matplotlib in each task, and editing it would start the job again.
-_SIGNS = {
+#: The libraries whose settings a job gets only if it may use them, each with the other packages and the names
+#: that are signs of such use. Otherwise a script's plot style would load Matplotlib in each task, and editing
+#: the style would start the job again.
+_SIGNS_OF_USE = {
     "matplotlib": {"plot", "hist", "boxplot", "plotting", "draw", "draw_networkx", "graphics"},
     "mpmath": {"sympy"},
     "numpy": {"matplotlib", "networkx", "pandas", "patsy", "scipy", "sklearn", "statsmodels"},
@@ -33,177 +60,289 @@ _SIGNS = {
     "sympy": set(),
 }
 #: Variables that describe this process, or that belong to one of the `GROUPS`.
-_NOT_VARIABLES = re.compile(
+_IGNORED_VARIABLES = re.compile(
     r"(askee|os|sys|logging|tempfile|warnings)\.|.*\.rcParams|pandas\.options|mpmath\.mp\."
 )
-_SEEDERS = {("random", "seed"): "random", ("numpy", "random", "seed"): "numpy.random"}
+#: The functions that seed a global generator, each with the name of its module.
+_SEED_FUNCTIONS = {
+    Reference("random", ("seed",)): "random",
+    Reference("numpy", ("random", "seed")): "numpy.random",
+}
+#: The names of modules and functions whose results depend on the locale.
 _LOCALE_USERS = {"locale", "strftime", "strptime", "month_name", "month_abbr", "day_name", "day_abbr"}
+
+
+class _LiveFilter(NamedTuple):
+    """An entry of `warnings.filters`."""
+
+    action: str
+    message: re.Pattern[str] | None
+    category: type[Warning]
+    module: re.Pattern[str] | str | None
+    line: int
 
 
 @dataclass(frozen=True)
 class Settings:
-    """The settings at the time of a call. Some belong to a thread or to a `with` block, so the calling thread reads them."""
+    """
+    The settings at the time of a call.
+
+    Some belong to a thread or to a `with` block, so the calling thread reads them.
+    """
 
     changes: Changes
-    filters: tuple[Any, ...]
+    #: Plain tuples with the fields of `_LiveFilter`.
+    filters: tuple[Sequence[object], ...]
 
     @staticmethod
     def read() -> Settings:
-        return Settings(read_changes(), tuple(getattr(warnings, "_get_filters", lambda: warnings.filters)()))
+        # From Python 3.14 on, the filters may belong to the current context.
+        filters = warnings._get_filters() if hasattr(warnings, "_get_filters") else warnings.filters
+        return Settings(read_changes(), tuple(filters))
 
 
 class TaskState:
     """Selects what the tasks of one campaign get."""
 
     def __init__(
-        self, settings: Settings, script: Script, modules: Modules, can_send: Callable[[Any], bool]
+        self, settings: Settings, script: Script, modules: Modules, can_send: Callable[[object], bool]
     ) -> None:
-        self._settings, self._script, self._modules, self._can_send = settings, script, modules, can_send
-        self._selected: dict[Any, tuple[Changes, list[Variable], list[Filter]]] = {}
-        self._problems: set[str] = set()
-        run = (
-            one
-            for name, sites in script.sites.items()
-            for one in sites
-            if name == "__main__" or not one.is_in_function
-        )
+        self._settings = settings
+        self._script = script
+        self._modules = modules
+        self._can_send = can_send
+        #: The results of `select`, by the packages and the names that the code uses.
+        self._selections: dict[tuple[frozenset[str], frozenset[str]], PlainState] = {}
+        self._issued_warnings: set[str] = set()
         #: The modules whose global generator the script seeds.
-        self.seeded = sorted({_SEEDERS[one.path] for one in run if one.path in _SEEDERS})
+        self.seeded = _seeded_modules(script)
 
-    def select(self, names: set[str]) -> tuple[Changes, list[Variable], list[Filter]]:
-        """:param names: the names that the pickled code uses"""
-        used = frozenset(name.partition(".")[0] for name in self._modules.imports)
-        key = used, frozenset(names)
-        if key not in self._selected:
-            self._selected[key] = (
-                self._changes(used, names),
-                list(self._variables(used)),
-                self._filters(names),
-            )
+    def select(self, names: set[str]) -> PlainState:
+        """
+        Returns the settings, variables and filters that can affect the pickled code.
+
+        :param names: the names that this code uses
+        """
+        packages = frozenset(name.partition(".")[0] for name in self._modules.imports)
+        key = (packages, frozenset(names))
+        if key not in self._selections:
+            changes = self._select_changes(packages, names)
+            variables = self._select_variables(packages)
+            filters = self._select_filters(names)
+            self._selections[key] = (changes, _plain_variables(variables), _plain_filters(filters))
             self._check_locale(names)
-        return self._selected[key]
+        return self._selections[key]
 
-    def _warn(self, text: str) -> None:
-        if text not in self._problems:
-            self._problems.add(text)
+    def _warn_once(self, text: str) -> None:
+        if text not in self._issued_warnings:
+            self._issued_warnings.add(text)
             warn_without_raising(text)
 
-    def _changes(self, used: frozenset[str], names: set[str]) -> Changes:
+    def _select_changes(self, packages: frozenset[str], names: set[str]) -> Changes:
         selected: Changes = {}
-        for name, changed in self._settings.changes.items():
-            top = GROUPS[name].module.partition(".")[0]
-            if not self._modules.is_available(top) or (
-                top in _SIGNS and top not in used and _SIGNS[top].isdisjoint(used | names)
-            ):
-                continue
-            selected[name] = {}
-            for key, value in changed.items():
-                if key != "text.usetex" and self._can_send(value):
-                    selected[name][key] = value
-                else:
-                    self._warn(
-                        f"your setting {key} ({name}) cannot be sent to volunteers, so results may differ"
-                    )
-            if top in _SIGNS:
-                self._modules.imports.add(top)
-        if set(selected.get("np.seterr", {}).values()) - {"ignore", "warn"}:
-            self._warn(
-                "np.seterr and np.errstate have no effect in a task, which cannot detect floating-point errors. Test with np.isfinite"
+        for group, values in self._settings.changes.items():
+            package = GROUPS[group].module.partition(".")[0]
+            if self._modules.is_available(package) and _may_use(package, packages, names):
+                selected[group] = self._sendable_values(group, values)
+                if package in _SIGNS_OF_USE:
+                    # Applying the settings imports the package, so the task must have it.
+                    self._modules.imports.add(package)
+
+        error_actions = selected.get("np.seterr", {}).values()
+        if any(action not in ("ignore", "warn") for action in error_actions):
+            self._warn_once(
+                "np.seterr and np.errstate have no effect in a task, which cannot detect floating-point "
+                "errors. Test with np.isfinite"
             )
         return selected
 
-    def _filters(self, names: set[str]) -> list[Filter]:
-        """Warnings are filtered here when they come back, so a task needs only the filters that its code can notice."""
-        filters = self._settings.filters
-        count = (
-            len(filters)
-            if "catch_warnings" in names
-            else max((at for at, one in enumerate(filters, 1) if one[0] == "error"), default=0)
-        )
-        return [
-            (action, _pattern(text), category_name(kind), _pattern(module), line)
-            for action, text, kind, module, line in filters[:count]
-        ]
+    def _sendable_values(self, group: str, values: dict[str, object]) -> dict[str, object]:
+        sendable = {}
+        for key, value in values.items():
+            # Matplotlib's `text.usetex` needs LaTeX, which a task cannot run.
+            if key != "text.usetex" and self._can_send(value):
+                sendable[key] = value
+            else:
+                self._warn_once(
+                    f"your setting {key} ({group}) cannot be sent to volunteers, so results may differ"
+                )
+        return sendable
+
+    def _select_filters(self, names: set[str]) -> list[Filter]:
+        """
+        Returns the filters that the code can notice: all if it catches warnings, else up to the last `error`.
+
+        A task needs no others, because its warnings are filtered here when they come back.
+        """
+        filters = [_LiveFilter._make(entry) for entry in self._settings.filters]
+        if "catch_warnings" not in names:
+            while filters and filters[-1].action != "error":
+                filters.pop()
+        return [_portable_filter(live) for live in filters]
 
     def _check_locale(self, names: set[str]) -> None:
         locale = sys.modules.get("locale")
-        if locale is not None and not _LOCALE_USERS.isdisjoint(names | self._modules.imports):
-            chosen = {
-                locale.setlocale(one)
-                for one in (locale.LC_COLLATE, locale.LC_MONETARY, locale.LC_NUMERIC, locale.LC_TIME)
-            }
-            for name in sorted(one for one in chosen if one.partition(".")[0] not in ("C", "POSIX")):
-                self._warn(
-                    f"your locale is {name}, but a task has only the C locale, so dates, numbers and the order of text may differ"
+        if locale is None or _LOCALE_USERS.isdisjoint(names | self._modules.imports):
+            return
+        categories = (locale.LC_COLLATE, locale.LC_MONETARY, locale.LC_NUMERIC, locale.LC_TIME)
+        # Without a second argument, `setlocale` only reads the locale.
+        chosen = {locale.setlocale(category) for category in categories}
+        for name in sorted(chosen):
+            if name.partition(".")[0] not in ("C", "POSIX"):
+                self._warn_once(
+                    f"your locale is {name}, but a task has only the C locale, so dates, numbers and the "
+                    "order of text may differ"
                 )
 
-    def _variables(self, used: frozenset[str]) -> Iterator[Variable]:
-        modules, seen = self._modules, set()
-        for name, sites in sorted(self._script.sites.items()):
-            # A task repeats the statements of a module that it imports.
-            is_repeated = name.partition(".")[0] in modules.own
-            for action, path, is_in_function in sites:
-                top = path[0]
-                is_sent = f"{top}.py" in modules.files or f"{top}/__init__.py" in modules.files
-                if (
-                    top in modules.own
-                    or not (is_sent or (top in used and modules.is_available(top)))
-                    or (is_repeated and not is_in_function)
-                ):
+    def _select_variables(self, packages: frozenset[str]) -> list[Variable]:
+        selected: dict[tuple[str, tuple[Step, ...]], Variable] = {}
+        for site in self._relevant_sites(packages):
+            # The statement may never have run.
+            with contextlib.suppress(Exception):
+                for variable in self._sendable_variables(site):
+                    path = (variable.module, variable.steps)
+                    if path not in selected:
+                        _log_sent_variable(format_path(*path))
+                        selected[path] = variable
+        return list(selected.values())
+
+    def _relevant_sites(self, packages: frozenset[str]) -> Iterator[Site]:
+        """Yields the sites that change a library that a task has, unless the task runs them itself."""
+        own_packages = self._modules.own
+        for module, sites in sorted(self._script.sites.items()):
+            is_imported_by_task = module.partition(".")[0] in own_packages
+            for site in sites:
+                package = site.target.root
+                is_repeated_by_task = is_imported_by_task and not site.is_in_function
+                if is_repeated_by_task or package in own_packages:
                     continue
-                # The statement may never have run.
-                with contextlib.suppress(Exception):
-                    # Only a package that is sent has the same private variables in a task.
-                    changes = [(action, path)] if action != "call" else set_by_call(path) if is_sent else []
-                    for variable in self._sendable(
-                        changes, is_certain=action != "call" and not is_in_function
-                    ):
-                        if variable[:2] not in seen:
-                            seen.add(variable[:2])
-                            _notify(format_path(*variable[:2]))
-                            yield variable
+                if self._is_sent(package) or (package in packages and self._modules.is_available(package)):
+                    yield site
 
-    def _sendable(self, changes: list[tuple[str, tuple[Any, ...]]], is_certain: bool) -> list[Variable]:
-        """Returns nothing if one assigned value cannot be sent, because a flag may describe another variable."""
+    def _is_sent(self, package: str) -> bool:
+        files = self._modules.files
+        return f"{package}.py" in files or f"{package}/__init__.py" in files
+
+    def _changes_at(self, site: Site) -> list[Change]:
+        if site.action != "call":
+            return [Change(site.action, site.target)]
+        # Only a package that is sent has the same private variables in a task.
+        return set_by_call(site.target) if self._is_sent(site.target.root) else []
+
+    def _sendable_variables(self, site: Site) -> list[Variable]:
+        """
+        Returns the variables that a site may have changed and that can be sent.
+
+        Returns none if one assigned value cannot be sent, because a flag may describe another variable.
+        """
+        is_certain = site.action != "call" and not site.is_in_function
         variables = []
-        for action, path in changes:
-            module, steps, value = resolve(path)
-            label = format_path(module, steps)
-            is_in_place = action == "mutate"
-            # `np.add(a, b)` changes no module, and `DataFrame.update(a, b)` no class.
-            if (
-                isinstance(value, types.ModuleType)
-                or (is_in_place and callable(value))
-                or _NOT_VARIABLES.match(label)
-            ):
+        for change in self._changes_at(site):
+            variable = resolve(change.target, is_in_place=change.action == "mutate")
+            label = format_path(variable.module, variable.steps)
+            if _only_looks_changed(variable) or _IGNORED_VARIABLES.match(label):
                 continue
-            is_data = is_portable(value) and (not is_in_place or type(value) in (dict, list, set))
-            if is_data and may_be_private(path[0], steps, value, self._script.written):
-                self._warn(
-                    f"your value of {label} may be private, so volunteers do not get it. If the function needs it, set it in an initializer"
+            is_data = _is_data(variable)
+            package = change.target.root
+            if is_data and may_be_private(package, variable.steps, variable.value, self._script.written):
+                self._warn_once(
+                    f"your value of {label} may be private, so volunteers do not get it. "
+                    "If the function needs it, set it in an initializer"
                 )
-            elif is_data or (not is_in_place and _is_definition(value) and self._can_send(value)):
-                variables.append((module, steps, value, is_in_place))
-            elif is_certain and (file := vars(sys.modules[module]).get("__file__")) and not is_standard(file):
-                self._warn(
-                    f"your code changes {label}, which cannot be sent to volunteers. If the function needs that, do it in an initializer"
+            elif is_data or (_is_assigned_definition(variable) and self._can_send(variable.value)):
+                variables.append(variable)
+            elif is_certain and _is_third_party(variable.module):
+                self._warn_once(
+                    f"your code changes {label}, which cannot be sent to volunteers. "
+                    "If the function needs that, do it in an initializer"
                 )
-            elif not is_in_place:
+            elif not variable.is_in_place:
                 return []
         return variables
 
 
-def _is_definition(value: Any) -> bool:
-    """Whether the value is a constant or class of a library, or a function of the script."""
+def _seeded_modules(script: Script) -> list[str]:
+    seeded = set()
+    for module, sites in script.sites.items():
+        for site in sites:
+            has_probably_run = module == "__main__" or not site.is_in_function
+            if has_probably_run and site.target in _SEED_FUNCTIONS:
+                seeded.add(_SEED_FUNCTIONS[site.target])
+    return sorted(seeded)
+
+
+def _may_use(package: str, imported: frozenset[str], names: set[str]) -> bool:
+    """Whether code with these imported packages and names may use a package."""
+    if package not in _SIGNS_OF_USE or package in imported:
+        return True
+    return not _SIGNS_OF_USE[package].isdisjoint(imported | names)
+
+
+def _only_looks_changed(variable: Variable) -> bool:
+    """Detects false matches: `np.add(a, b)` changes no module, and `DataFrame.update(a, b)` no class."""
+    return isinstance(variable.value, types.ModuleType) or (variable.is_in_place and callable(variable.value))
+
+
+def _is_data(variable: Variable) -> bool:
+    """Whether the value is plain data that a task can apply."""
+    if not is_portable(variable.value):
+        return False
+    return not variable.is_in_place or type(variable.value) in MUTABLE_CONTAINERS
+
+
+def _is_assigned_definition(variable: Variable) -> bool:
+    """Whether the variable was set to a class, a member of an enumeration, or a function of the script."""
+    if variable.is_in_place:
+        return False
+    value = variable.value
     is_own_function = isinstance(value, types.FunctionType) and value.__module__ == "__main__"
     return is_own_function or isinstance(value, (type, enum.Enum))
 
 
-def _pattern(pattern: Any) -> str:
-    """Python's default filters have a module's exact name instead of a pattern."""
-    return f"{re.escape(pattern)}$" if isinstance(pattern, str) else str(getattr(pattern, "pattern", ""))
+def _is_third_party(module: str) -> bool:
+    file = vars(sys.modules[module]).get("__file__")
+    return not is_standard(file) if file else False
 
 
 @functools.cache
-def _notify(label: str) -> None:
+def _log_sent_variable(label: str) -> None:
+    """Logs the note once for each variable."""
     logging.getLogger("askee.advice").warning("Note: volunteers get your value of %s", label)
+
+
+def _portable_filter(live: _LiveFilter) -> Filter:
+    return Filter(
+        action=live.action,
+        message_pattern=_pattern_text(live.message),
+        category=category_name(live.category),
+        module_pattern=_pattern_text(live.module),
+        line=live.line,
+    )
+
+
+def _pattern_text(pattern: re.Pattern[str] | str | None) -> str:
+    # Python's default filters have a module's exact name instead of a pattern.
+    if isinstance(pattern, str):
+        return f"{re.escape(pattern)}$"
+    return str(getattr(pattern, "pattern", ""))
+
+
+def _plain_filters(filters: Iterable[Filter]) -> list[PlainFilter]:
+    return [
+        (rule.action, rule.message_pattern, rule.category, rule.module_pattern, rule.line) for rule in filters
+    ]
+
+
+def _plain_variables(variables: Sequence[Variable]) -> list[PlainVariable]:
+    # A pickle shows which objects are shared, so a step that several variables share stays one tuple.
+    item_steps: dict[int, PlainStep] = {}
+
+    def plain_step(step: Step) -> PlainStep:
+        if isinstance(step, str):
+            return step
+        return item_steps.setdefault(id(step), (step.key,))
+
+    return [
+        (variable.module, tuple(map(plain_step, variable.steps)), variable.value, variable.is_in_place)
+        for variable in variables
+    ]
