@@ -1,7 +1,13 @@
-"""Lists the files that the user named, and lays files out in a folder as a task sees them."""
+"""
+The files that travel with a job: their paths in a task, and the checks before they are sent.
+
+`user_files` lists those of the option `files=`, which every task gets. A `File` goes only to the task of its
+item. `lay_out` creates such files in a folder, as a task sees them.
+"""
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
 import re
@@ -9,7 +15,7 @@ import shutil
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Union
+from typing import Union
 
 from .._agent import local_path
 from .._errors import AskeeError
@@ -17,18 +23,24 @@ from .._inputs import read_file, same_name_error
 
 #: Files by their path in a task: their content, or a file of this machine.
 Files = Mapping[str, Union[bytes, Path]]
+#: The digest of some content, or a file's path, size and time of change. It is digested as a plain tuple.
+FileState = Union[str, tuple[str, int, int]]
 
 #: A larger file gets a symbolic link instead of a copy, if it cannot get a hard link.
 _MAX_COPIED_BYTES = 16 * 1024 * 1024
 #: A task's input has at most 256 MiB, which include the call.
 _MAX_ITEM_MIB = 255
+_VERSION_CONTROL_FOLDERS = (".git", ".hg", ".svn")
+#: A task's paths are valid UTF-8, without backslashes and control characters.
+_FORBIDDEN_CHARACTERS = re.compile(r"[\\\x00-\x1f\ud800-\udfff]")
 
 
 class File(os.PathLike[str]):
     """
     A file as an item, or as part of one. Only the volunteers of that item's task receive it.
 
-    The function gets a `pathlib.Path` with the same name, in a folder with the same name. Files of one folder arrive in one folder.
+    The function gets a `pathlib.Path` with the same name, in a folder with the same name. Files of one
+    folder arrive in one folder.
     """
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
@@ -44,28 +56,35 @@ class File(os.PathLike[str]):
 def item_path(file: Path) -> str:
     """Returns the path of a `File` in a task. A digest stands for everything above its folder."""
     folder = file.parent.resolve() if ".." in file.parts else file.parent
-    # Hash only what distinguishes the folders: a volunteer could test guessed paths against it, and a moved project keeps its paths.
+    digest = hashlib.sha256(os.fsencode(_abbreviate(folder))).hexdigest()[:16]
+    return f".askee-items/{digest}/{_name_in_task(folder)}/{file.name}"
+
+
+def _abbreviate(folder: Path) -> str:
+    """
+    Returns a folder's path relative to the current or the home folder, if it is inside one of them.
+
+    A volunteer could test guessed paths against a digest of the whole path, and a moved project would get new
+    paths in its tasks.
+    """
     bases = {".": Path.cwd(), "~": Path(os.path.expanduser("~"))}
-    place = next(
-        (
-            f"{mark}/{folder.relative_to(base).as_posix()}"
-            for mark, base in bases.items()
-            if folder.is_relative_to(base)
-        ),
-        folder,
-    )
-    # The command skips the folders of version control, and a task's paths are in UTF-8 and have no backslash.
-    name = re.sub(r"[\\\x00-\x1f\ud800-\udfff]|^\.(?=(git|hg|svn)$)", "_", folder.name) or "_"
-    return f".askee-items/{hashlib.sha256(os.fsencode(place)).hexdigest()[:16]}/{name}/{file.name}"
+    for symbol, base in bases.items():
+        if folder.is_relative_to(base):
+            return f"{symbol}/{folder.relative_to(base).as_posix()}"
+    return str(folder)
+
+
+def _name_in_task(folder: Path) -> str:
+    # The command skips the folders of version control, so `.git` becomes `_git`.
+    name = re.sub(r"^\.(git|hg|svn)$", r"_\1", folder.name)
+    return _FORBIDDEN_CHARACTERS.sub("_", name) or "_"
 
 
 def item_digest(file: Path) -> str:
     """Returns the digest of a `File`'s content. Raises `AskeeError` if the file cannot be sent."""
     if not file.is_file():
-        raise AskeeError(
-            "askee/cannot-read",
-            f"cannot read {file}: {'it is not a regular file' if file.exists() else 'there is no such file'}",
-        )
+        reason = "it is not a regular file" if file.exists() else "there is no such file"
+        raise AskeeError("askee/cannot-read", f"cannot read {file}: {reason}")
     if size_of(file) > _MAX_ITEM_MIB * 2**20:
         raise AskeeError(
             "askee/cannot-send",
@@ -78,7 +97,7 @@ def size_of(source: bytes | Path) -> int:
     return len(source) if isinstance(source, bytes) else source.stat().st_size
 
 
-def state_of(source: bytes | Path) -> Any:
+def state_of(source: bytes | Path) -> FileState:
     """Returns a value that changes with the content, without reading a file."""
     if isinstance(source, bytes):
         return hashlib.sha256(source).hexdigest()
@@ -87,37 +106,50 @@ def state_of(source: bytes | Path) -> Any:
 
 
 def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
-    """Returns the user's files by their names in a task: the relative path inside the current folder, else the base name."""
-    named = [Path(os.path.abspath(local_path(given))) for given in paths]
-    allowed = {Path(os.path.realpath(path)) for path in named}
+    """
+    Returns the given files, and those in the given folders, by their names in a task.
+
+    A path inside the current folder is named relative to that. Any other path gets its base name.
+    """
+    absolute_paths = [Path(os.path.abspath(local_path(given))) for given in paths]
+    allowed = {Path(os.path.realpath(path)) for path in absolute_paths}
     files: dict[str, Path] = {}
-    for given, path in zip(paths, named):
+    for given, path in zip(paths, absolute_paths):
         if not path.exists():
             raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
         root = Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
-        for file in _walk(path, allowed, ()):
+        for file in _walk(path, allowed, ancestors=()):
             name = file.relative_to(root).as_posix()
             if files.setdefault(name, file) != file:
                 raise same_name_error(name)
     return dict(sorted(files.items()))
 
 
-def _walk(path: Path, allowed: set[Path], above: tuple[Path, ...]) -> Iterator[Path]:
+def _walk(path: Path, allowed: set[Path], ancestors: tuple[Path, ...]) -> Iterator[Path]:
+    """
+    Yields a file, or all files below a folder. Raises `askee/outside-link` for a link that leaves `allowed`.
+
+    :param ancestors: the real paths of the folders that led here, so that a cycle of links ends
+    """
     if path.is_file():
         yield path
-    elif not path.is_dir():
+        return
+    if not path.is_dir():
         warnings.warn(f"{str(path)!r} is not sent: it is not a regular file", stacklevel=2)
-    elif (real := path.resolve()) not in above:
-        for child in path.iterdir():
-            if child.name in (".git", ".hg", ".svn"):
-                continue
-            if child.is_symlink() and child.exists() and not stays_inside(child, allowed):
-                text = f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named"
-                raise AskeeError(
-                    "askee/outside-link",
-                    f"{text}. To send that too, add the link to files=. Nothing was sent",
-                )
-            yield from _walk(child, allowed, (*above, real))
+        return
+    real_path = path.resolve()
+    if real_path in ancestors:
+        return
+    for child in path.iterdir():
+        if child.name in _VERSION_CONTROL_FOLDERS:
+            continue
+        if child.is_symlink() and child.exists() and not stays_inside(child, allowed):
+            raise AskeeError(
+                "askee/outside-link",
+                f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named. "
+                "To send that too, add the link to files=. Nothing was sent",
+            )
+        yield from _walk(child, allowed, (*ancestors, real_path))
 
 
 def stays_inside(path: Path, allowed: set[Path]) -> bool:
@@ -135,16 +167,20 @@ def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
         target.unlink(missing_ok=True)
         if isinstance(source, bytes):
             target.write_bytes(source)
-        elif not (may_link and _link(source.resolve(), target)):
+            continue
+        is_linked = may_link and _try_to_link(source.resolve(), target)
+        if not is_linked:
             shutil.copyfile(source, target)
     return [path for path in files if (folder / path).is_symlink()]
 
 
-def _link(source: Path, target: Path) -> bool:
-    for link in (os.link, os.symlink) if source.stat().st_size > _MAX_COPIED_BYTES else (os.link,):
-        try:
-            link(source, target)
-        except OSError:
-            continue
+def _try_to_link(source: Path, target: Path) -> bool:
+    is_large = source.stat().st_size > _MAX_COPIED_BYTES
+    with contextlib.suppress(OSError):
+        os.link(source, target)
         return True
+    if is_large:
+        with contextlib.suppress(OSError):
+            os.symlink(source, target)
+            return True
     return False

@@ -1,136 +1,184 @@
-"""Finds the members of a class that were assigned or deleted after its `class` statement ran."""
+"""
+Finds the members of a class that were assigned or deleted after its `class` statement ran.
+
+A task runs that statement again, or imports the class, so these changes must be sent along with it.
+"""
 
 from __future__ import annotations
 
 import ast
 import enum
 import functools
-import types
 from collections.abc import Callable, Collection, Iterator
-from typing import Any
+from types import FunctionType
+from typing import Union
 
-from .source import has_source
+from .source import first_line, has_source, stored_names
+
+#: A `def` or `class` statement in the body of a class.
+_MemberNode = Union[ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef]
 
 _DESCRIPTORS = (staticmethod, classmethod, property, functools.cached_property, functools.partialmethod)
+#: Where descriptors and other wrappers hold their functions.
+_WRAPPER_ATTRIBUTES = ("__func__", "func", "fget", "fset", "fdel", "fn")
+#: The names under which the researcher's script or notebook runs.
+_MAIN_MODULES = ("__main__", "__mp_main__")
 
 
 def changed_members(
-    kind: type, statement: ast.ClassDef, own: Collection[str], can_send: Callable[[Any], bool]
-) -> dict[str, Any]:
+    kind: type, statement: ast.ClassDef, own: Collection[str], can_send: Callable[[object], bool]
+) -> dict[str, object]:
     """
     Returns the methods and other callables of a class that running its statement again may not reproduce.
 
     :param own: the top-level names of the researcher's modules
-    :param can_send: asked only for members that the statement may well reproduce, which then need not be sendable
+    :param can_send: whether a member can be sent. One that the statement may reproduce is left out otherwise
     """
-    definitions: dict[str, list[Any]] = {}
-    for node in _definitions(statement):
-        definitions.setdefault(_mangled(node.name, statement), []).append(node)
+    nodes_by_name: dict[str, list[_MemberNode]] = {}
+    for node in _member_nodes(statement):
+        nodes_by_name.setdefault(_mangled(node.name, statement), []).append(node)
     changed = {}
-    for name, value in vars(kind).items():
-        if not (callable(value) or isinstance(value, _DESCRIPTORS)):
+    for name, member in vars(kind).items():
+        if not (callable(member) or isinstance(member, _DESCRIPTORS)):
             continue
-        nodes = definitions.get(name, [])
-        is_decorated = any(node.decorator_list for node in nodes)
-        functions = [
-            one
-            for one in _functions(value)
-            if _is_own(one, {*own, kind.__module__}) and (nodes or not _is_generated(one))
-        ]
-        written = [one for one in functions if any(_is_defined_by(one, node, kind) for node in nodes)]
-        if isinstance(value, type) and nodes:
-            is_changed = value.__qualname__ != f"{kind.__qualname__}.{nodes[-1].name}" and not is_decorated
-        elif written:
-            # A wrapper may come from one of the statement's decorators, or from a later assignment.
-            is_changed = len(written) < len(functions) and (not is_decorated or can_send(value))
-        elif functions:
-            is_changed = not (is_decorated or name in _assigned_names(statement)) or can_send(value)
-        else:
-            # Metaclasses and class decorators add private helpers.
-            is_changed = (bool(nodes) and not is_decorated) or (not name.startswith("_") and can_send(value))
-        if is_changed:
-            changed[name] = value
+        origin = _origin_of(name, member, kind, statement, nodes_by_name.get(name, []), own)
+        if origin is _Origin.ASSIGNED or (origin is _Origin.UNCERTAIN and can_send(member)):
+            changed[name] = member
     return changed
+
+
+class _Origin(enum.Enum):
+    """Where the present value of a member comes from."""
+
+    #: Running the statement creates it.
+    STATEMENT = enum.auto()
+    #: It was assigned afterwards.
+    ASSIGNED = enum.auto()
+    #: Either is possible.
+    UNCERTAIN = enum.auto()
+
+
+def _origin_of(
+    name: str,
+    member: object,
+    kind: type,
+    statement: ast.ClassDef,
+    nodes: list[_MemberNode],
+    own: Collection[str],
+) -> _Origin:
+    """
+    Compares a member with the statement of its class.
+
+    :param nodes: the definitions of this name in the statement
+    """
+    is_decorated = any(node.decorator_list for node in nodes)
+    if isinstance(member, type) and nodes:
+        is_original = member.__qualname__ == f"{kind.__qualname__}.{nodes[-1].name}"
+        return _Origin.STATEMENT if is_original or is_decorated else _Origin.ASSIGNED
+
+    own_modules = {*own, kind.__module__}
+    functions = [function for function in _functions_of(member) if _is_own(function, own_modules)]
+    if not nodes:
+        functions = [function for function in functions if not _is_generated(function)]
+    originals = [function for function in functions if _is_defined_by(function, nodes, kind)]
+
+    if not functions:
+        # The member has none of the researcher's code.
+        if nodes and not is_decorated:
+            return _Origin.ASSIGNED
+        # Metaclasses and class decorators add private helpers.
+        return _Origin.STATEMENT if name.startswith("_") else _Origin.UNCERTAIN
+    if len(originals) == len(functions):
+        return _Origin.STATEMENT
+    if is_decorated:
+        # A wrapper may come from one of the statement's decorators, or from a later assignment.
+        return _Origin.UNCERTAIN
+    if not originals and name in _assigned_names(statement):
+        return _Origin.UNCERTAIN
+    return _Origin.ASSIGNED
 
 
 def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
     """Returns the names that the statement defines and the class no longer has."""
     if issubclass(kind, (enum.Enum, tuple)):
         return []
-    methods = [
-        node.name for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))
-    ]
-    names = (_mangled(name, statement) for name in (*methods, *_assigned_names(statement)))
+    methods = [node for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]
+    written_names = [method.name for method in methods] + _assigned_names(statement)
+    names = [_mangled(name, statement) for name in written_names]
     return [name for name in names if name not in vars(kind)]
 
 
-def patched_members(kind: type) -> dict[str, Any]:
-    """Returns the members of an imported class that consist of code from the researcher's script or notebook."""
-    members = (
-        (name, value)
-        for name, value in vars(kind).items()
-        if isinstance(value, (types.FunctionType, *_DESCRIPTORS))
-    )
-    return {name: value for name, value in members if any(_is_own(one, ()) for one in _functions(value))}
+def patched_members(kind: type) -> dict[str, object]:
+    """Returns the members of an imported class that have code from the researcher's script or notebook."""
+    patched: dict[str, object] = {}
+    for name, member in vars(kind).items():
+        if not isinstance(member, (FunctionType, *_DESCRIPTORS)):
+            continue
+        if any(_module_of(function) in _MAIN_MODULES for function in _functions_of(member)):
+            patched[name] = member
+    return patched
 
 
-def _definitions(statement: ast.AST) -> Iterator[Any]:
+def _member_nodes(statement: ast.AST) -> Iterator[_MemberNode]:
+    """Yields the definitions in a class's body, also those inside of statements such as `if` and `try`."""
     for node in ast.iter_child_nodes(statement):
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
             yield node
         elif isinstance(node, (ast.stmt, ast.excepthandler)):
-            yield from _definitions(node)
+            yield from _member_nodes(node)
+
+
+def _assigned_names(statement: ast.ClassDef) -> list[str]:
+    names = []
+    for node in statement.body:
+        if isinstance(node, (ast.Assign, ast.AnnAssign)):
+            names += stored_names(node)
+    return names
 
 
 def _mangled(name: str, statement: ast.ClassDef) -> str:
-    return (
-        f"_{statement.name.lstrip('_')}{name}" if name.startswith("__") and not name.endswith("__") else name
-    )
+    """Returns the name under which a class stores a member: `__size` of `Box` becomes `_Box__size`."""
+    is_private = name.startswith("__") and not name.endswith("__")
+    return f"_{statement.name.lstrip('_')}{name}" if is_private else name
 
 
-def _functions(value: Any, depth: int = 5) -> Iterator[types.FunctionType]:
+def _functions_of(member: object, depth: int = 5) -> Iterator[FunctionType]:
     """Yields a member's function and the functions that it wraps."""
-    if isinstance(value, types.FunctionType):
-        yield value
-    if depth > 0 and value is not None and not isinstance(value, type):
-        for name in (
-            ("__func__", "func", "fget", "fset", "fdel", "fn")
-            if not isinstance(value, types.FunctionType)
-            else ()
-        ):
-            yield from _functions(getattr(value, name, None), depth - 1)
-        if not hasattr(value, "__func__"):
-            yield from _functions(getattr(value, "__wrapped__", None), depth - 1)
+    if isinstance(member, FunctionType):
+        yield member
+    if depth == 0 or member is None or isinstance(member, type):
+        return
+    if not isinstance(member, FunctionType):
+        for attribute in _WRAPPER_ATTRIBUTES:
+            yield from _functions_of(getattr(member, attribute, None), depth - 1)
+    # Whatever has `__func__` would lead to the same functions again through `__wrapped__`.
+    if not hasattr(member, "__func__"):
+        yield from _functions_of(getattr(member, "__wrapped__", None), depth - 1)
 
 
-def _is_own(function: types.FunctionType, own: Collection[str]) -> bool:
-    module = str(function.__globals__.get("__name__"))
-    return module in ("__main__", "__mp_main__") or module in own or module.partition(".")[0] in own
+def _module_of(function: FunctionType) -> str:
+    """Returns the module that has defined a function. A decorator may have changed its `__module__`."""
+    return str(function.__globals__.get("__name__"))
 
 
-def _is_generated(function: types.FunctionType) -> bool:
+def _is_own(function: FunctionType, own: Collection[str]) -> bool:
+    module = _module_of(function)
+    return module in _MAIN_MODULES or module in own or module.partition(".")[0] in own
+
+
+def _is_generated(function: FunctionType) -> bool:
     """Whether a class decorator such as `dataclass` compiled the function from a string."""
     code = function.__code__
     is_compiled = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
     return is_compiled and code.co_name.startswith("__") and not has_source(code, function.__globals__)
 
 
-def _is_defined_by(function: types.FunctionType, node: Any, kind: type) -> bool:
+def _is_defined_by(function: FunctionType, nodes: list[_MemberNode], kind: type) -> bool:
+    """Whether one of these definitions in the statement of `kind` has created the function."""
     code = function.__code__
-    lines = [one.lineno for one in (node, *node.decorator_list)]
-    # The line may be that of another notebook cell, so the names must match too.
-    return (
-        code.co_name == node.name
-        and code.co_firstlineno == min(lines)
-        and function.__qualname__ == f"{kind.__qualname__}.{node.name}"
-    )
-
-
-def _assigned_names(statement: ast.ClassDef) -> list[str]:
-    nodes = (
-        one
-        for node in statement.body
-        if isinstance(node, (ast.Assign, ast.AnnAssign))
-        for one in ast.walk(node)
-    )
-    return [one.id for one in nodes if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)]
+    for node in nodes:
+        # The line may be that of another notebook cell, so the names must match too.
+        has_name = code.co_name == node.name and function.__qualname__ == f"{kind.__qualname__}.{node.name}"
+        if has_name and code.co_firstlineno == first_line(node):
+            return True
+    return False

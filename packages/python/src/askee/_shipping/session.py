@@ -1,4 +1,10 @@
-"""Finds the state of the researcher's session that importing the same files would not reproduce."""
+"""
+Finds the state of the researcher's session that importing the same files would not reproduce.
+
+A task imports the researcher's modules anew, so `shipment` also sends what the session has assigned in them.
+Only values that the sent code may use are sent; the others stay private. The helpers that find out what code
+uses, such as `functions_in` and `formula_names`, serve the rest of this package too.
+"""
 
 from __future__ import annotations
 
@@ -9,154 +15,229 @@ import functools
 import itertools
 import os
 import re
-import types
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any
+from types import CodeType, FunctionType, ModuleType, SimpleNamespace
+from typing import Any, NamedTuple
 
 from .members import patched_members
-from .source import codes_in
+from .source import codes_in, stored_names
 
-#: The name of a module, a path of attributes from the module, and the value at that path.
-Assignment = tuple[str, tuple[str, ...], Any]
+#: The attributes that lead from a module to a value, such as `("Config", "size")`.
+_AttributePath = tuple[str, ...]
+#: The fields of a `wire.Assignment`: the name of a module, a path in it, and the value at that path.
+Assignment = tuple[str, _AttributePath, object]
+#: Any value of the researcher's. It is tested with `type()`, because subclasses may behave differently.
+_Value = Any
+
+_CONTAINER_TYPES = (list, tuple, set, frozenset, dict)
+_SCALAR_TYPES = (int, float, complex, bool, bytes, range, type(None))
+_SCALAR_PACKAGES = ("datetime", "decimal", "fractions")
+#: Where methods, partials, properties and decorators hold their function.
+_WRAPPER_ATTRIBUTES = ("__wrapped__", "__func__", "func", "fget")
 
 #: Functions that evaluate text with their caller's variables.
 _EVALUATORS = {"dmatrix", "dmatrices", "model_matrix", "eval"}
-_FORMULA_USERS = {
-    *_EVALUATORS,
-    "query",
-    "from_formula",
-    "ols",
-    "wls",
-    "gls",
-    "glm",
-    "gee",
-    "rlm",
-    "mixedlm",
-    "quantreg",
-    "phreg",
+#: The functions of statsmodels that take a formula.
+_MODEL_FUNCTIONS = {
+    *("from_formula", "ols", "wls", "gls", "glm", "gee", "rlm", "mixedlm", "quantreg", "phreg"),
+    *("logit", "probit", "mnlogit", "poisson", "negativebinomial"),
 }
-_FORMULA_USERS |= {"logit", "probit", "mnlogit", "poisson", "negativebinomial"}
-_COMPUTED, _CONDITIONAL = object(), object()
+_FORMULA_USERS = {*_EVALUATORS, *_MODEL_FUNCTIONS, "query"}
+#: A text of this length or more does not count as a formula.
+_MAX_FORMULA_LENGTH = 2000
+#: A name that is not an attribute.
+_ANY_VARIABLE = r"(?<![\w.])\w+"
+#: The variables of a query of pandas: a name after `@`, or the first name in a call such as `np.log(`.
+_QUERY_VARIABLE = r"(?<=@)\w+|(?<![\w.])\w+(?=[\w.]*\()"
+
+
+class _NoLiteral(enum.Enum):
+    """The reason why a module's text does not show the initial value of a variable."""
+
+    #: An expression computes it.
+    COMPUTED = enum.auto()
+    #: It is assigned in a `try`, or in a branch that depends on the platform.
+    CONDITIONAL = enum.auto()
+
+
+class _ModuleText(NamedTuple):
+    """What a module's source text shows about its variables."""
+
+    #: The literal that the text assigns to each variable, or a `_NoLiteral`.
+    initial_values: dict[str, object]
+    #: The names in its `global` statements.
+    set_by_functions: set[str]
 
 
 def assignments(
-    modules: Sequence[tuple[Any, bytes]], names: set[str], can_send: Callable[[Any], bool]
+    modules: Sequence[tuple[ModuleType, bytes]], names: set[str], can_send: Callable[[object], bool]
 ) -> Iterator[Assignment]:
     """
-    Yields the present values of the variables in the researcher's modules, such as `config.N` after `config.N = 7`.
+    Yields the present values of variables in the researcher's modules, as after `config.N = 7`.
 
     :param modules: each module with its source text
-    :param names: the names that the sent code uses. The names in the functions that it reaches are added. Other variables
-        stay private
+    :param names: the names that the sent code uses. Those in the functions that it reaches are added
     """
-    own = {module.__name__ for module, _ in modules}
-    pending = list(names)
-    while pending:
-        name = pending.pop()
-        functions = [one for module, _ in modules for one in functions_in(vars(module).get(name), own)]
-        found = {
-            used for one in functions for code in codes_in(one.__code__) for used in code.co_names
-        } - names
-        names |= found
-        pending += found
+    own = {module.__name__ for module, _source in modules}
+    _add_reached_names(names, [module for module, _source in modules], own)
     for module, source in modules:
-        for path, value in _module_values(module, source, names, own, can_send):
+        for path, value in _used_values(module, _read_module_text(source), names, own, can_send):
+            yield module.__name__, path, value
+        for path, value in _patched_values(module):
             yield module.__name__, path, value
 
 
-def _module_values(
-    module: Any, source: bytes, names: set[str], own: set[str], can_send: Callable[[Any], bool]
-) -> Iterator[tuple[tuple[str, ...], Any]]:
-    written, rebound = _written_values(source)
-    used = {
-        name: value for name, value in vars(module).items() if name in names and not name.startswith("__")
-    }
+def _add_reached_names(names: set[str], modules: list[ModuleType], own: set[str]) -> None:
+    """Adds the names in each function of the modules that `names` lead to, directly or through others."""
+    pending = list(names)
+    while pending:
+        name = pending.pop()
+        mentioned: set[str] = set()
+        for module in modules:
+            for function in functions_in(vars(module).get(name), own):
+                mentioned |= _mentioned_names(codes_in(function.__code__))
+        pending += mentioned - names
+        names |= mentioned
+
+
+def _mentioned_names(codes: Iterable[CodeType]) -> set[str]:
+    return {name for code in codes for name in code.co_names}
+
+
+def _used_values(
+    module: ModuleType, text: _ModuleText, names: set[str], own: set[str], can_send: Callable[[object], bool]
+) -> Iterator[tuple[_AttributePath, object]]:
+    """Yields each variable among `names` that an import may not reproduce, or else such parts of it."""
+    used = {name: value for name, value in vars(module).items() if _is_used(name, names)}
     # Functions that set globals, such as a connection and its flag, must find all of them or none.
-    is_complete = all(can_send(used[name]) for name in rebound & used.keys())
+    can_send_all_set = all(can_send(used[name]) for name in text.set_by_functions & used.keys())
     for name, value in used.items():
-        initial = written.get(name, _COMPUTED)
-        if name in rebound:
-            is_sent = is_complete
-        elif initial is _COMPUTED:
-            # A computed flag usually describes the platform.
-            is_flag = type(value) is bool and name in written
-            is_sent = (is_portable(value) and not is_flag) or getattr(value, "__module__", None) == "__main__"
+        if name in text.set_by_functions:
+            is_sent = can_send_all_set
         else:
-            is_sent = initial is not _CONDITIONAL and repr(initial) != repr(value) and can_send(value)
+            is_sent = _should_send(name, value, text, can_send)
         if is_sent:
             yield (name,), value
-        elif isinstance(value, types.FunctionType) and value.__module__ in own:
-            defaults = {key: getattr(value, key) for key in ("__defaults__", "__kwdefaults__")}
-            yield from (((name, key), one) for key, one in defaults.items() if one and is_portable(one))
-        elif _holds_settings(value if isinstance(value, type) else type(value), own):
-            for key, one in getattr(value, "__dict__", {}).items():
-                if key in names and not key.startswith("__") and is_portable(one):
-                    yield (name, key), one
-    # The module's own code may use a class that the sent code never names.
+        else:
+            for attribute, part in _portable_attributes(value, names, own):
+                yield (name, attribute), part
+
+
+def _is_used(name: str, names: set[str]) -> bool:
+    return name in names and not name.startswith("__")
+
+
+def _should_send(name: str, value: object, text: _ModuleText, can_send: Callable[[object], bool]) -> bool:
+    """Whether a task needs the present value of a variable that no function of its module sets."""
+    initial = text.initial_values.get(name, _NoLiteral.COMPUTED)
+    if initial is _NoLiteral.CONDITIONAL:
+        return False
+    if initial is _NoLiteral.COMPUTED:
+        # A computed flag usually describes the platform.
+        is_flag = type(value) is bool and name in text.initial_values
+        if is_portable(value) and not is_flag:
+            return True
+        return getattr(value, "__module__", None) == "__main__"
+    return repr(initial) != repr(value) and can_send(value)
+
+
+def _portable_attributes(value: object, names: set[str], own: set[str]) -> Iterator[tuple[str, object]]:
+    """Yields the plain data among a function's defaults, or among the used attributes of settings."""
+    if isinstance(value, FunctionType) and value.__module__ in own:
+        for attribute in ("__defaults__", "__kwdefaults__"):
+            defaults = getattr(value, attribute)
+            if defaults and is_portable(defaults):
+                yield attribute, defaults
+    elif _may_hold_settings(value, own):
+        for attribute, part in getattr(value, "__dict__", {}).items():
+            if _is_used(attribute, names) and is_portable(part):
+                yield attribute, part
+
+
+def _may_hold_settings(value: object, own: set[str]) -> bool:
+    """Whether the value is a namespace, or a class of the researcher's or an instance of one."""
+    kind = _class_of(value)
+    return (kind.__module__ in own or kind is SimpleNamespace) and not issubclass(kind, enum.Enum)
+
+
+def _class_of(value: object) -> type:
+    """Returns a class itself, and the class of any other value."""
+    return value if isinstance(value, type) else type(value)
+
+
+def _patched_values(module: ModuleType) -> Iterator[tuple[_AttributePath, object]]:
+    """Yields the patched members of all its classes: its code may use one that the sent code never names."""
     for name, value in vars(module).items():
         if isinstance(value, type) and value.__module__ != "__main__":
-            yield from (((name, key), one) for key, one in patched_members(value).items())
-
-
-def _holds_settings(kind: type, own: set[str]) -> bool:
-    return (kind.__module__ in own or kind is types.SimpleNamespace) and not issubclass(kind, enum.Enum)
+            for attribute, member in patched_members(value).items():
+                yield (name, attribute), member
 
 
 @functools.lru_cache(maxsize=256)
-def _written_values(source: bytes) -> tuple[dict[str, Any], set[str]]:
-    """Returns the literal or the marker that a module's text assigns to each variable, and the names in its `global` statements."""
-    tree: Any = ast.parse(source)
-    written: dict[str, Any] = {}
+def _read_module_text(source: bytes) -> _ModuleText:
+    tree = ast.parse(source)
+    initial_values: dict[str, object] = {}
     for statement in tree.body:
         if isinstance(statement, (ast.Assign, ast.AnnAssign)) and statement.value is not None:
-            value = _COMPUTED
-            with contextlib.suppress(ValueError, TypeError):
-                value = ast.literal_eval(statement.value)
-        elif isinstance(statement, ast.Try) or (
-            isinstance(statement, ast.If)
-            and re.search("platform|version|os.name", ast.unparse(statement.test))
-        ):
-            value = _CONDITIONAL
+            value = _literal_value(statement.value)
+        elif _is_conditional(statement):
+            value = _NoLiteral.CONDITIONAL
         else:
             continue
-        written.update(
-            {
-                node.id: value
-                for node in ast.walk(statement)
-                if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
-            }
-        )
-    return written, {name for node in ast.walk(tree) if isinstance(node, ast.Global) for name in node.names}
+        initial_values.update(dict.fromkeys(stored_names(statement), value))
+    set_by_functions: set[str] = set()
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Global):
+            set_by_functions.update(node.names)
+    return _ModuleText(initial_values, set_by_functions)
 
 
-def functions_in(value: Any, modules: set[str], depth: int = 4) -> Iterator[Any]:
+def _literal_value(expression: ast.expr) -> object:
+    try:
+        return ast.literal_eval(expression)
+    except (ValueError, TypeError):
+        return _NoLiteral.COMPUTED
+
+
+def _is_conditional(statement: ast.stmt) -> bool:
+    """Whether the statement may take another branch on another machine."""
+    if isinstance(statement, ast.If):
+        return re.search("platform|version|os.name", ast.unparse(statement.test)) is not None
+    return isinstance(statement, ast.Try)
+
+
+def functions_in(value: object, modules: set[str], depth: int = 4) -> Iterator[FunctionType]:
     """Yields the functions of `modules` in a function, class, instance or table of functions."""
-    kind = value if isinstance(value, type) else type(value)
-    parts: Iterable[Any] = ()
-    if type(value) in (dict, list, tuple):
-        parts = filter(callable, value.values() if type(value) is dict else value)
-    elif kind.__module__ in modules:
-        parts = [
-            one
-            for base in kind.__mro__
-            if base.__module__ in modules
-            for one in vars(base).values()
-            if not isinstance(one, kind)
-        ]
-    elif kind.__module__ in ("builtins", "functools") and not isinstance(value, (type, types.ModuleType)):
-        parts = [
-            getattr(value, name)
-            for name in ("__wrapped__", "__func__", "func", "fget")
-            if hasattr(value, name)
-        ]
-    if isinstance(value, types.FunctionType) and value.__globals__.get("__name__") in modules:
+    parts = _parts_with_code(value, modules)
+    if isinstance(value, FunctionType) and value.__globals__.get("__name__") in modules:
         yield value
         parts = [*parts, *filter(callable, closure_of(value).values())]
-    for part in parts if depth else ():
-        yield from functions_in(part, modules, depth - 1)
+    if depth > 0:
+        for part in parts:
+            yield from functions_in(part, modules, depth - 1)
 
 
-def closure_of(function: Any) -> dict[str, Any]:
+def _parts_with_code(value: _Value, modules: set[str]) -> Iterable[object]:
+    """Returns the callables in a container, the members of a class of `modules`, or what a wrapper wraps."""
+    if type(value) is dict:
+        return filter(callable, value.values())
+    if type(value) in (list, tuple):
+        return filter(callable, value)
+    kind = _class_of(value)
+    if kind.__module__ in modules:
+        members = []
+        for base in kind.__mro__:
+            if base.__module__ in modules:
+                # A member that is an instance of the class, as in an enum, would only lead back here.
+                members += [member for member in vars(base).values() if not isinstance(member, kind)]
+        return members
+    if kind.__module__ in ("builtins", "functools") and not isinstance(value, (type, ModuleType)):
+        return [getattr(value, name) for name in _WRAPPER_ATTRIBUTES if hasattr(value, name)]
+    return ()
+
+
+def closure_of(function: FunctionType) -> dict[str, object]:
+    """Returns the variables that a function takes from the functions around it."""
     closure = {}
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
         # An empty cell raises ValueError.
@@ -165,43 +246,42 @@ def closure_of(function: Any) -> dict[str, Any]:
     return closure
 
 
-def is_portable(value: Any, depth: int = 10) -> bool:
+def is_portable(value: _Value, depth: int = 10) -> bool:
     """Whether a value is plain data that means the same on another machine."""
     kind = type(value)
-    if kind in (list, tuple, set, frozenset, dict):
-        return depth > 0 and all(
-            is_portable(one, depth - 1)
-            for one in (itertools.chain(value, value.values()) if kind is dict else value)
-        )
+    if kind in _CONTAINER_TYPES:
+        items = itertools.chain(value.keys(), value.values()) if kind is dict else value
+        return depth > 0 and all(is_portable(item, depth - 1) for item in items)
     if kind is str:
         return not os.path.isabs(value)
     package = kind.__module__.partition(".")[0]
     if package in ("numpy", "pandas"):
         return hasattr(value, "shape") and not callable(value)
-    return kind in (int, float, complex, bool, bytes, range, type(None)) or package in (
-        "datetime",
-        "decimal",
-        "fractions",
-    )
+    return kind in _SCALAR_TYPES or package in _SCALAR_PACKAGES
 
 
-def formula_names(codes: Sequence[types.CodeType], values: Any) -> list[str]:
-    """Returns the names in the formulas and queries that code may evaluate: in its own constants, and in `values`."""
-    used = {name for code in codes for name in code.co_names}
-    if used.isdisjoint(_FORMULA_USERS):
+def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
+    """Returns the names in the formulas and queries that code may evaluate: its constants, and `values`."""
+    mentioned = _mentioned_names(codes)
+    if mentioned.isdisjoint(_FORMULA_USERS):
         return []
+    has_evaluator = not mentioned.isdisjoint(_EVALUATORS)
+    constants = [code.co_consts for code in codes]
+    texts = dict.fromkeys(_short_texts([constants, values], depth=8))
     names = []
-    for text in dict.fromkeys(_texts([[code.co_consts for code in codes], values], 8)):
-        is_formula = "~" in text or (not used.isdisjoint(_EVALUATORS) and not re.search(r"\w \w", text))
-        names += re.findall(r"(?<![\w.])\w+" if is_formula else r"(?<=@)\w+|(?<![\w.])\w+(?=[\w.]*\()", text)
+    for text in texts:
+        is_prose = re.search(r"\w \w", text) is not None
+        is_formula = "~" in text or (has_evaluator and not is_prose)
+        names += re.findall(_ANY_VARIABLE if is_formula else _QUERY_VARIABLE, text)
     return list(dict.fromkeys(names))
 
 
-def _texts(value: Any, depth: int) -> Iterator[str]:
-    if isinstance(value, str) and len(value) < 2000:
+def _short_texts(value: object, depth: int) -> Iterator[str]:
+    if isinstance(value, str) and len(value) < _MAX_FORMULA_LENGTH:
         yield value
     elif isinstance(value, functools.partial):
-        yield from _texts([value.args, value.keywords], depth)
+        yield from _short_texts([value.args, value.keywords], depth)
     elif isinstance(value, (list, tuple, dict)) and depth > 0:
-        for part in value.values() if isinstance(value, dict) else value:
-            yield from _texts(part, depth - 1)
+        parts = value.values() if isinstance(value, dict) else value
+        for part in parts:
+            yield from _short_texts(part, depth - 1)
