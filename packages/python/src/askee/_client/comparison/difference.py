@@ -1,233 +1,229 @@
-"""Turns results into neutral data for the `askee` command, which has the rules of the comparison, and words the likely cause."""
+"""
+Compares a task's value with the native one, part by part.
+
+This module finds the parts that are not identical. The `askee` command has the rules for them, such as the
+tolerances, and returns the verdict.
+"""
 
 from __future__ import annotations
 
 import collections
 import contextlib
-import datetime
 import enum
 import numbers
 import struct
 import sys
-from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple, cast
 
 from ..._guest.codec import field_names, is_a
 from ..._guest.model import Model
 from ..runtime import compare_values
+from .verdict import Outcome, UnequalPart, Verdict
+
+#: A result of the user's function or a part of one, which may be an object of NumPy, pandas or SciPy.
+_Value = Any
 
 #: The durations that scikit-learn returns with its scores.
 _TIMINGS = ("fit_time", "score_time")
+_DOUBLE_BYTES = 8
 
 
 @dataclass(frozen=True)
 class Difference:
     #: The place in the value, such as `['mean'][3]`.
     path: str
-    remote: Any
-    native: Any
+    remote: object
+    native: object
 
 
-def judge(*outcomes: tuple[str, Any]) -> tuple[Any, Difference]:
+class _Place(NamedTuple):
+    """One place in a result, with the value that each run has there."""
+
+    path: str
+    remote: _Value
+    native: _Value
+    #: The value in the repetition of the native run. Without a repetition, it is the native value.
+    repeated: _Value
+
+    @property
+    def values(self) -> tuple[_Value, _Value, _Value]:
+        return self.remote, self.native, self.repeated
+
+    def element(self, flat_index: int) -> _Place:
+        """Returns the place of one element, where the values are NumPy arrays."""
+        coordinates = sys.modules["numpy"].unravel_index(flat_index, self.remote.shape)
+        subscript = str(list(map(int, coordinates))) if coordinates else ""
+        return _Place(self.path + subscript, *(array.item(flat_index) for array in self.values))
+
+
+def judge(task: Outcome, native: Outcome, repetition: Outcome | None = None) -> tuple[Verdict, Difference]:
     """
-    Returns the command's verdict, and the place that it concerns.
+    Returns the verdict on a task's outcome, and the place that the verdict concerns.
 
-    :param outcomes: how the call ended and its value, for the task, the native run and optionally a repetition
+    :param repetition: a native run with other seeds. The parts in which it differs too are ignored
     """
+    outcomes = [task, native] if repetition is None else [task, native, repetition]
     endings, values = zip(*outcomes)
-    doubles = bytearray()
-    unequal = list(_unequal("", (values[0], values[1], values[-1]), doubles))
-    is_identical = not unequal and endings == ("value", "value")
-    verdict: Any = (
-        {"type": "same"}
-        if is_identical
-        else compare_values({"endings": endings, "parts": [one[2] for one in unequal]}, doubles)
-    )
-    path, found = unequal[verdict["part"]][:2] if "part" in verdict else ("", values)
-    if "element" in verdict:
-        path, found = _element(path, found, verdict["element"])
-    return verdict, Difference(path, *found[:2])
-
-
-def _unequal(
-    path: str, values: Sequence[Any], doubles: bytearray
-) -> Iterator[tuple[str, Sequence[Any], Any]]:
-    """Yields the path, the three values and the neutral form of each part that is not identical. Floats are appended to `doubles`."""
-    remote, native, again = values
-    if all(
-        is_a(one, "numpy", "ndarray") and one.dtype.kind in "biufc" and not hasattr(one, "mask")
-        for one in values
-    ):
-        if not remote.shape == native.shape == again.shape:
-            yield (
-                f"{path}.shape",
-                [one.shape for one in values],
-                {"values": [one.shape == native.shape for one in values]},
-            )
-        elif native.dtype.kind not in "fc":
-            # The first unequal integer that the repetition shares, and the first that it does not, stand for all others.
-            for mask in ((remote != native) & (again == native), (remote != native) & (again != native)):
-                yield from _unequal(*_element(path, values, mask.argmax()), doubles) if mask.any() else ()
-        elif (remote != native).any():
-            yield (
-                path,
-                values,
-                _floats(values, doubles, any(one.dtype.kind == "c" for one in values), length=native.size),
-            )
-        return
-    theirs, ours, repeated = parts = [_parts(one) for one in values]
-    if ours is not None:
-        # The results of libraries, which have attributes, gain fields from version to version.
-        is_open = isinstance(native, dict) and hasattr(native, "__getattr__")
-        alike = [
-            one is not None and (one.keys() == ours.keys() or (is_open and one is theirs)) for one in parts
-        ]
-        if theirs is None or repeated is None or not all(alike):
-            yield path, values, {"values": alike}
-            return
-        for key in filter(theirs.__contains__, ours):
-            yield from _unequal(path + key, (theirs[key], ours[key], repeated[key]), doubles)
-    elif theirs is None and _equals(remote, native):
-        return
-    elif isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational):
-        yield (
-            path,
-            values,
-            _floats([one if isinstance(one, numbers.Complex) else None for one in values], doubles, True),
-        )
-    elif isinstance(native, str):
-        yield path, values, {"values": [isinstance(one, str) and one for one in values]}
+    place = _Place("", remote=values[0], native=values[1], repeated=values[-1])
+    unequal = _UnequalParts()
+    unequal.search(place)
+    if not unequal.parts and endings == ("value", "value"):
+        verdict = Verdict(type="same")
     else:
-        yield path, values, {"values": [False, True, repeated is None and _equals(again, native)]}
+        request = {"endings": endings, "parts": unequal.parts}
+        verdict = cast(Verdict, compare_values(request, unequal.doubles))
+    if "part" in verdict:
+        place = unequal.places[verdict["part"]]
+    if "element" in verdict:
+        place = place.element(verdict["element"])
+    return verdict, Difference(place.path, place.remote, place.native)
 
 
-def _floats(values: Sequence[Any], doubles: bytearray, is_complex: bool, **array: int) -> dict[str, Any]:
-    starts = {}
-    for one in values:
-        if one is not None and id(one) not in starts:
-            starts[id(one)] = len(doubles) // 8
-            doubles += (
-                one.astype(complex if is_complex else float).tobytes()
-                if array
-                else struct.pack("dd", one.real, one.imag)
-            )
-    width = min(getattr(values[1].real, "itemsize", 8), 8)
-    return {
-        "values": [starts.get(id(one), False) for one in values],
-        "width": width,
-        "isComplex": is_complex,
-        **array,
-    }
+class _UnequalParts:
+    """Collects the parts of a result that are not identical, in the form that the command reads."""
+
+    def __init__(self) -> None:
+        self.parts: list[UnequalPart] = []
+        #: The place of each part.
+        self.places: list[_Place] = []
+        #: The floats of all parts.
+        self.doubles = bytearray()
+
+    def search(self, place: _Place) -> None:
+        """Adds the unequal parts at this place or below it."""
+        if all(map(_is_numeric_array, place.values)):
+            self._search_arrays(place)
+            return
+        remote, native, repeated = map(_children, place.values)
+        if native is None:
+            if remote is not None or not _equals(place.remote, place.native):
+                self._add_scalar(place, is_repeated_scalar=repeated is None)
+            return
+        # The results of libraries, which have attributes, gain fields from version to version.
+        may_gain_fields = isinstance(place.native, dict) and hasattr(place.native, "__getattr__")
+        is_remote_alike = remote is not None and (may_gain_fields or remote.keys() == native.keys())
+        is_repeated_alike = repeated is not None and repeated.keys() == native.keys()
+        if remote is None or repeated is None or not (is_remote_alike and is_repeated_alike):
+            self._add(place, {"values": [is_remote_alike, True, is_repeated_alike]})
+            return
+        for step in native:
+            if step in remote:
+                self.search(_Place(place.path + step, remote[step], native[step], repeated[step]))
+
+    def _search_arrays(self, place: _Place) -> None:
+        remote, native, repeated = place.values
+        if not remote.shape == native.shape == repeated.shape:
+            shapes = _Place(f"{place.path}.shape", remote.shape, native.shape, repeated.shape)
+            self._add(shapes, {"values": [shape == native.shape for shape in shapes.values]})
+        elif native.dtype.kind not in "fc":
+            # Two unequal integers stand for all: the first that is reproducible, and the first that is not.
+            unequal = remote != native
+            for mask in (unequal & (repeated == native), unequal & (repeated != native)):
+                if mask.any():
+                    self.search(place.element(mask.argmax()))
+        elif (remote != native).any():
+            self._add_float_arrays(place)
+
+    def _add_scalar(self, place: _Place, is_repeated_scalar: bool) -> None:
+        """Adds a place whose native value is no container."""
+        native = place.native
+        if isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational):
+            self._add_floats(place)
+        elif isinstance(native, str):
+            self._add(place, {"values": [text if isinstance(text, str) else False for text in place.values]})
+        else:
+            is_reproducible = is_repeated_scalar and _equals(place.repeated, native)
+            self._add(place, {"values": [False, True, is_reproducible]})
+
+    def _add_floats(self, place: _Place) -> None:
+        part: UnequalPart = {"values": [], "width": _float_width(place.native), "isComplex": True}
+        for value in place.values:
+            if isinstance(value, numbers.Complex):
+                part["values"].append(self._store(struct.pack("dd", value.real, value.imag)))
+            else:
+                part["values"].append(False)
+        self._add(place, part)
+
+    def _add_float_arrays(self, place: _Place) -> None:
+        is_complex = any(array.dtype.kind == "c" for array in place.values)
+        # An array is stored only once, by `id`, because the repeated one is usually the native one.
+        starts: dict[int, int] = {}
+        for array in place.values:
+            if id(array) not in starts:
+                starts[id(array)] = self._store(array.astype(complex if is_complex else float).tobytes())
+        part: UnequalPart = {
+            "values": [starts[id(array)] for array in place.values],
+            "width": _float_width(place.native),
+            "isComplex": is_complex,
+            "length": place.native.size,
+        }
+        self._add(place, part)
+
+    def _add(self, place: _Place, part: UnequalPart) -> None:
+        self.places.append(place)
+        self.parts.append(part)
+
+    def _store(self, doubles: bytes) -> int:
+        """Appends floats, and returns the index of the first."""
+        start = len(self.doubles) // _DOUBLE_BYTES
+        self.doubles += doubles
+        return start
 
 
-def _element(path: str, arrays: Sequence[Any], at: int) -> tuple[str, Sequence[Any]]:
-    index = list(map(int, sys.modules["numpy"].unravel_index(at, arrays[0].shape)))
-    return f"{path}{index or ''}", [one.item(at) for one in arrays]
+def _is_numeric_array(value: _Value) -> bool:
+    """Whether the value is an unmasked NumPy array of booleans, integers, floats or complex numbers."""
+    return is_a(value, "numpy", "ndarray") and value.dtype.kind in "biufc" and not hasattr(value, "mask")
 
 
-def _parts(value: Any) -> dict[str, Any] | None:
-    """Returns the parts of a container by their paths, or None for a single value."""
+def _float_width(value: _Value) -> int:
+    return min(getattr(value.real, "itemsize", _DOUBLE_BYTES), _DOUBLE_BYTES)
+
+
+def _children(value: _Value) -> dict[str, _Value] | None:
+    """Returns the contents of a container by the step that leads to each, such as `[3]`, or else None."""
     if isinstance(value, Model):
         # Pickles differ between platforms.
         return {}
     if isinstance(value, dict):
-        return {
-            f"[{key!r}]": part
-            for key, part in ((_key(key), part) for key, part in value.items())
-            if str(key) not in _TIMINGS
-        }
+        entries = ((_portable(key), child) for key, child in value.items())
+        return {f"[{key!r}]": child for key, child in entries if str(key) not in _TIMINGS}
     if isinstance(value, (list, tuple, collections.deque)) or is_a(value, "array", "array"):
-        return {f"[{index}]": part for index, part in enumerate(value)}
+        return {f"[{index}]": child for index, child in enumerate(value)}
     if is_a(value, "numpy", "ndarray") or is_a(value, "numpy", "void"):
         return {"": value.tolist()}
     if is_a(value, "pandas", "DataFrame"):
-        return {
-            ".index": value.index,
-            **{f"[{_key(name)!r}]": column.to_numpy() for name, column in value.items()},
-        }
+        columns = {f"[{_portable(name)!r}]": column.to_numpy() for name, column in value.items()}
+        return {".index": value.index, **columns}
     if is_a(value, "pandas", "Series"):
         return {".index": value.index, ".values": value.to_numpy()}
     if is_a(value, "pandas", "Index") or is_a(value, "pandas.api.extensions", "ExtensionArray"):
         return {"": value.to_numpy()}
     package = type(value).__module__.partition(".")[0]
     if package == "scipy":
-        rows = value.tocsr().sorted_indices()
-        return {f".{name}": getattr(rows, name) for name in ("shape", "indptr", "indices", "data")}
-    if (
-        package in ("pandas", "pathlib")
-        or isinstance(value, enum.Enum)
-        or not (hasattr(value, "__dict__") or field_names(type(value)))
-    ):
+        sparse = value.tocsr().sorted_indices()
+        return {f".{name}": getattr(sparse, name) for name in ("shape", "indptr", "indices", "data")}
+    if package in ("pandas", "pathlib") or isinstance(value, enum.Enum):
         return None
-    return {
-        f".{name}": getattr(value, name)
-        for name in getattr(value, "__dict__", None) or field_names(type(value))
-    }
+    if not hasattr(value, "__dict__") and not field_names(type(value)):
+        return None
+    attributes = getattr(value, "__dict__", None) or field_names(type(value))
+    return {f".{name}": getattr(value, name) for name in attributes}
 
 
-def _key(key: Any) -> Any:
+def _portable(key: _Value) -> object:
     """Removes the width of an integer and the last digits of a float, which depend on the platform."""
     if isinstance(key, tuple):
-        return tuple(map(_key, key))
-    return (
-        float(f"{key:.10g}")
-        if isinstance(key, float)
-        else key.item()
-        if is_a(key, "numpy", "generic")
-        else key
-    )
+        return tuple(map(_portable, key))
+    if isinstance(key, float):
+        return float(f"{key:.10g}")
+    if is_a(key, "numpy", "generic"):
+        return key.item()
+    return key
 
 
-def _equals(value: Any, native: Any) -> bool:
+def _equals(value: object, native: object) -> bool:
     with contextlib.suppress(TypeError):
         # Missing values are not equal to themselves.
         return bool(value is native or value == native or (value != value and native != native))  # noqa: PLR0124
     return False
-
-
-def likely_cause(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
-    """:param names: the names that the function's code uses"""
-    remote, native = difference.remote, difference.native
-    overflow = (
-        "NumPy's default integer has 32 bits in the sandbox, and overflows silently. Write dtype=np.int64"
-    )
-    if (
-        all(isinstance(one, numbers.Integral) for one in (remote, native))
-        and (int(native) - int(remote)) % 2**32 == 0
-    ):
-        return overflow
-    if isinstance(native, (datetime.date, datetime.time)):
-        return _CAUSES[0][1]
-    if is_tiny:
-        return f"rounding, if this is a residual that should be 0; or {overflow}"
-    return next(
-        (cause for clues, cause in _CAUSES if names & clues),
-        f"other versions of Python or its packages; or {overflow}",
-    )
-
-
-_CAUSES = (
-    (
-        {"astimezone", "fromtimestamp", "localtime", "mktime", "now", "timestamp", "today"},
-        "the sandbox's time zone is UTC. Name the zone",
-    ),
-    (
-        {"errstate", "seterr"},
-        "NumPy cannot detect floating-point errors in the sandbox. Test the result with np.isfinite",
-    ),
-    (
-        {"multivariate_normal"},
-        "multivariate_normal uses a decomposition that differs between builds of LAPACK. Use method='cholesky'",
-    ),
-    (
-        {"eig", "eigh", "svd", "qr", "PCA"},
-        "the signs and order of eigenvectors differ between builds of LAPACK",
-    ),
-    ({"environ", "getenv"}, "your environment variables are not sent. Pass their values as arguments"),
-    (
-        {"argsort", "argpartition", "sort_values"},
-        "the order of equal values differs between builds of NumPy. Use kind='stable'",
-    ),
-    ({"perf_counter", "process_time", "monotonic"}, "the sandbox's clock is simulated"),
-)

@@ -1,5 +1,5 @@
 """
-Makes a copy of the researcher's process, in which the comparison sees every setting that the script has made.
+Makes a copy of the researcher's process, so that a native run has every setting that the script has made.
 
 Only Linux gets one. Windows has no `fork`, and the system libraries of macOS crash after it.
 """
@@ -20,17 +20,21 @@ import threading
 import warnings
 from collections.abc import Mapping
 from pathlib import Path
+from types import FrameType
 from typing import Any
 
 from ..._shipping.library_variables import is_standard
 from .native_main import main
 
 #: The packages in which threads wait: those of the standard library, of notebooks and of progress bars.
-_WAITING = {
+_WAITING_PACKAGES = {
     "askee",
     "asyncio",
     "concurrent",
     "http",
+    "ipykernel",
+    "IPython",
+    "joblib",
     "multiprocessing",
     "queue",
     "selectors",
@@ -38,24 +42,34 @@ _WAITING = {
     "ssl",
     "subprocess",
     "threading",
+    "tqdm",
+    "zmq",
 }
-_WAITING |= {"IPython", "ipykernel", "joblib", "tqdm", "zmq"}
+#: A line of /proc/self/maps for writable shared memory, except for the semaphores that tqdm and joblib map.
+_SHARED_MEMORY = r"^\S+ rw.s [^/\n]* /(?!dev/shm/sem\.)"
+#: The path of GNU OpenMP in /proc/self/maps.
+_OPENMP_LIBRARY = r"/.*/libgomp[^/\n]*$"
+#: The descriptors of stdin, stdout and stderr.
+_STANDARD_STREAMS = (0, 1, 2)
 
 
 class Fork:
-    """A copy of this process that waits for `start`. It has the methods of `subprocess.Popen` that the comparison uses."""
+    """A copy of this process that waits for `start`. Its other methods are those of `subprocess.Popen`."""
 
-    def __init__(self, pid: int, request: int) -> None:
-        self.pid, self._request = pid, request
-        self._code: int | None = None
+    def __init__(self, pid: int, pipe: int) -> None:
+        self.pid = pid
+        #: The descriptor through which the copy receives its request.
+        self._pipe = pipe
+        self._exit_code: int | None = None
         #: An executor's thread may end the copy while the comparison's thread uses it.
         self._lock = threading.RLock()
 
     def start(self, folder: Path, path: list[str], env: Mapping[str, str], seconds: float) -> None:
-        """:param path: the folders to add to `sys.path`"""
+        """Makes the copy run the batch in `folder`, with the folders of `path` added to `sys.path`."""
         with self._lock:
             if self.poll() is None:
-                os.write(self._request, f"{json.dumps([str(folder), path, dict(env), seconds])}\n".encode())
+                request = json.dumps([str(folder), path, dict(env), seconds])
+                os.write(self._pipe, f"{request}\n".encode())
 
     def poll(self) -> int | None:
         return self.wait(os.WNOHANG)
@@ -70,16 +84,16 @@ class Fork:
 
     def wait(self, flags: int = 0) -> int | None:
         with self._lock:
-            if self._code is None:
+            if self._exit_code is None:
                 try:
                     pid, status = os.waitpid(self.pid, flags)
                 except ChildProcessError:
                     # The script ignores SIGCHLD, or waits for all of its children.
                     pid, status = self.pid, 0
                 if pid:
-                    self._code = os.waitstatus_to_exitcode(status)
-                    os.close(self._request)
-            return self._code
+                    self._exit_code = os.waitstatus_to_exitcode(status)
+                    os.close(self._pipe)
+            return self._exit_code
 
 
 def fork_process() -> Fork | None:
@@ -87,46 +101,48 @@ def fork_process() -> Fork | None:
     if sys.platform != "linux":
         return None
     with contextlib.suppress(OSError, RuntimeError):
-        maps = Path("/proc/self/maps").read_text(errors="surrogateescape")
-        # The copy could write to shared memory, as that of `np.memmap` or `multiprocessing.Value`. tqdm and joblib map semaphores.
-        if re.search(r"^\S+ rw.s [^/\n]* /(?!dev/shm/sem\.)", maps, re.MULTILINE):
+        memory_maps = Path("/proc/self/maps").read_text(errors="surrogateescape")
+        # The copy could write to shared memory, such as that of `np.memmap` or `multiprocessing.Value`.
+        if re.search(_SHARED_MEMORY, memory_maps, re.MULTILINE):
             return None
         # Python and some libraries warn about every fork of a process with threads.
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            pid, request = (None, -1) if _has_busy_thread() else _fork()
+            if _has_busy_thread():
+                return None
+            pid, pipe = _fork_with_pipe()
         if pid == 0:
             try:
-                _serve(request, maps)
+                _run_copy(pipe, memory_maps)
             finally:
                 os._exit(1)
-        return None if pid is None else Fork(pid, request)
+        return Fork(pid, pipe)
     return None
 
 
 def _has_busy_thread() -> bool:
     """A fork can hang both processes if another thread is inside OpenBLAS, or holds a library's lock."""
-    return not all(
-        _is_harmless(frame)
-        for thread, frame in sys._current_frames().items()
-        if thread != threading.get_ident()
-    )
+    for thread, frame in sys._current_frames().items():
+        if thread != threading.get_ident() and not _is_harmless(frame):
+            return True
+    return False
 
 
-def _is_harmless(frame: Any) -> bool:
+def _is_harmless(frame: FrameType) -> bool:
     """Whether a thread with this innermost frame is waiting, or does the work of Askee itself."""
-    while (
-        _package(frame) not in _WAITING and is_standard(frame.f_code.co_filename) and frame.f_back is not None
-    ):
+    while _package_of(frame) not in _WAITING_PACKAGES:
+        # For the rest of the standard library, the caller decides.
+        if not is_standard(frame.f_code.co_filename) or frame.f_back is None:
+            return False
         frame = frame.f_back
-    return _package(frame) in _WAITING
+    return True
 
 
-def _package(frame: Any) -> str:
+def _package_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__")).partition(".")[0]
 
 
-def _fork() -> tuple[int, int]:
+def _fork_with_pipe() -> tuple[int, int]:
     """Returns the child's id, which is 0 in the child, and this process's end of a pipe to the child."""
     reader, writer = os.pipe()
     try:
@@ -138,65 +154,81 @@ def _fork() -> tuple[int, int]:
     if pid == 0:
         # Collecting the script's garbage could delete its temporary files.
         gc.freeze()
-    os.close(reader if pid else writer)
-    return pid, writer if pid else reader
+        os.close(writer)
+        return pid, reader
+    os.close(reader)
+    return pid, writer
 
 
-def _serve(request: int, maps: str) -> None:
+def _run_copy(pipe: int, memory_maps: str) -> None:
+    """Detaches the copy from the script, waits for `Fork.start`, and runs the batch."""
     # In a session of its own, the copy survives a Ctrl-C after which the loop is resumed.
     os.setsid()
-    signal.set_wakeup_fd(-1)
-    for number in signal.valid_signals():
-        if callable(signal.getsignal(number)):
-            signal.signal(number, signal.SIG_DFL)
-    _detach_files(request)
+    _remove_signal_handlers()
+    _detach_files(pipe)
     # The pipe closes if the script ends first.
-    folder, path, env, seconds = json.loads(os.fdopen(request, "rb").readline())
+    folder, path, env, seconds = json.loads(os.fdopen(pipe, "rb").readline())
     sys.path[:] = [*path, *map(os.path.abspath, sys.path)]
     os.chdir(folder)
     os.environ.update(env)
     tempfile.tempdir = None
-    _detach_libraries(maps)
-    main(0, seconds)
+    _detach_libraries(memory_maps)
+    main(seed_offset=0, seconds=seconds)
 
 
-def _detach_files(kept: int) -> None:
-    """Gives readable files a position of their own and no right to write. Everything else becomes the null device."""
+def _remove_signal_handlers() -> None:
+    signal.set_wakeup_fd(-1)
+    for number in signal.valid_signals():
+        if callable(signal.getsignal(number)):
+            signal.signal(number, signal.SIG_DFL)
+
+
+def _detach_files(pipe: int) -> None:
+    """
+    Keeps the copy from using the script's open files and sockets, except for `pipe`.
+
+    Readable files get a position of their own and no right to write. Everything else becomes the null device.
+    """
     null = os.open(os.devnull, os.O_RDWR)
-    for descriptor in {*map(int, os.listdir("/proc/self/fd"))} - {kept, null}:
-        link, replacement = f"/proc/self/fd/{descriptor}", null
+    for descriptor in set(map(int, os.listdir("/proc/self/fd"))) - {pipe, null}:
+        link = f"/proc/self/fd/{descriptor}"
         # The descriptor of the listing is closed by now.
         if not os.path.lexists(link):
             continue
+        replacement = null
         with contextlib.suppress(OSError):
-            # The link's own mode shows how the file was opened.
-            if (
-                stat.S_ISREG(os.fstat(descriptor).st_mode)
-                and os.lstat(link).st_mode & stat.S_IRUSR
-                and descriptor > 2
-            ):
+            if descriptor not in _STANDARD_STREAMS and _is_readable_file(descriptor, link):
                 replacement = os.open(link, os.O_RDONLY)
-                os.lseek(replacement, os.lseek(descriptor, 0, os.SEEK_CUR), os.SEEK_SET)
-        os.dup2(replacement, descriptor, inheritable=descriptor <= 2)
+                position = os.lseek(descriptor, 0, os.SEEK_CUR)
+                os.lseek(replacement, position, os.SEEK_SET)
+        os.dup2(replacement, descriptor, inheritable=descriptor in _STANDARD_STREAMS)
         if replacement != null:
             os.close(replacement)
 
 
-def _detach_libraries(maps: str) -> None:
+def _is_readable_file(descriptor: int, link: str) -> bool:
+    # The link's own mode shows how the file was opened.
+    return stat.S_ISREG(os.fstat(descriptor).st_mode) and bool(os.lstat(link).st_mode & stat.S_IRUSR)
+
+
+def _detach_libraries(memory_maps: str) -> None:
     """Keeps libraries from using the script's threads, locks, windows and volunteers."""
     sys.settrace(None)
     sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
+    # The modules of these libraries have no types.
     loaded: dict[str, Any] = sys.modules
+    # A task has no other part of Askee's API either.
     for name in set(loaded["askee"].__all__) - {"Model"}:
         delattr(loaded["askee"], name)
     for logger in (logging.root, *logging.root.manager.loggerDict.values()):
         vars(logger)["handlers"] = []
     # GNU OpenMP would wait forever for the threads that the script has started.
-    for library in set(re.findall(r"/.*/libgomp[^/\n]*$", maps, re.MULTILINE)):
+    for library in set(re.findall(_OPENMP_LIBRARY, memory_maps, re.MULTILINE)):
         import ctypes
 
         ctypes.CDLL(library).omp_set_num_threads(1)
     if "joblib" in loaded:
+        # This makes joblib run its work in this process, and forget the backend that the script chose.
         loaded["joblib"].parallel.mp = loaded["joblib"]._parallel_backends.mp = None
         vars(loaded["joblib"].parallel._backend).clear()
     if "tqdm" in loaded:

@@ -1,0 +1,68 @@
+"""Guesses why a result differs, from the differing values and the names that the function's code uses."""
+
+from __future__ import annotations
+
+import datetime
+import numbers
+from typing import NamedTuple
+
+from .difference import Difference
+
+_OVERFLOW = "NumPy's default integer has 32 bits in the sandbox, and overflows silently. Write dtype=np.int64"
+_TIME_ZONE = "the sandbox's time zone is UTC. Name the zone"
+
+
+class _Clue(NamedTuple):
+    #: The clue applies to code that uses any of these names.
+    names: set[str]
+    cause: str
+
+
+#: The first clue that applies is reported.
+_CLUES = (
+    _Clue({"astimezone", "fromtimestamp", "localtime", "mktime", "now", "timestamp", "today"}, _TIME_ZONE),
+    _Clue(
+        {"errstate", "seterr"},
+        "NumPy cannot detect floating-point errors in the sandbox. Test the result with np.isfinite",
+    ),
+    _Clue(
+        {"multivariate_normal"},
+        "multivariate_normal uses a decomposition that differs between builds of LAPACK. "
+        "Use method='cholesky'",
+    ),
+    _Clue(
+        {"eig", "eigh", "svd", "qr", "PCA"},
+        "the signs and order of eigenvectors differ between builds of LAPACK",
+    ),
+    _Clue({"environ", "getenv"}, "your environment variables are not sent. Pass their values as arguments"),
+    _Clue(
+        {"argsort", "argpartition", "sort_values"},
+        "the order of equal values differs between builds of NumPy. Use kind='stable'",
+    ),
+    _Clue({"perf_counter", "process_time", "monotonic"}, "the sandbox's clock is simulated"),
+)
+
+
+def likely_cause(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
+    """
+    Returns the cause with its remedy.
+
+    :param names: the names that the function's code uses
+    :param is_tiny: whether both numbers are close to 0
+    """
+    if _are_equal_in_32_bits(difference.remote, difference.native):
+        return _OVERFLOW
+    if isinstance(difference.native, (datetime.date, datetime.time)):
+        return _TIME_ZONE
+    if is_tiny:
+        return f"rounding, if this is a residual that should be 0; or {_OVERFLOW}"
+    for clue in _CLUES:
+        if names & clue.names:
+            return clue.cause
+    return f"other versions of Python or its packages; or {_OVERFLOW}"
+
+
+def _are_equal_in_32_bits(remote: object, native: object) -> bool:
+    if not (isinstance(remote, numbers.Integral) and isinstance(native, numbers.Integral)):
+        return False
+    return (int(native) - int(remote)) % 2**32 == 0

@@ -1,0 +1,194 @@
+"""Runs sampled calls in a child process of the researcher's own Python. The child runs `native_main`."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Mapping
+from pathlib import Path
+
+from ..._shipping.files import Files
+from ..runtime import CODE_FOLDER, staged
+from .fork import Fork
+from .verdict import NotComparable, Outcome
+
+#: The child gets copies of the files, so that it cannot change the originals.
+_MAX_COPIED_BYTES = 2**30
+_POLL_SECONDS = 0.02
+#: The program of a new process. Its arguments are the seed offset, the time limit and all of `sys.path`.
+_CHILD_PROGRAM = (
+    "import sys; sys.path[:] = sys.argv[3:]; from askee._client.comparison.native_main import main; "
+    "main(int(sys.argv[1]), float(sys.argv[2]))"
+)
+#: What the child needs besides the files of a task.
+_CHILD_FILES = {
+    f"{CODE_FOLDER}/askee/_client/comparison/native_main.py": Path(__file__).with_name("native_main.py")
+}
+
+
+class NativeRun:
+    """A child process that runs a batch in a temporary folder, and the thread that collects its answers."""
+
+    def __init__(
+        self,
+        pickled: bytes,
+        files: Files,
+        seconds: float,
+        seed_offset: int = 0,
+        env: Mapping[str, str] | None = None,
+        fork: Fork | None = None,
+    ) -> None:
+        """
+        Starts the run.
+
+        :param seconds: the time limit
+        :param seed_offset: 0 for the task's own seeds
+        :param env: additional environment variables
+        :param fork: runs the batch instead of a new process
+        """
+        #: Whether the run was stopped, or has reached its time limit.
+        self.is_cut_short = False
+        #: How long the run took, once it has ended.
+        self.elapsed_seconds = 0.0
+        #: The outcome of the call that ended the process, by its index.
+        self.crashes: dict[int, Outcome] = {}
+        self._pickled = pickled
+        self._files = files
+        self._max_seconds = seconds
+        self._seed_offset = seed_offset
+        self._env = env or {}
+        self._fork = fork
+        self._answers: dict[int, bytes] = {}
+        self._why_unanswered = f"it needs more than {seconds:.3g} s here; compare_seconds= allows more"
+        self._stopped = threading.Event()
+        self._ended = threading.Event()
+        atexit.register(self.stop)
+        try:
+            threading.Thread(target=self._run, name="askee-compare", daemon=True).start()
+        except RuntimeError:
+            # Early releases of Python 3.12 start no thread once the script has ended.
+            self._run()
+
+    def answer(self, index: int) -> bytes | Outcome:
+        """
+        Waits for a call. Returns its encoded answer, or its outcome if it crashed the process.
+
+        :raises NotComparable: if the run ended with neither
+        """
+        while index not in self._answers and not self._ended.wait(_POLL_SECONDS):
+            pass
+        if index not in self._answers and index not in self.crashes:
+            raise NotComparable(self._why_unanswered)
+        return self._answers.get(index) or self.crashes[index]
+
+    def stop(self) -> None:
+        self._stopped.set()
+        self._ended.wait()
+
+    def _run(self) -> None:
+        started = time.monotonic()
+        try:
+            self._run_child(deadline=started + self._max_seconds)
+        except (OSError, NotComparable) as error:
+            self._why_unanswered = str(error)
+        finally:
+            if self._fork:
+                self._fork.kill()
+            self.elapsed_seconds = time.monotonic() - started
+            atexit.unregister(self.stop)
+            self._ended.set()
+
+    def _run_child(self, deadline: float) -> None:
+        size = sum(file.stat().st_size for file in self._files.values() if isinstance(file, Path))
+        if size > _MAX_COPIED_BYTES:
+            raise NotComparable("its files are too large to copy")
+        with staged({**self._files, **_CHILD_FILES}, may_link=False) as (folder, _):
+            process = self._start(folder)
+            try:
+                self._collect(process, folder.parent, deadline)
+                self.is_cut_short = True
+            finally:
+                _kill(process)
+
+    def _start(self, folder: Path) -> subprocess.Popen[bytes] | Fork:
+        """Starts the child in the task's folder. Its input and its answers lie beside that folder."""
+        temporary = folder.with_name("tmp")
+        temporary.mkdir()
+        folder.with_name("input").write_bytes(self._pickled)
+        env = {"TMPDIR": str(temporary), "MPLCONFIGDIR": str(temporary), "MPLBACKEND": "agg", **self._env}
+        path = [os.path.abspath(folder / CODE_FOLDER), os.path.abspath(folder)]
+        if self._fork:
+            self._fork.start(folder, path, env, self._max_seconds)
+            return self._fork
+        arguments = [str(self._seed_offset), str(self._max_seconds), *path, *map(os.path.abspath, sys.path)]
+        return subprocess.Popen(
+            [sys.executable, *_interpreter_flags(), "-c", _CHILD_PROGRAM, *arguments],
+            cwd=folder,
+            env={**os.environ, **env},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            # In a session of its own, the child survives a Ctrl-C after which the loop is resumed.
+            start_new_session=True,
+            creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+        )
+
+    def _collect(self, process: subprocess.Popen[bytes] | Fork, scratch: Path, deadline: float) -> None:
+        """
+        Reads the child's answers until the run is stopped or the deadline passes.
+
+        :raises NotComparable: once the child has ended, with the reason for any answer that is missing
+        """
+        while not self._stopped.wait(_POLL_SECONDS) and time.monotonic() < deadline:
+            exit_code = process.poll()
+            self._read_new_answers(scratch)
+            # After the deadline the child ends itself, which is no crash.
+            if exit_code is None or time.monotonic() >= deadline:
+                continue
+            if (scratch / "reason").exists():
+                raise NotComparable((scratch / "reason").read_text("utf-8"))
+            signal_name = _signal_name(exit_code)
+            text = f"its process ended with {signal_name or f'code {exit_code}'}"
+            crash = Outcome(signal_name or "failure", text)
+            self.crashes = {int(marker.stem): crash for marker in scratch.glob("*.running")}
+            raise NotComparable(text)
+
+    def _read_new_answers(self, scratch: Path) -> None:
+        for marker in scratch.glob("*.answer.done"):
+            file = marker.with_suffix("")
+            index = int(file.stem)
+            if index not in self._answers:
+                self._answers[index] = file.read_bytes()
+
+
+def _interpreter_flags() -> list[str]:
+    """Returns the options of this Python that the child inherits."""
+    flags = []
+    if sys.flags.no_site:
+        flags.append("-S")
+    if sys.dont_write_bytecode:
+        flags.append("-B")
+    return flags
+
+
+def _signal_name(exit_code: int) -> str | None:
+    """Returns None for a process that exited without a signal."""
+    try:
+        return signal.Signals(-exit_code).name
+    except ValueError:
+        return None
+
+
+def _kill(process: subprocess.Popen[bytes] | Fork) -> None:
+    process.kill()
+    if sys.platform != "win32":
+        # The function may have started processes of its own.
+        with contextlib.suppress(OSError):
+            os.killpg(process.pid, signal.SIGKILL)
+    process.wait()

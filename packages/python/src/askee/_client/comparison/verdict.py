@@ -1,0 +1,61 @@
+"""
+Names the data that is exchanged with `askee compare-values`, which has the rules of the comparison.
+
+packages/jobs/src/comparison/values.ts defines the request and the verdict.
+"""
+
+from __future__ import annotations
+
+from typing import Literal, NamedTuple, TypedDict
+
+
+class NotComparable(Exception):
+    """An item has no verdict. The message gives the reason in the job's summary."""
+
+
+class Outcome(NamedTuple):
+    """How one run of a call ended."""
+
+    #: "value", "nothing" if the call returned None, "failure", or the signal that ended the process.
+    ending: str
+    #: The return value, or the description of the failure.
+    value: object
+
+
+class _PartValues(TypedDict):
+    #: One entry each for the task, the native run and its repetition: a text, the index at which floats
+    #: start in the request's doubles, or else whether the value equals the native one.
+    values: list[str | int | bool]
+
+
+class UnequalPart(_PartValues, total=False):
+    """A part of a result in which the task is not identical to the native run."""
+
+    #: The bytes of one float in the native value.
+    width: int
+    isComplex: bool
+    #: The number of elements, for an array.
+    length: int
+
+
+class _VerdictType(TypedDict):
+    #: A "doubtful" difference may be rounding noise. "repeat" asks for a native run with other seeds, which
+    #: shows the parts that are random or are timings.
+    type: Literal["same", "doubtful", "different", "repeat", "unknown"]
+
+
+class Verdict(_VerdictType, total=False):
+    """Whether a task agrees with the native runs."""
+
+    #: The index of the `UnequalPart` that decided. It is absent if the verdict concerns the whole result.
+    part: int
+    #: The flat index of the element that decided, if that part is an array.
+    element: int
+    #: Whether both numbers are small enough to be a residual that should be 0.
+    isTiny: bool
+    #: If a native run with these environment variables agrees with the task, FMA is the cause.
+    withoutFma: dict[str, str]
+    #: Why the verdict is "unknown".
+    reason: Literal["too-large", "killed", "both-failed", "nothing", "varies"]
+    #: Whether only the copy of the script's process differs from the task. `Sample` adds this field.
+    isUnsent: bool
