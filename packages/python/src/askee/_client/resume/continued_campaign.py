@@ -1,17 +1,31 @@
-"""The results of a program whose job an earlier run of the script has begun."""
+"""
+Yields the results of a compiled program whose job an earlier run of the script has begun.
+
+`calls.py` does the same for a function.
+"""
 
 from __future__ import annotations
 
 import collections
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from ..._agent import Agent
 from ..._campaign import Campaign, Result
 from ..._errors import ignoring
 from ..._inputs import Input
 from ..positions import Positions
-from .continuation import Continuation, Group, Reused, notify_rejected
+from .continuation import Continuation, Group, notify_rejected
+from .earlier import Reused
+
+
+class _Sent(NamedTuple):
+    """A campaign that this run has submitted."""
+
+    campaign: Campaign
+    #: The position of each task's input in the job.
+    positions: list[int]
 
 
 class ContinuedCampaign(Campaign):
@@ -25,32 +39,40 @@ class ContinuedCampaign(Campaign):
         inputs: Sequence[Input],
         send: Callable[[list[int]], Campaign],
     ) -> None:
-        """:param send: submits the inputs at these positions"""
-        # Its parts report their own interruptions.
+        """
+        Sends the inputs that no earlier campaign has.
+
+        :param send: submits the inputs at the given positions
+        """
+        # With `only=()`, this object reports no interruption, because its campaigns report their own.
         super().__init__(agent, {"id": job.id, "kind": "program", "advice": {}}, inputs, only=())
-        self._job, self._send = job, send
+        self._job = job
+        self._send = send
+        #: A campaign leaves these two queues only once it is read, so that an interrupted loop can resume.
         self._reused = collections.deque(group.reused)
-        self._sent: collections.deque[tuple[Campaign, list[int]]] = collections.deque()
+        self._sent: collections.deque[_Sent] = collections.deque()
+        #: The positions whose earlier results cannot be reused.
         self._rejected: list[int] = []
+        #: The changes of scheduling so far, such as the priority, which later campaigns get too.
         self._changes: dict[str, int] = {}
         self._is_cancelled = False
         if unsent := group.unsent():
-            self._sent.append((send(unsent), unsent))
+            self._sent.append(_Sent(send(unsent), unsent))
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
         """Cancels the remaining work. Results that were already accepted are kept."""
         self._is_cancelled = True
-        for campaign in self._parts():
+        for campaign in self._open_campaigns():
             with ignoring("compute/over"):
                 campaign.cancel(reason)
 
     def _schedule(self, change: dict[str, int]) -> None:
         self._changes.update(change)
-        for campaign in self._parts():
+        for campaign in self._open_campaigns():
             campaign._schedule(change)
 
-    def _parts(self) -> list[Campaign]:
-        return [*(one.campaign for one in self._reused), *(campaign for campaign, _ in self._sent)]
+    def _open_campaigns(self) -> list[Campaign]:
+        return [reused.campaign for reused in self._reused] + [sent.campaign for sent in self._sent]
 
     def _follow(self) -> Iterator[Result]:
         while self._reused:
@@ -59,27 +81,36 @@ class ContinuedCampaign(Campaign):
         while self._rejected and self._is_cancelled:
             position = self._rejected.pop()
             yield Result(position, self._inputs[position], error="cancelled", _is_own_failure=False)
-        if positions := sorted(set(self._rejected)):
-            notify_rejected(len(positions))
-            self._sent.append((self._send(positions), positions))
-            self._rejected = []
-            if self._changes:
-                self._sent[-1][0]._schedule(self._changes)
+        if self._rejected:
+            self._send_rejected()
         while self._sent:
-            campaign, positions = self._sent[0]
-            campaign.progress = self.progress
-            while (result := campaign.next_update()) is not None:
-                yield self._moved(result, positions[result.index])
+            yield from self._follow_sent(self._sent[0])
             self._sent.popleft()
         self._job.finish()
 
     def _follow_reused(self, reused: Reused) -> Iterator[Result]:
         def decode(task: Result, positions: Positions) -> list[Result]:
-            return [self._moved(task, positions[0] or 0)]
+            # A program's task has one input, and a wanted task's position is never None.
+            return [self._at_position(task, positions[0] or 0)]
 
         reused.campaign.progress = self.progress
         while (results := reused.next_results(decode)) is not None:
             yield from results
 
-    def _moved(self, result: Result, position: int) -> Result:
+    def _follow_sent(self, sent: _Sent) -> Iterator[Result]:
+        sent.campaign.progress = self.progress
+        while (result := sent.campaign.next_update()) is not None:
+            yield self._at_position(result, sent.positions[result.index])
+
+    def _send_rejected(self) -> None:
+        positions = sorted(set(self._rejected))
+        notify_rejected(len(positions))
+        campaign = self._send(positions)
+        self._sent.append(_Sent(campaign, positions))
+        self._rejected = []
+        if self._changes:
+            campaign._schedule(self._changes)
+
+    def _at_position(self, result: Result, position: int) -> Result:
+        """Returns the result with the index and the input that it has in this run."""
         return replace(result, index=position, input=self._inputs[position])

@@ -1,4 +1,9 @@
-"""Digests of calls and files that stay the same from one run of a script to the next, unless the work changes."""
+"""
+Computes digests of calls, files and runtimes, by which a later run of a script recognizes the same work.
+
+A digest stays the same from one run to the next, unless the work changes. Ledgers store these digests, so any
+change to the bytes that they cover discards users' finished results.
+"""
 
 from __future__ import annotations
 
@@ -8,39 +13,49 @@ import functools
 import hashlib
 import io
 import types
+from collections.abc import Sized
 from pathlib import Path
-from typing import Any
+from typing import NamedTuple, cast
 
 from ..._guest.state import CACHED_FUNCTION
-from ..._shipping.files import Files, state_of
-from ..._shipping.shipment import Call, CallPickler, Shipment
+from ..._shipping.files import Files, FileState, state_of
+from ..._shipping.pickler import CallPickler
+from ..._shipping.shipment import Call, Shipment
 from ..._shipping.source import Source
 from ..runtime import Runtime
 from .generation import identify_guest, identify_remade_estimators
 
 _ATOMS = (int, float, bool, str, bytes, type(None))
-#: A container from this length on is digested once, however many calls refer to it. Text may be 16 times as long.
-_LARGE_LENGTH = 64
+_CODE = (types.FunctionType, type, CACHED_FUNCTION)
+#: From these lengths on, a value is digested only once, however many calls refer to it.
+_LARGE_CONTAINER_LENGTH = 64
+_LARGE_TEXT_LENGTH = 1024
+#: Python refuses to print a very long integer.
+_MAX_PRINTED_BITS = 999
 
 
-def digest_of(*parts: Any) -> str:
-    """Returns the digest of plain values."""
+def digest_of(*parts: object) -> str:
+    """Returns the digest of plain values. It covers their `ascii()`, so a named tuple is not a tuple here."""
     return hashlib.sha256(ascii(parts).encode()).hexdigest()[:32]
 
 
 def digest_files(files: Files, remakes_estimators: bool = False) -> str:
     """Returns the digest of the files' paths and contents."""
-    digests = {
-        path: _digest_file(one, state_of(one)) if isinstance(one, Path) else state_of(one)
-        for path, one in files.items()
-    }
+    digests = {path: _digest_content(source) for path, source in files.items()}
     if remakes_estimators:
         digests.update(identify_remade_estimators())
     return digest_of(sorted(digests.items()))
 
 
+def _digest_content(source: bytes | Path) -> str:
+    if isinstance(source, Path):
+        return _digest_file(source, state_of(source))
+    return hashlib.sha256(source).hexdigest()
+
+
 @functools.lru_cache(maxsize=2**16)
-def _digest_file(path: Path, _state: Any) -> str:
+def _digest_file(path: Path, _state: FileState) -> str:
+    """The unused state is part of the cache's key, so that a changed file is read again."""
     digest = hashlib.sha256()
     with path.open("rb") as file:
         while piece := file.read(2**20):
@@ -52,111 +67,147 @@ def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
     """
     Returns the digest of the interpreter, its library and the generation of Askee's code in the sandbox.
 
-    :param with_paths: whether the place of a custom runtime counts. Without it, the digest is the same on other computers
+    :param with_paths: whether the location of a custom runtime counts. Without it, the digest is the same on
+        other computers
     """
     if runtime.options:
+        # The options of a custom runtime end with its path.
         content = _digest_custom_runtime(Path(runtime.options[-1]), with_paths)
     else:
-        # The default runtime is pinned, and the folder of its snapshots has its version.
+        # The default runtime is pinned, and the name of its snapshots' folder has its version.
         content = Path(runtime.snapshots or "").name
     return digest_of(content, runtime.args, runtime.env, runtime.packages, identify_guest())
 
 
 @functools.cache
 def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
-    """Covers the places of `findRuntime` in packages/jobs/src/python/runtime.ts."""
+    """Covers the places that `findRuntime` in packages/jobs/src/python/runtime.ts searches."""
     folder = path if path.is_dir() else path.parent
     home = folder.parent if folder.name == "bin" else folder
-    places = [
-        (folder, "python*.wasm"),
-        (folder, "python*.zip"),
-        (folder, "bin/python*"),
-        (home, "lib/**/*"),
-        (home, "usr/local/lib/**/*"),
+    candidates = [
+        path,
+        *folder.glob("python*.wasm"),
+        *folder.glob("python*.zip"),
+        *folder.glob("bin/python*"),
+        *home.glob("lib/**/*"),
+        *home.glob("usr/local/lib/**/*"),
     ]
-    files = filter(Path.is_file, [path, *(file for root, pattern in places for file in root.glob(pattern))])
-    return digest_files(
-        {str(file) if with_paths else file.relative_to(home).as_posix(): file for file in files}
-    )
+    files = [file for file in candidates if file.is_file()]
+    if with_paths:
+        return digest_files({str(file): file for file in files})
+    return digest_files({file.relative_to(home).as_posix(): file for file in files})
+
+
+class _SharedDigest(NamedTuple):
+    #: Holding the value prevents the reuse of its `id`.
+    value: object
+    digest: bytes
 
 
 class CallDigests:
-    """Digests calls that `shipment` has packed. Unlike their pickles, the digests ignore comments, line numbers and the order of sets."""
+    """
+    Digests the calls that `shipment` has packed.
+
+    The pickles that are sent would not do, because they change with comments, line numbers and the order of
+    sets. So each call is pickled again in a canonical form, which is only hashed and never loaded.
+    """
 
     def __init__(self, shipment: Shipment, calls: list[Call]) -> None:
-        self._shipment, self._calls = shipment, calls
-        #: Each shared value and its digest, by `id`. Holding the value prevents the reuse of its id.
-        self._shared: dict[int, tuple[Any, bytes]] = {}
+        self._shipment = shipment
+        self._calls = calls
+        #: The cache of `of_shared`, by the value's `id`.
+        self._shared: dict[int, _SharedDigest] = {}
 
     def of_call(self, call: Call) -> str:
         function, args, kwargs = call
-        if not kwargs and all(
-            (type(one) is int and one.bit_length() < 1000) or (type(one) is str and not _is_large(one))
-            for one in args
-        ):
+        # The most common arguments need no pickler.
+        if not kwargs and all(map(_is_short_int_or_text, args)):
             return digest_of(self.of_shared(function), args)
         file = io.BytesIO()
-        _Canonical(file, self._shipment, self._calls, self).dump((args, kwargs))
+        _ArgumentPickler(file, self._shipment, self._calls, self).dump((args, kwargs))
         return digest_of(self.of_shared(function), hashlib.sha256(file.getbuffer()).digest())
 
-    def of_shared(self, value: Any) -> bytes:
-        """Returns the digest of a value, with the variables of the researcher's modules that its code uses."""
+    def of_shared(self, value: object) -> bytes:
+        """
+        Returns the digest of a value that many calls may share, such as their function.
+
+        It also covers the variables of the researcher's modules that the value's code uses.
+        """
         if id(value) not in self._shared:
             file = io.BytesIO()
-            pickler = _Canonical(file, self._shipment, self._calls, None)
-            self._shipment.dump(pickler, value)
-            self._shared[id(value)] = value, hashlib.sha256(file.getbuffer()).digest()
-        return self._shared[id(value)][1]
+            self._shipment.dump(_CanonicalPickler(file, self._shipment, self._calls), value)
+            self._shared[id(value)] = _SharedDigest(value, hashlib.sha256(file.getbuffer()).digest())
+        return self._shared[id(value)].digest
 
 
-class _Canonical(CallPickler):
-    def __init__(
-        self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests | None
-    ) -> None:
-        """:param digests: supplies the digests that stand for code and large values. None pickles those in full"""
-        super().__init__(file, shipment, calls)
-        self._digests = digests
-        #: Numbers the values that digests stand for, because a call can distinguish one object from two equal ones.
-        self._seen: dict[int, int] = {}
+class _CanonicalPickler(CallPickler):
+    """Writes the same bytes for the same work, in every process."""
 
-    def persistent_id(self, value: Any) -> bytes | None:
-        kind = type(value)
-        if kind is int or kind is float:
-            return None
-        if self._digests is not None and (
-            isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)) or _is_large(value)
-        ):
-            number = 0 if kind in _ATOMS else self._seen.setdefault(id(value), len(self._seen))
-            return b"%d:%b" % (number, self._digests.of_shared(value))
-        if kind is str:
+    def persistent_id(self, value: object) -> bytes | None:
+        """Returns the bytes that replace a value in the pickle, or None to pickle it as usual."""
+        if type(value) is str:
             # A pickle shows whether equal strings are one object, which depends on cached bytecode.
             return b"text:%b" % value.encode(errors="surrogatepass")
-        if kind in (set, frozenset) and all(map(_is_plain, value)):
-            return f"{kind.__name__}:{sorted(map(ascii, value))}".encode()
+        if (type(value) is set or type(value) is frozenset) and all(map(_is_plain, value)):
+            # The order of a set changes from one process to the next.
+            return f"{type(value).__name__}:{sorted(map(ascii, value))}".encode()
         return None
 
-    def _locate(self, source: Source) -> tuple[Any, ...]:
+    def _locate(self, source: Source) -> tuple[object, ...]:
+        """Replaces a definition's text and position by its syntax tree, which has neither."""
         # Generated formulas can be nested too deeply to dump.
         with contextlib.suppress(RecursionError, ValueError):
-            return (_dump(source.node),)
+            return (_dump_tree(source.node),)
         return super()._locate(source)
 
 
-_dump = functools.lru_cache(maxsize=256)(ast.dump)
+class _ArgumentPickler(_CanonicalPickler):
+    """Pickles the arguments of one call, with cached digests in place of code and large values."""
+
+    def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests) -> None:
+        super().__init__(file, shipment, calls)
+        self._digests = digests
+        #: Numbers the replaced values by `id`, because a call can distinguish one object from two equal ones.
+        self._object_numbers: dict[int, int] = {}
+
+    def persistent_id(self, value: object) -> bytes | None:
+        kind = type(value)
+        # This method runs for every object, so the most common ones return at once.
+        if kind is int or kind is float:
+            return None
+        if not isinstance(value, _CODE) and not _is_large(value):
+            return super().persistent_id(value)
+        if kind in _ATOMS:
+            number = 0
+        else:
+            number = self._object_numbers.setdefault(id(value), len(self._object_numbers))
+        return b"%d:%b" % (number, self._digests.of_shared(value))
 
 
-def _is_large(value: Any) -> bool:
-    if type(value) in (str, bytes, bytearray):
-        return len(value) >= 16 * _LARGE_LENGTH
-    if type(value) in (list, tuple, dict, set, frozenset):
-        return len(value) >= _LARGE_LENGTH
-    return type(value).__module__.partition(".")[0] in ("numpy", "pandas", "scipy") and bool(
-        getattr(value, "shape", ())
-    )
+_dump_tree = functools.lru_cache(maxsize=256)(ast.dump)
 
 
-def _is_plain(value: Any) -> bool:
+def _is_large(value: object) -> bool:
+    """Whether the value is a long text or container, or else an array, table or matrix of any size."""
+    kind = type(value)
+    if kind in (str, bytes, bytearray):
+        return len(cast(Sized, value)) >= _LARGE_TEXT_LENGTH
+    if kind in (list, tuple, dict, set, frozenset):
+        return len(cast(Sized, value)) >= _LARGE_CONTAINER_LENGTH
+    package = kind.__module__.partition(".")[0]
+    return package in ("numpy", "pandas", "scipy") and bool(getattr(value, "shape", ()))
+
+
+def _is_short_int_or_text(value: object) -> bool:
     if type(value) is int:
-        # Python refuses to print a very long integer.
-        return value.bit_length() < 1000
-    return type(value) in _ATOMS or (type(value) is tuple and all(map(_is_plain, value)))
+        return _is_plain(value)
+    return type(value) is str and not _is_large(value)
+
+
+def _is_plain(value: object) -> bool:
+    """Whether `ascii` describes the value completely."""
+    if type(value) is int:
+        return value.bit_length() <= _MAX_PRINTED_BITS
+    if type(value) is tuple:
+        return all(map(_is_plain, value))
+    return type(value) in _ATOMS

@@ -1,7 +1,13 @@
 """
 Remembers which items each job has, in Askee's cache, so that a later process can continue the job.
 
-A job has one file of JSON lines, with digests but no data. The agent has the results. Without the file, a script starts a new job.
+A job's ledger is a file of JSON lines, with digests but no data. The agent has the results. Without the file,
+a script starts a new job. Each line is `[kind, value]`, with one of these kinds:
+
+- "owner": the token of a process that claims the job.
+- "part": the fields of a `Part`, written before it is submitted.
+- "campaign": `[key, id]`, the campaign that the agent made of the part with this key.
+- "received": null. The script has received all results so far.
 """
 
 from __future__ import annotations
@@ -16,110 +22,143 @@ import secrets
 import sys
 import threading
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, NamedTuple
 
 #: The files of jobs that no script has used for this long are deleted. No campaign lasts longer.
-_KEPT_SECONDS = 90 * 86_400
+_RETENTION_SECONDS = 90 * 86_400
 #: An item that is in more jobs than this counts only for the newest. A loop may have sent it in thousands.
 _MAX_CANDIDATES = 16
+
+LineKind = Literal["owner", "part", "campaign", "received"]
+
+
+class SentItem(NamedTuple):
+    #: Identifies the item's work. It is empty if the item must not be reused.
+    key: str
+    #: The item's position in the run that sent it.
+    position: int
+
+
+class ItemList(NamedTuple):
+    """Identifies the whole list of items that `map` was given."""
+
+    length: int
+    digest: str
 
 
 @dataclass
 class Part:
-    """One submission of a job."""
+    """One submission of a job. The names and the order of the fields are those in the file."""
 
     #: Its idempotency key, which is recorded before it is sent.
     key: str
-    #: The key and the position of each item of each task.
-    tasks: list[list[tuple[str, int]]]
+    #: The items of each task.
+    tasks: list[list[SentItem]]
     #: The digest of its limits.
     limits: str
     #: What its unseeded random numbers derive from.
     seed: int
-    #: The length and the digest of the list of items that `map` was given. An executor has none.
-    listed: tuple[int, str] | None
+    #: None for an executor.
+    listed: ItemList | None
     #: None if its sender ended before the agent answered.
     campaign: str | None = None
 
 
+def _parse_part(fields: Mapping[str, Any]) -> Part:
+    """Restores the named tuples, which JSON has turned into lists."""
+    part = Part(**fields)
+    part.tasks = [[SentItem(str(key), int(position)) for key, position in task] for task in part.tasks]
+    part.listed = ItemList(*part.listed) if part.listed else None
+    return part
+
+
 class Ledger:
-    """The file of one job."""
+    """The file of one job. The attributes have its content at the time of the last `read`."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
         #: Oldest first.
         self.parts: list[Part] = []
+        #: The keys of all items.
         self.keys: set[str] = set()
+        #: The tokens of the processes that have claimed the job, oldest first.
+        self.owners: list[str] = []
         #: Whether a script has received all results.
         self.is_received = False
-        #: How many of its items an earlier call of this process has used.
+        #: How many of its items an earlier call of this process has used. This is not in the file.
         self.used = 0
-        self._owners: list[str] = []
 
     def read(self) -> Ledger:
         parts: dict[str, Part] = {}
-        self._owners = []
+        self.owners = []
         for line in self.path.read_bytes().split(b"\n"):
             # A kill may have cut a line short.
             with contextlib.suppress(ValueError, TypeError, KeyError):
                 kind, value = json.loads(line)
                 if kind == "part":
-                    part = Part(**value)
-                    part.tasks = [
-                        [(str(key), int(position)) for key, position in task] for task in part.tasks
-                    ]
-                    parts[part.key], self.is_received = part, False
+                    part = _parse_part(value)
+                    parts[part.key] = part
+                    self.is_received = False
                 elif kind == "campaign":
-                    parts[value[0]].campaign = str(value[1])
+                    key, campaign = value
+                    parts[key].campaign = str(campaign)
                 elif kind == "owner":
-                    self._owners.append(str(value))
+                    self.owners.append(str(value))
                 elif kind == "received":
                     self.is_received = True
         self.parts = list(parts.values())
-        self.keys = {key for part in self.parts for task in part.tasks for key, _ in task}
+        self.keys = {item.key for part in self.parts for task in part.tasks for item in task}
         return self
 
-    def append(self, kind: str, value: Any = None) -> None:
+    def append(self, kind: LineKind, value: object = None) -> None:
+        line = json.dumps([kind, value], separators=(",", ":"))
         with open(self.path, "ab", buffering=0) as file:
-            file.write(f"\n{json.dumps([kind, value], separators=(',', ':'))}\n".encode())
+            # The first line break ends any line that was cut short.
+            file.write(f"\n{line}\n".encode())
 
 
 def name_work(digest: str, runtime: str) -> str:
-    """Returns the beginning of a job's file name. The runtime's digest stands apart, so that a change of it alone can be reported."""
+    """
+    Returns the name of a job's work, with which the name of its file begins. Jobs can share that name.
+
+    The runtime's digest stands apart, so that a change of it alone can be reported.
+    """
     return f"{digest}.{runtime}"
 
 
 class Ledgers:
-    """The jobs that one process can continue. A job belongs to the first process that claims it, for as long as that lives."""
+    """
+    The jobs that one process can continue.
+
+    A job belongs to the first living process that has claimed it. Each process has a random token, and locks
+    the file `TOKEN.lock` for as long as it lives.
+    """
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self._folder = folder
         self._lock = threading.Lock()
-        #: The files that have not been read, by the digest of their work, oldest first.
-        self._files: dict[str, list[Path]] = {}
-        #: The unclaimed jobs that have each item, by the digest of their work, oldest first.
-        self._jobs: dict[str, dict[str, dict[Ledger, None]]] = {}
-        for path in sorted(folder.iterdir()):
-            with contextlib.suppress(OSError):
-                if time.time() - path.stat().st_mtime > _KEPT_SECONDS:
-                    path.unlink()
-                elif path.suffix == ".jsonl":
-                    self._files.setdefault(path.name.partition("-")[0], []).append(path)
+        #: The files that have not been read, by their work, oldest first.
+        self._unread = _list_and_prune(folder)
+        #: The unclaimed jobs that have an item, by work and by key. The innermost dict is an ordered set,
+        #: oldest first.
+        self._unclaimed: dict[str, dict[str, dict[Ledger, None]]] = {}
         #: The runtimes that earlier processes have used, by the digest of the rest of their work.
         self._runtimes: dict[str, set[str]] = {}
-        for digest, _, runtime in (work.partition(".") for work in self._files):
+        for work in self._unread:
+            digest, _, runtime = work.partition(".")
             self._runtimes.setdefault(digest, set()).add(runtime)
-        self._token, self._pid = secrets.token_hex(8), os.getpid()
-        self._held = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
+        self._token = secrets.token_hex(8)
+        self._pid = os.getpid()
+        self._lock_file = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
         atexit.register(self._close)
         if sys.platform != "win32":
             import fcntl
 
-            fcntl.lockf(self._held, fcntl.LOCK_EX)
+            fcntl.lockf(self._lock_file, fcntl.LOCK_EX)
 
     def create(self, work: str) -> Ledger:
         ledger = Ledger(self._folder / f"{work}-{time.time_ns():020}-{secrets.token_hex(4)}.jsonl")
@@ -127,53 +166,67 @@ class Ledgers:
         return ledger
 
     def claim(self, work: str, keys: Collection[str]) -> Ledger | None:
-        """Returns the job that has the most of these items, and of those the one with the fewest others."""
+        """Takes the available job that has the most of these items, and of those the fewest others."""
         with self._lock:
-            for path in self._files.pop(work, ()):
+            for path in self._unread.pop(work, ()):
                 with contextlib.suppress(OSError):
-                    self._index(work, Ledger(path).read())
-            jobs = self._jobs.get(work, {})
-            shared = collections.Counter(
-                one for key in keys for one in itertools.islice(reversed(jobs.get(key, {})), _MAX_CANDIDATES)
-            )
-            for ledger in sorted(
-                shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True
-            ):
-                if shared[ledger] <= ledger.used:
-                    continue
-                for key in ledger.keys:
-                    del jobs[key][ledger]
+                    self._offer(work, Ledger(path).read())
+            for ledger in self._rank_candidates(work, keys):
+                self._withdraw(work, ledger)
                 with contextlib.suppress(OSError):
                     if self._acquire(ledger):
-                        ledger.used = sum(key in ledger.keys for key in keys)
+                        ledger.used = sum(1 for key in keys if key in ledger.keys)
                         return ledger
             return None
 
-    def has_runtime_changed(self, work: str) -> bool:
-        """Whether earlier processes have sent this work, but only with other runtimes. It is true at most once for each work."""
-        digest, _, runtime = work.partition(".")
-        return runtime not in self._runtimes.pop(digest, {runtime})
-
     def release(self, work: str, ledger: Ledger) -> None:
-        """Offers a job to a later call that has more of its items, as when a short trial was added before the real call."""
+        """Offers a job to a later call that has more of its items, such as the real call after a trial."""
         with self._lock:
             if ledger.used < len(ledger.keys):
-                self._index(work, ledger)
+                self._offer(work, ledger)
 
-    def _index(self, work: str, ledger: Ledger) -> None:
-        jobs = self._jobs.setdefault(work, {})
+    def has_runtime_changed(self, work: str) -> bool:
+        """Whether earlier processes have sent this work only with other runtimes. It is true at most once."""
+        digest, _, runtime = work.partition(".")
+        earlier_runtimes = self._runtimes.pop(digest, None)
+        return earlier_runtimes is not None and runtime not in earlier_runtimes
+
+    def _rank_candidates(self, work: str, keys: Collection[str]) -> list[Ledger]:
+        """Returns the unclaimed jobs that have more of these items than an earlier call used, best first."""
+        jobs_by_key = self._unclaimed.get(work, {})
+        shared: collections.Counter[Ledger] = collections.Counter()
+        for key in keys:
+            newest_first = reversed(jobs_by_key.get(key, {}))
+            for ledger in itertools.islice(newest_first, _MAX_CANDIDATES):
+                shared[ledger] += 1
+        candidates = [ledger for ledger, count in shared.items() if count > ledger.used]
+        # Among equals the newest wins, since a path has the time of its creation.
+        candidates.sort(key=lambda ledger: (shared[ledger], -len(ledger.keys), ledger.path), reverse=True)
+        return candidates
+
+    def _offer(self, work: str, ledger: Ledger) -> None:
+        jobs_by_key = self._unclaimed.setdefault(work, {})
         for key in ledger.keys:
-            jobs.setdefault(key, {})[ledger] = None
+            jobs_by_key.setdefault(key, {})[ledger] = None
+
+    def _withdraw(self, work: str, ledger: Ledger) -> None:
+        for key in ledger.keys:
+            del self._unclaimed[work][key][ledger]
 
     def _acquire(self, ledger: Ledger) -> bool:
         if self._owner_of(ledger) is None:
             ledger.append("owner", self._token)
+        # Another process may have appended its claim first.
         return self._owner_of(ledger) == self._token
 
     def _owner_of(self, ledger: Ledger) -> str | None:
-        return next((one for one in ledger.read()._owners if one == self._token or self._is_alive(one)), None)
+        for token in ledger.read().owners:
+            if token == self._token or self._is_alive(token):
+                return token
+        return None
 
     def _is_alive(self, token: str) -> bool:
+        """Whether a process still locks its file. A dead process's file is deleted."""
         path = self._folder / f"{Path(token).name}.lock"
         try:
             if sys.platform != "win32":
@@ -183,15 +236,31 @@ class Ledgers:
                     fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
             # Windows does not delete a file that is open.
             path.unlink()
-        except OSError as error:
-            return not isinstance(error, FileNotFoundError)
+        except FileNotFoundError:
+            return False
+        except OSError:
+            return True
         return False
 
     def _close(self) -> None:
+        # A forked process inherits this exit handler.
         if os.getpid() == self._pid:
-            self._held.close()
+            self._lock_file.close()
             with contextlib.suppress(OSError):
-                os.unlink(self._held.name)
+                os.unlink(self._lock_file.name)
+
+
+def _list_and_prune(folder: Path) -> dict[str, list[Path]]:
+    """Deletes the expired files, and returns the remaining ledgers by their work, oldest first."""
+    ledgers: dict[str, list[Path]] = {}
+    for path in sorted(folder.iterdir()):
+        with contextlib.suppress(OSError):
+            if time.time() - path.stat().st_mtime > _RETENTION_SECONDS:
+                path.unlink()
+            elif path.suffix == ".jsonl":
+                work = path.name.partition("-")[0]
+                ledgers.setdefault(work, []).append(path)
+    return ledgers
 
 
 _lock = threading.Lock()
@@ -200,7 +269,7 @@ _ledgers: dict[int, Ledgers] = {}
 
 
 def open_ledgers() -> Ledgers:
-    """:raises OSError: if the cache cannot be written"""
+    """Returns this process's `Ledgers`. Raises `OSError` if the cache cannot be written."""
     with _lock:
         if os.getpid() not in _ledgers:
             _ledgers[os.getpid()] = Ledgers(_cache_folder() / "python-jobs")
@@ -208,7 +277,7 @@ def open_ledgers() -> Ledgers:
 
 
 def _cache_folder() -> Path:
-    """The same folder as in packages/toolchain/src/cache.ts."""
+    """Returns the same folder as packages/toolchain/src/cache.ts."""
     home = Path(os.path.expanduser("~"))
     if named := os.environ.get("ASKEE_CACHE"):
         return Path(named).absolute()

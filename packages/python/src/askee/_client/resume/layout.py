@@ -1,0 +1,82 @@
+"""
+Tracks which task of a job has the item at each position.
+
+The agent gets this layout as the names of the tasks, so that it can return the job's results in order.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from ..._agent import Agent
+from ..._errors import ignoring
+from ..positions import MAX_NAME_LENGTH, Positions, format_positions
+from .earlier import GONE, EarlierCampaign
+
+
+class _Slot(NamedTuple):
+    """Where an item is in the job."""
+
+    campaign: str
+    task: int
+    #: The index among the task's items.
+    offset: int
+
+
+class Layout:
+    """The present position of every item in a job's campaigns."""
+
+    def __init__(self) -> None:
+        #: By campaign, the positions of each task's items. None marks an item that the job no longer uses.
+        self._tasks: dict[str, list[list[int | None]]] = {}
+        #: The inverse of `_tasks`: the slot of each position.
+        self._slots: dict[int, _Slot] = {}
+
+    def campaigns(self) -> list[str]:
+        return list(self._tasks)
+
+    def add_earlier(self, earlier: EarlierCampaign) -> None:
+        """Adds a campaign whose items are unused until `assign` gives them positions."""
+        self._tasks[earlier.id] = [[None] * len(task) for task in earlier.part.tasks]
+
+    def add_sent(self, campaign: str, tasks: Sequence[Sequence[int]]) -> None:
+        self._tasks[campaign] = [list(positions) for positions in tasks]
+        for task, positions in enumerate(tasks):
+            self._record_slots(campaign, task, positions)
+
+    def assign(self, campaign: str, task: int, positions: Positions) -> bool:
+        """
+        Gives positions to some items of a task. The items with None keep theirs.
+
+        Returns False, and changes nothing, if no task name can hold so many scattered positions.
+        """
+        present = self._tasks[campaign][task]
+        merged = [old if new is None else new for old, new in zip(present, positions)]
+        if len(format_positions(merged) or "") > MAX_NAME_LENGTH:
+            return False
+        self._tasks[campaign][task] = merged
+        self._record_slots(campaign, task, positions)
+        return True
+
+    def vacate(self, positions: Iterable[int]) -> set[str]:
+        """Marks the items at these positions as unused. Returns the campaigns that had any."""
+        changed = set()
+        for position in positions:
+            if slot := self._slots.pop(position, None):
+                self._tasks[slot.campaign][slot.task][slot.offset] = None
+                changed.add(slot.campaign)
+        return changed
+
+    def publish(self, agent: Agent, campaigns: Iterable[str]) -> None:
+        """Renames the tasks of these campaigns after their items' present positions."""
+        for campaign in campaigns:
+            names = [format_positions(positions) for positions in self._tasks[campaign]]
+            # The next submission waits for an agent that restarts, and its tasks take precedence anyway.
+            with ignoring(*GONE, "client/cut", "client/unreachable"):
+                agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"taskNames": names})
+
+    def _record_slots(self, campaign: str, task: int, positions: Positions) -> None:
+        for offset, position in enumerate(positions):
+            if position is not None:
+                self._slots[position] = _Slot(campaign, task, offset)
