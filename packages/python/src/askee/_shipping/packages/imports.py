@@ -1,4 +1,11 @@
-"""Finds the imports of a source file by its lines' indentation. Parsing a large package would take seconds."""
+"""
+Finds the imports of an installed source file, and whether each of them always runs.
+
+This module scans lines and their indentation instead of using `ast`, for speed. Every run of a job reads the
+files that its imports reach. For SymPy those are over 600, and choosing its files takes about 1 s with this
+scanner, but almost 4 s with `ast`. The scanner removes comments and strings, and then reads only the lines
+that begin with a relevant keyword.
+"""
 
 from __future__ import annotations
 
@@ -9,22 +16,42 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-_NOT_CODE = re.compile(
-    "|".join(
-        [
-            "#.*",
-            *(
-                rf"{q}{q}{q}[^{q}\\]*(?:(?:\\[\s\S]|{q}(?!{q}{q}))[^{q}\\]*)*{q}{q}{q}|{q}[^{q}\\\n]*(?:\\[\s\S][^{q}\\\n]*)*{q}"
-                for q in "\"'"
-            ),
-        ]
-    )
+
+def _string_pattern(quote: str) -> str:
+    """Matches a string literal. Runs of ordinary characters are matched at once, which is much faster."""
+    escape = r"\\[\s\S]"
+    long_text = rf"[^{quote}\\]*"
+    inner_quote = f"{quote}(?!{quote * 2})"
+    long_string = f"{quote * 3}{long_text}(?:(?:{escape}|{inner_quote}){long_text})*{quote * 3}"
+    short_text = rf"[^{quote}\\\n]*"
+    short_string = f"{quote}{short_text}(?:{escape}{short_text})*{quote}"
+    return f"{long_string}|{short_string}"
+
+
+_COMMENT_OR_STRING = re.compile("|".join(["#.*", _string_pattern('"'), _string_pattern("'")]))
+_BLOCK_KEYWORDS = "try|except|else|elif|finally|if|for|while|with|def|async|class|match|case"
+_KEYWORD_LINE = re.compile(
+    rf"""
+    ^(?P<indent>[ \t]*) (?P<keyword>import|from|raise|{_BLOCK_KEYWORDS})\b
+    (?:[ \t]+ [\w.]+ [ \t]+ import [ \t]* \([^)]*)?  # Imported names in parentheses can span lines.
+    .*
+    """,
+    re.MULTILINE | re.VERBOSE,
 )
-_KEYWORDS = "import|from|raise|try|except|else|elif|finally|if|for|while|with|def|async|class|match|case"
-_LINE = re.compile(rf"^([ \t]*)({_KEYWORDS})\b(?:[ \t]+[\w.]+[ \t]+import[ \t]*\([^)]*)?.*", re.MULTILINE)
-_IMPORT = re.compile(r"(?:^|[;:])[ \t]*(?:from[ \t]*([\w.]+)[ \t]+)?import\b[ \t]*(\([^)]*|[^;\n]*)")
-_BY_NAME = re.compile(r"""(?:import_module|__import__)\(\s*["']([\w.]+)["']\s*[,)]""")
-_NEVER = re.compile(r"\s*if\s+(?:[\w.]*TYPE_CHECKING|False|__name__\s*==\s*\"\")\s*:")
+_IMPORT_STATEMENT = re.compile(
+    r"""
+    (?:^|[;:]) [ \t]*  # It begins the line, or follows another statement or the head of a block.
+    (?:from [ \t]* (?P<origin>[\w.]+) [ \t]+)?
+    import\b [ \t]* (?P<names>\([^)]* | [^;\n]*)
+    """,
+    re.VERBOSE,
+)
+#: The first word of each entry in a list of imported names. A comment before it has become `""`.
+_IMPORTED_NAME = re.compile(r"""(?:^|,)[\s("]*([\w.]+|\*)""")
+_IMPORT_CALL = re.compile(r"""(?:import_module|__import__)\(\s*["']([\w.]+)["']\s*[,)]""")
+#: A condition that is false when a module is imported. The string `"__main__"` has become `""`.
+_FALSE_CONDITION = re.compile(r'\s*if\s+(?:[\w.]*TYPE_CHECKING|False|__name__\s*==\s*"")\s*:')
+_RAISE_ON_SAME_LINE = re.compile(r":\s*raise\b")
 
 
 class When(enum.IntEnum):
@@ -40,75 +67,104 @@ class When(enum.IntEnum):
 
 @dataclass
 class _Block:
-    keyword: str
+    """The body of a compound statement, or the whole file."""
+
+    #: The indentation of its first line.
     indent: int
+    #: When it runs, judging by its first line alone.
     when: When
     parent: _Block | None = None
-    #: For a `try`, its handlers.
+    #: For a `try`, its `except` blocks.
     handlers: list[_Block] = field(default_factory=list)
+    #: Whether it has a `raise` that is in no inner block.
     raises: bool = False
 
-    def certainty(self) -> When:
-        when = When.GUARDED if any(not one.raises for one in self.handlers) else self.when
-        return when if self.parent is None else max(when, self.parent.certainty())
+    def when_imports_run(self) -> When:
+        """Takes its handlers and the enclosing blocks into account."""
+        tolerates_failure = any(not handler.raises for handler in self.handlers)
+        when = When.GUARDED if tolerates_failure else self.when
+        return when if self.parent is None else max(when, self.parent.when_imports_run())
 
 
 def imports_of(file: Path, name: str) -> dict[str, When]:
-    """Returns the absolute names that the module `name` imports. Those from `from a import b` may be no modules."""
+    """
+    Returns the absolute names that the module `name` may import, each with its most certain import.
+
+    A name from `from a import b` may be no module.
+    """
+    package = name if file.stem == "__init__" else name.rpartition(".")[0]
     try:
-        return _read(
-            file, name if file.stem == "__init__" else name.rpartition(".")[0], file.stat().st_mtime_ns
-        )
+        return _read_imports(file, package, file.stat().st_mtime_ns)
     except OSError:
         return {}
 
 
 def imported_by_name(source: str) -> list[str]:
     """Returns the literal arguments of `import_module` and `__import__`."""
-    return _BY_NAME.findall(source)
+    return _IMPORT_CALL.findall(source)
 
 
 @functools.lru_cache(maxsize=2**14)
-def _read(file: Path, package: str, _modified: int) -> dict[str, When]:
+def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When]:
+    """The unused time is part of the cache's key, so that a changed file is read again."""
     source = file.read_text("utf-8-sig", "replace")
-    stated = [(name, block.certainty()) for name, block in list(_statements(source))]
-    found: dict[str, When] = {}
-    for name, when in [*stated, *((name, When.LATER) for name in imported_by_name(source))]:
-        rest = name.lstrip(".")
-        base = package.rsplit(".", len(name) - len(rest) - 1)[0] if rest != name else ""
-        absolute = f"{base}.{rest}".strip(".")
-        if absolute and when < found.get(absolute, When.NEVER):
-            found[absolute] = when
-    return found
+    imports = [(name, block.when_imports_run()) for name, block in _scan(source)]
+    imports += [(name, When.LATER) for name in imported_by_name(source)]
+    most_certain: dict[str, When] = {}
+    for name, when in imports:
+        absolute = _make_absolute(name, package)
+        if absolute and when < most_certain.get(absolute, When.NEVER):
+            most_certain[absolute] = when
+    return most_certain
 
 
-def _statements(source: str) -> Iterator[tuple[str, _Block]]:
-    """Yields each imported name with its block, which is complete only at the end."""
-    block = _Block("", -1, When.ALWAYS)
-    tries: dict[int, _Block] = {}
-    for line in _LINE.finditer(_NOT_CODE.sub('""', source).replace("\\\n", " ")):
-        text, indent, keyword = line[0], len(line[1]), line[2]
+def _scan(source: str) -> list[tuple[str, _Block]]:
+    """Returns the name and the innermost block of each import in a statement."""
+    code = _COMMENT_OR_STRING.sub('""', source).replace("\\\n", " ")
+    imports = []
+    block = _Block(indent=-1, when=When.ALWAYS)
+    last_try_by_indent: dict[int, _Block] = {}
+    for match in _KEYWORD_LINE.finditer(code):
+        line = match[0]
+        keyword = match["keyword"]
+        indent = len(match["indent"])
         while block.parent is not None and block.indent >= indent:
             block = block.parent
         if keyword == "raise":
             block.raises = True
         elif keyword not in ("import", "from"):
-            block = _Block(
-                keyword, indent, _when(keyword, text), block, raises=bool(re.search(r":\s*raise\b", text))
-            )
+            raises = _RAISE_ON_SAME_LINE.search(line) is not None
+            block = _Block(indent, _when_block_runs(keyword, line), parent=block, raises=raises)
             if keyword == "try":
-                tries[indent] = block
-            elif keyword == "except" and indent in tries:
-                tries[indent].handlers.append(block)
-        for origin, names in _IMPORT.findall(text) if "import" in text else ():
-            prefix = origin if not origin or origin.endswith(".") else f"{origin}."
-            for name in re.findall(r"(?:^|,)[\s(\"]*([\w.]+|\*)", names):
-                yield prefix + name.strip("*"), block
+                last_try_by_indent[indent] = block
+            elif keyword == "except" and indent in last_try_by_indent:
+                last_try_by_indent[indent].handlers.append(block)
+        if "import" in line:
+            imports += [(name, block) for name in _imported_names(line)]
+    return imports
 
 
-def _when(keyword: str, text: str) -> When:
+def _imported_names(line: str) -> Iterator[str]:
+    """Yields `a.b` for `from a import b`, `.b` for `from . import b`, and `a.` for `from a import *`."""
+    for statement in _IMPORT_STATEMENT.finditer(line):
+        prefix = statement["origin"] or ""
+        if prefix and not prefix.endswith("."):
+            prefix += "."
+        for name in _IMPORTED_NAME.findall(statement["names"]):
+            yield prefix if name == "*" else prefix + name
+
+
+def _when_block_runs(keyword: str, line: str) -> When:
     if keyword in ("def", "async"):
         return When.LATER
-    if keyword in ("try", "finally", "class") or (keyword == "with" and "suppress" not in text):
+    if keyword in ("try", "finally", "class") or (keyword == "with" and "suppress" not in line):
         return When.ALWAYS
-    return When.NEVER if _NEVER.match(text) else When.GUARDED
+    return When.NEVER if _FALSE_CONDITION.match(line) else When.GUARDED
+
+
+def _make_absolute(name: str, package: str) -> str:
+    rest = name.lstrip(".")
+    leading_dots = len(name) - len(rest)
+    # One dot stands for the package itself, and each further one for a parent.
+    base = package.rsplit(".", leading_dots - 1)[0] if leading_dots else ""
+    return f"{base}.{rest}".strip(".")

@@ -1,0 +1,123 @@
+"""
+Lists the files of the researcher's own modules and packages, which `Modules` sends.
+
+The *roots* of a top-level module are its file, or the folders of its package.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import re
+import sys
+import warnings
+from collections.abc import Collection
+from pathlib import Path
+
+from .files import stays_inside
+from .packages.installed import find_top, is_in_standard_library, is_installed
+
+COMPILED_SUFFIXES = (".so", ".pyd", ".dylib", ".dll")
+
+
+def roots_of(top: str) -> list[Path]:
+    """Finds a top-level module without importing it. Returns no roots if there is none."""
+    module = find_top(top)
+    return module.roots if module else []
+
+
+def is_local(roots: list[Path]) -> bool:
+    """Whether a module exists, and is neither installed nor in the standard library."""
+    return bool(roots) and not any(is_installed(root) or is_in_standard_library(root) for root in roots)
+
+
+def module_name_of(path: str) -> str:
+    """Returns `a.b` for `a/b.py` and for `a/b/__init__.py`."""
+    return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+
+
+def sendable_files(roots: list[Path], suffix: str = "") -> dict[str, Path]:
+    """
+    Returns a package's files with this suffix, by their path below a folder of `sys.path`.
+
+    A link that leads out of the package is left out with a warning, unless the session has imported it.
+    """
+    allowed = {root.resolve() for root in roots}
+    sendable = {}
+    for path, file in _list_files(roots).items():
+        if not path.endswith(suffix):
+            continue
+        if stays_inside(file, allowed) or module_name_of(path) in sys.modules:
+            sendable[path] = file
+        else:
+            warnings.warn(f"{path!r} is not sent: it links to a file outside of its package", stacklevel=2)
+    return sendable
+
+
+def has_extensions(roots: list[Path]) -> bool:
+    return any(map(_is_extension, _list_files(roots).values()))
+
+
+def needs_extensions(roots: list[Path]) -> bool:
+    """Whether a package has a compiled extension that it cannot do without."""
+    files = _list_files(roots).values()
+    return any(_is_extension(file) and not _is_optional(file, files) for file in files)
+
+
+def _list_files(roots: list[Path]) -> dict[str, Path]:
+    """Returns a package's files, without its tests, bytecode and hidden files."""
+    entries = {}
+    for root in roots:
+        for entry in sorted(root.rglob("*")) if root.is_dir() else [root]:
+            entries[entry.relative_to(root.parent)] = entry
+    return {path.as_posix(): entry for path, entry in entries.items() if entry.is_file() and _is_wanted(path)}
+
+
+def _is_wanted(path: Path) -> bool:
+    below_root = path.parts[1:]
+    return not any(part in ("__pycache__", "tests") or part.startswith(".") for part in below_root)
+
+
+def _is_extension(file: Path) -> bool:
+    # The shared library of mypyc serves only extensions that have their source beside them.
+    return file.suffix in COMPILED_SUFFIXES and "__mypyc" not in file.name
+
+
+def _is_optional(extension: Path, files: Collection[Path]) -> bool:
+    """Whether a `.py` file replaces an extension, or all its imports in the package tolerate a failure."""
+    name = extension.name.partition(".")[0]
+    if extension.with_name(f"{name}.py").exists():
+        return True
+    is_imported = False
+    for file in files:
+        if file.suffix != ".py":
+            continue
+        source = file.read_bytes()
+        if name.encode() not in source:
+            continue
+        with contextlib.suppress(SyntaxError):
+            tree = ast.parse(source)
+            imports = {node for node in ast.walk(tree) if _is_import_of(node, name)}
+            if not imports <= _guarded_statements(tree):
+                return False
+            if imports:
+                is_imported = True
+    return is_imported
+
+
+def _is_import_of(node: ast.AST, name: str) -> bool:
+    """Whether the node is an import statement with this word in it."""
+    return isinstance(node, (ast.Import, ast.ImportFrom)) and name in re.split(r"\W", ast.unparse(node))
+
+
+def _guarded_statements(tree: ast.AST) -> set[ast.AST]:
+    """Returns the statements that are directly in a `try` whose handlers raise nothing."""
+    guarded: set[ast.AST] = set()
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Try) and node.handlers and not any(map(_raises, node.handlers)):
+            guarded.update(node.body)
+    return guarded
+
+
+def _raises(handler: ast.ExceptHandler) -> bool:
+    return any(isinstance(node, ast.Raise) for node in ast.walk(handler))

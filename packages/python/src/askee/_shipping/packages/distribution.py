@@ -1,0 +1,274 @@
+"""Reads an installed project's metadata, and lists the files of it that can be sent."""
+
+from __future__ import annotations
+
+import contextlib
+import csv
+import functools
+import importlib.metadata
+import json
+import os
+import re
+import sys
+import urllib.parse
+import urllib.request
+from collections.abc import Collection, Iterator
+from pathlib import Path
+
+from .imports import When, imports_of
+from .installed import LIBRARY, is_installed, is_module, module_name, prefixes, top_of_path, walk
+
+#: The first bytes of programs for Linux and macOS.
+_EXECUTABLE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
+#: The metadata that is sent. Other files, such as `direct_url.json`, may have local paths and passwords.
+_SENT_METADATA = re.compile(
+    r"METADATA|PKG-INFO|(?:entry_points|top_level|requires)\.txt|(?i:licen[sc]e|copying|notice).*"
+)
+#: The names of the main metadata file. The empty one stands for an `.egg-info` that is itself that file.
+_MAIN_METADATA = ("METADATA", "PKG-INFO", "")
+#: A requirement or a project's address with a password or token.
+_CREDENTIAL = re.compile(
+    r"^(?:(?:Requires-Dist|Project-URL|Home-page|Download-URL):.*|\S+ ?@ ?\S+)://(?!git@)[^/\s@]+@",
+    re.MULTILINE,
+)
+
+
+class Distribution:
+    """
+    An installed project, or a module in `site-packages` that has no metadata.
+
+    A *path* is a file's name below `site`, with forward slashes.
+    """
+
+    def __init__(
+        self, site: Path, info: Path | None, root: Path | None = None, is_editable: bool = False
+    ) -> None:
+        #: The folder that has its top-level modules.
+        self.site = site
+        #: Its `.dist-info` or `.egg-info`.
+        self.info = info
+        self.is_editable = is_editable
+        #: Its only package, if the metadata does not list its files.
+        self._root = root
+
+    def read(self, name: str) -> str:
+        """Returns a file of the metadata, or an empty string if there is none."""
+        try:
+            return (self.info / name).read_text("utf-8", "replace") if self.info else ""
+        except OSError:
+            return ""
+
+    @functools.cached_property
+    def label(self) -> str:
+        """The project's name and version."""
+        text = next(filter(None, map(self.read, _MAIN_METADATA)), "")
+        words = []
+        for header in ("Name", "Version"):
+            if match := re.search(rf"^{header}: *(\S+)", text, re.MULTILINE):
+                words.append(match[1])
+        return " ".join(words) or (self._root or self.info or self.site).stem
+
+    @functools.cached_property
+    def requirements(self) -> list[str]:
+        """The names of the projects that it needs without an extra."""
+        if self.info is None:
+            return []
+        names = []
+        for requirement in importlib.metadata.PathDistribution(self.info).requires or ():
+            _, _, marker = requirement.partition(";")
+            if "extra" not in marker:
+                names.append(re.split(r"[^\w.-]", requirement)[0])
+        return names
+
+    @functools.cached_property
+    def has_credential(self) -> bool:
+        """Whether its metadata has a URL with a password or token."""
+        # The description, which follows the first empty line, may have such URLs as examples.
+        headers = [self.read(name).partition("\n\n")[0] for name in _MAIN_METADATA]
+        return any(_CREDENTIAL.search(text) for text in (*headers, self.read("requires.txt")))
+
+    @functools.cached_property
+    def editable_folder(self) -> Path | None:
+        """The project folder to which this metadata refers, after `pip install -e` or `setup.py develop`."""
+        if self.info and self.info.suffix == ".egg-info":
+            return None if is_installed(self.info) else self.site
+        with contextlib.suppress(ValueError, LookupError, TypeError):
+            origin = json.loads(self.read("direct_url.json"))
+            if origin["dir_info"]["editable"]:
+                return Path(urllib.request.url2pathname(urllib.parse.urlparse(origin["url"]).path))
+        return None
+
+    def may_have(self, top: str) -> bool:
+        """Whether it may have a top-level module. This is much cheaper than `paths`."""
+        if self._record:
+            return self._record.startswith(top) or f"\n{top}" in self._record
+        return any(top_of_path(self._path_of(root)) == top for root in self._roots)
+
+    @functools.cached_property
+    def paths(self) -> frozenset[str]:
+        """All its files below `site`, except for metadata."""
+        if self._record:
+            rows = csv.reader(self._record.splitlines())
+            paths = [row[0].replace("\\", "/") for row in rows if row]
+        else:
+            paths = [self._path_of(file) for root in self._roots for file in walk(root)]
+        return frozenset(filter(_is_in_module, paths))
+
+    @functools.cached_property
+    def files(self) -> dict[str, Path]:
+        """The files to send, by path, apart from the metadata."""
+        return {path: self.site / path for path in sorted(self.paths) if self._is_sent(path)}
+
+    @functools.cached_property
+    def metadata(self) -> dict[str, Path]:
+        """The files of the metadata to send, by path."""
+        if self.info is None:
+            return {}
+        files = {}
+        for file in walk(self.info):
+            if file == self.info or _SENT_METADATA.fullmatch(file.relative_to(self.info).parts[0]):
+                files[file.relative_to(self.info.parent).as_posix()] = file
+        return files
+
+    def contains(self, path: str) -> bool:
+        """Whether a file is really the distribution's, rather than a link that leaves its package."""
+        # Some installers link every file.
+        if is_installed(self.site) and self._is_all_linked:
+            return True
+        package = self.site / path.partition("/")[0]
+        # Debian links data files to /usr/share.
+        shared_data = Path(sys.base_prefix, "share")
+        target = Path(os.path.realpath(self.site / path))
+        return any(target.is_relative_to(os.path.realpath(folder)) for folder in (package, shared_data))
+
+    @functools.cached_property
+    def compiled(self) -> frozenset[str]:
+        """The paths of its extensions, libraries and programs."""
+        return frozenset(
+            path for path in self.paths if "tests" not in path.split("/") and _is_compiled(self.site, path)
+        )
+
+    @functools.cached_property
+    def entries(self) -> list[str]:
+        """Its outermost modules, which lie deeper in a namespace package."""
+        names = set(map(module_name, self._sources))
+        return sorted(name for name in names if names.isdisjoint(_parents(name)))
+
+    @functools.cached_property
+    def loaded_libraries(self) -> dict[str, str]:
+        """
+        The paths of the libraries that no import statement names, by the package that has each.
+
+        That package must load the library in another way, such as with ctypes.
+        """
+        libraries = self._libraries_without_source()
+        if not libraries:
+            return {}
+        uses = list(self._imports_among(set(libraries.values())))
+        # If the project imports extensions and can do without all of them, the others count as their parts.
+        if uses and all(when is not When.ALWAYS for _, when in uses):
+            return {}
+        imported = {name for name, _ in uses}
+        packages = {module_name(path) for path in self._sources if path.endswith("/__init__.py")}
+        loaded = {}
+        for path, name in libraries.items():
+            enclosing = [parent for parent in _parents(name) if parent in packages]
+            if enclosing and name not in imported:
+                loaded[enclosing[-1]] = path
+        return loaded
+
+    def _libraries_without_source(self) -> dict[str, str]:
+        """Returns the module name of each library that no `.py` file replaces, by path."""
+        libraries = {}
+        for path in sorted(self.compiled):
+            name = module_name(path)
+            has_source = f"{name.replace('.', '/')}.py" in self.paths
+            if LIBRARY.search(path) and "__mypyc" not in path and not has_source:
+                libraries[path] = name
+        return libraries
+
+    def _imports_among(self, modules: Collection[str]) -> Iterator[tuple[str, When]]:
+        """Yields each import of one of these modules in the project's source files."""
+        words = {name.rpartition(".")[2].encode() for name in modules}
+        for path, file in self._sources.items():
+            source = file.read_bytes()
+            if not any(word in source for word in words):
+                continue
+            for imported, when in imports_of(file, module_name(path)).items():
+                for name in prefixes(imported):
+                    if name in modules:
+                        yield name, when
+
+    @functools.cached_property
+    def _sources(self) -> dict[str, Path]:
+        return {path: file for path, file in self.files.items() if path.endswith(".py")}
+
+    @functools.cached_property
+    def _record(self) -> str:
+        """The list of its files. That of an editable installation does not have the project's files."""
+        return "" if self.is_editable else self.read("RECORD")
+
+    @functools.cached_property
+    def _roots(self) -> list[Path]:
+        """Its packages and modules, where no RECORD lists its files, as on Debian."""
+        if self._root is not None:
+            return [self._root]
+        if self.info is None:
+            return []
+        project = project_of(self.info)
+        roots: list[Path] = []
+        for top in self.read("top_level.txt").split() or [project]:
+            if top.isidentifier():
+                root = self._own_part_of(top, project)
+                roots += filter(is_module, (root, root.with_suffix(".py")))
+        return roots
+
+    def _own_part_of(self, top: str, project: str) -> Path:
+        """Returns `lazr/uri` for the project `lazr.uri`, which has only that part of the namespace `lazr`."""
+        part = self.site / top / project.removeprefix(f"{top}_")
+        return part if part.is_dir() and part.name != project else part.parent
+
+    @functools.cached_property
+    def _is_all_linked(self) -> bool:
+        return all((self.site / path).is_symlink() for path in self.paths if path.endswith(".py"))
+
+    def _is_sent(self, path: str) -> bool:
+        *folders, name = path.split("/")
+        # A project folder may hold anything, so an editable installation gives only its source.
+        if "tests" in folders or (self.is_editable and not name.endswith(".py")):
+            return False
+        return path not in self.compiled and (self.site / path).is_file() and self.contains(path)
+
+    def _path_of(self, file: Path) -> str:
+        return file.relative_to(self.site).as_posix()
+
+
+def normalize_project(name: str) -> str:
+    return re.sub(r"[-_.]+", "_", name).lower()
+
+
+def project_of(info: Path) -> str:
+    """Returns the normalized name of a project, given its `NAME-VERSION.dist-info`."""
+    return normalize_project(info.stem.partition("-")[0])
+
+
+def _parents(name: str) -> list[str]:
+    return prefixes(name)[:-1]
+
+
+def _is_in_module(path: str) -> bool:
+    """Excludes the other things in a RECORD: commands, metadata, `.pth` files, and paths outside of it."""
+    parts = path.split("/")
+    if any(part in ("..", "__pycache__") or ":" in part for part in parts):
+        return False
+    if len(parts) > 1:
+        return parts[0].isidentifier()
+    return path.endswith(".py") or LIBRARY.search(path) is not None
+
+
+def _is_compiled(site: Path, path: str) -> bool:
+    has_suffix = "." in path.rpartition("/")[2]
+    if not has_suffix:
+        with contextlib.suppress(OSError), open(site / path, "rb") as file:
+            return file.read(4) in _EXECUTABLE_MAGIC
+    return path.endswith(".exe") or LIBRARY.search(path) is not None

@@ -1,0 +1,163 @@
+"""Finds the modules on `sys.path` and the distributions that own them, without importing anything."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import sys
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+from .distribution import Distribution, normalize_project, project_of
+from .installed import Module, find_top, is_installed, is_module, prefixes, site_of, top_of
+
+
+class Environment:
+    """What is installed on `sys.path`. It caches what it reads."""
+
+    def __init__(self) -> None:
+        self._modules: dict[str, Module | None] = {}
+        self._distributions_by_site: dict[Path, list[Distribution]] = {}
+        #: The distributions that may have a top-level module, by its site and its name.
+        self._candidates: dict[tuple[Path, str], list[Distribution]] = {}
+        #: The distributions of the packages that no metadata lists, by their root.
+        self._unlisted: dict[Path, Distribution | None] = {}
+        #: By normalized name. None until it is first needed.
+        self._projects: dict[str, Distribution] | None = None
+        self._list_folder = functools.cache(_list_folder)
+
+    def find(self, name: str) -> Module | None:
+        if name not in self._modules:
+            self._modules[name] = self._search(name)
+        return self._modules[name]
+
+    def owners(self, name: str, file: Path) -> list[Distribution]:
+        """Returns the distributions that have a module's file. Several may share that of a namespace."""
+        site = site_of(name, file)
+        top = top_of(name)
+        path = file.relative_to(site).as_posix()
+        candidates = self._candidates_for(site, top)
+        if listed := [candidate for candidate in candidates if path in candidate.paths]:
+            return listed
+        root = _outermost_package(site, name) or file
+        # A file that was added to a distribution's folder does not make that a package without metadata.
+        init_path = f"{root.relative_to(site).as_posix()}/__init__.py"
+        if any(init_path in candidate.paths for candidate in candidates):
+            return []
+        if root not in self._unlisted:
+            if is_installed(root):
+                self._unlisted[root] = Distribution(site, None, root)
+            else:
+                self._unlisted[root] = self._find_editable(site, root, top)
+        owner = self._unlisted[root]
+        return [] if owner is None else [owner]
+
+    def project(self, name: str) -> Distribution | None:
+        """Returns the installed project with this name, but no editable one, whose files are not known."""
+        if self._projects is None:
+            projects: dict[str, Distribution] = {}
+            for distribution in self._all_distributions():
+                if distribution.info:
+                    # The first one on `sys.path` wins.
+                    projects.setdefault(project_of(distribution.info), distribution)
+            self._projects = projects
+        found = self._projects.get(normalize_project(name))
+        return None if found is None or found.editable_folder else found
+
+    def _search(self, name: str) -> Module | None:
+        package, _, last_name = name.rpartition(".")
+        if not package:
+            return find_top(name)
+        parent = self.find(package)
+        return self._search_folders(parent.folders, last_name) if parent else None
+
+    def _search_folders(self, folders: Iterable[Path], name: str) -> Module | None:
+        """Searches as Python does, but prefers a source file to the extension that was compiled from it."""
+        namespace_portions = []
+        for folder in folders:
+            subfolder = folder / name
+            may_be_package = name in self._list_folder(folder).get(name, [])
+            if may_be_package and (init_file := self._code_file(subfolder, "__init__")):
+                return Module(init_file, (subfolder,))
+            if file := self._code_file(folder, name):
+                return Module(file, ())
+            if may_be_package and subfolder.is_dir():
+                namespace_portions.append(subfolder)
+        return Module(None, tuple(namespace_portions)) if namespace_portions else None
+
+    def _code_file(self, folder: Path, stem: str) -> Path | None:
+        """Returns the source file with this stem, or else the extension."""
+        names = self._list_folder(folder).get(stem, [])
+        if f"{stem}.py" in names:
+            return folder / f"{stem}.py"
+        return next((folder / name for name in names if name.endswith((".so", ".pyd"))), None)
+
+    def _candidates_for(self, site: Path, top: str) -> list[Distribution]:
+        if (site, top) not in self._candidates:
+            self._candidates[site, top] = [
+                distribution
+                for distribution in self._distributions_in(site)
+                if distribution.may_have(top) and not distribution.editable_folder
+            ]
+        return self._candidates[site, top]
+
+    def _find_editable(self, site: Path, root: Path, top: str) -> Distribution | None:
+        """Returns the editable installation that has a package."""
+        for project in self._all_distributions():
+            if not (project.editable_folder and project.info):
+                continue
+            if not root.resolve().is_relative_to(project.editable_folder.resolve()):
+                continue
+            # The project's folder may be on `sys.path`, with modules that are no part of it.
+            if listed_tops := project.read("top_level.txt").split():
+                is_part = top in listed_tops
+            else:
+                is_part = root.is_dir() or top == project_of(project.info)
+            if is_part:
+                return Distribution(site, project.info, root, is_editable=True)
+        return None
+
+    def _all_distributions(self) -> Iterator[Distribution]:
+        for folder in sys.path:
+            yield from self._distributions_in(Path(os.path.abspath(folder)))
+
+    def _distributions_in(self, site: Path) -> list[Distribution]:
+        if site not in self._distributions_by_site:
+            names = [name for group in self._list_folder(site).values() for name in group]
+            self._distributions_by_site[site] = [
+                Distribution(site, site / name)
+                for name in names
+                if name.endswith((".dist-info", ".egg-info"))
+            ]
+        return self._distributions_by_site[site]
+
+
+def current_environment() -> Environment:
+    """Returns the same object until something is installed, since an executor may need it in every round."""
+    folders = filter(os.path.isdir, map(os.path.abspath, sys.path))
+    return _environment_for(tuple((folder, os.stat(folder).st_mtime_ns) for folder in folders))
+
+
+@functools.lru_cache(maxsize=1)
+def _environment_for(_state: object) -> Environment:
+    """The unused state is the cache's key."""
+    return Environment()
+
+
+def _outermost_package(site: Path, name: str) -> Path | None:
+    """Returns the folder of the first regular package in a module's name, which skips namespace packages."""
+    for package in prefixes(name):
+        folder = site / package.replace(".", "/")
+        if is_module(folder):
+            return folder
+    return None
+
+
+def _list_folder(folder: Path) -> dict[str, list[str]]:
+    """Returns a folder's entries by their stem, which is the part of the name before the first dot."""
+    entries: dict[str, list[str]] = {}
+    with contextlib.suppress(OSError):
+        for name in sorted(os.listdir(folder)):
+            entries.setdefault(name.partition(".")[0], []).append(name)
+    return entries
