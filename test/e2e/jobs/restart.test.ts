@@ -68,9 +68,8 @@ describe('a mesh of real agents', () => {
     vi.stubEnv('ASKEE_TRACES', traces)
     vi.stubEnv('NODE_OPTIONS', `--import=${fileURLToPath(new URL('../specs/tracer.ts', import.meta.url))}`)
     requester = await mesh.start('requester')
-    const start = (name: string) => mesh.start(name, requester.addresses)
-    workers = await Promise.all(['a', 'b', 'c'].map(start))
-    others = await Promise.all(['without', 'narrow'].map(start))
+    workers = await Promise.all(['a', 'b', 'c'].map((name) => mesh.startGated(name, requester.addresses)))
+    others = await Promise.all(['without', 'narrow'].map((name) => mesh.start(name, requester.addresses)))
     await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
     await grantTestConsent(others[1]!, requester, { ramMbMax: 32 })
   }, DEADLINE_MS)
@@ -99,7 +98,7 @@ describe('a mesh of real agents', () => {
         return leases.length === 0 && earned !== undefined && earned === owed[first.node]
       })
       await first.kill()
-      const again = await mesh.start('abc'[place]!, requester.addresses)
+      const again = await mesh.startGated('abc'[place]!, requester.addresses)
       workers[place] = again
       expect((await again.client.status()).worker.credit[requester.node]).toBe(earned)
     },
@@ -109,11 +108,13 @@ describe('a mesh of real agents', () => {
   it(
     'CMP-2 continues after kill -9 of the requester without losing or repeating accepted results',
     async () => {
+      const openGate = mesh.closeGate()
       const { id, tasks } = await submitPrimes(requester)
 
       await waitForCondition('some tasks accepted', async () => (await accepted(requester, id)).length >= 4)
       const before = await accepted(requester, id)
       await requester.kill()
+      openGate()
       requester = await mesh.start('requester')
 
       const resumed = await accepted(requester, id)
@@ -141,9 +142,11 @@ describe('a mesh of real agents', () => {
   it(
     'CMP-4 finishes when a worker is killed in the middle',
     async () => {
+      const openGate = mesh.closeGate()
       const { id, tasks } = await submitPrimes(requester)
       await waitForCondition('some tasks accepted', async () => (await accepted(requester, id)).length >= 2)
       await workers[0]?.kill()
+      openGate()
       const { tasks: after, accused } = await requester.client.wait(id)
       expect(after.filter((task) => task.state === 'accepted')).toHaveLength(tasks)
       expect(accused).toEqual([])

@@ -35,7 +35,7 @@ async function volunteers(
   requester: RunningAgent,
   names: readonly string[],
 ): Promise<RunningAgent[]> {
-  const workers = await Promise.all(names.map((name) => mesh.start(name, requester.addresses)))
+  const workers = await Promise.all(names.map((name) => mesh.startGated(name, requester.addresses)))
   await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
   return workers
 }
@@ -57,9 +57,11 @@ describe('volunteers who come and go', () => {
       onTestFinished(() => mesh.stop())
       const requester = await mesh.start('requester')
       const workers = await volunteers(mesh, requester, names)
+      const openGate = mesh.closeGate()
       const id = await submitPrimes(requester, f)
       await waitForCondition('a task accepted', async () => (await accepted(requester, id)) > 0, 120)
       const wake = workers.slice(0, sleeping).map((worker) => worker.sleep())
+      openGate()
       await new Promise((resolve) => setTimeout(resolve, SLEEP_MS))
       const before = await requester.client.campaign(id)
       expect(before.state).toBe('running')

@@ -28,7 +28,7 @@ describe('askee recovery', () => {
 
   beforeAll(async () => {
     lost = await mesh.start('lost')
-    worker = await mesh.start('worker', lost.addresses)
+    worker = await mesh.startGated('worker', lost.addresses)
     address = worker.addresses[0] as string
     await grantTestConsent(worker, lost)
     await grantTestConsent(lost, worker)
@@ -76,12 +76,14 @@ describe('askee recovery', () => {
     async () => {
       const { key } = await recovery('key', ...own)
       writeFileSync(inMesh('paper'), `${key}\n`)
+      const openGate = mesh.closeGate()
       const id = await submitPrimesCampaign(lost)
       const accepted = async (agent: RunningAgent) =>
         (await agent.client.campaign(id)).tasks.filter(({ state }) => state === 'accepted')
       await waitForCondition('some tasks accepted', async () => (await accepted(lost)).length >= 2)
       const before = await accepted(lost)
       expect((await recovery('backup', ...own)).places).toMatchObject([{ problem: null }, { problem: null }])
+      openGate()
       await waitForCondition('more accepted', async () => (await accepted(lost)).length > before.length + 1)
       const restore = ['restore', address, '--key-file', inMesh('paper'), '--data', inMesh('new')]
       expect((await recovery(...restore)).error.code).toBe('recovery/alive')
