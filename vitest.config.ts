@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { defineConfig } from 'vitest/config'
 import { LongestFirst } from './test/runner/durations.ts'
 import { listPassedFiles } from './test/runner/progress.ts'
+import { countCachedTests } from './test/runner/results.ts'
 
 /** What `npm test` runs. */
 const UNIT = ['{apps,packages}/*/test/**/*.test.ts', 'test/meta/**/*.test.ts']
@@ -29,12 +30,27 @@ const ISOLATED = [
   'packages/keys/test/{device-key,no-keychain}.test.ts',
   'packages/compute/test/module-thread.test.ts',
 ]
+/**
+ * Long end-to-end files that mostly wait, and so run six at a time, except at full size. Add a file only if its processes
+ * use at most about half of one CPU, and if it passes on an overloaded machine.
+ */
+const WAITING = [
+  'admission/standing',
+  'app/tray',
+  'consent/two-years',
+  'jobs/{long-tasks,many-jobs,sleep,visible-transfers}',
+  'keys/{hsm,keys}',
+  'network/{direct,limited-relay-commands,slow-line}',
+  'recovery/{lost-computer,personality,recovery}',
+  'tab/consent',
+].map((name) => `test/e2e/${name}.test.ts`)
 /** Files that need an idle machine, or that would starve other tests. */
 const alone = (patterns: string[]): string[] =>
   patterns.map((pattern) => pattern.replace('.test', '.alone.test'))
 
-// Agents ignore the user's activity. A test that starts vitest itself must not inherit this run's progress.
-const env = { ASKEE_UNATTENDED: '1', ASKEE_TEST_PROGRESS: '' }
+const isThorough = process.env.ASKEE_CASES === 'thorough'
+// Agents ignore the user's activity. A test that starts vitest itself must not inherit this run's progress or results.
+const env = { ASKEE_UNATTENDED: '1', ASKEE_TEST_PROGRESS: '', ASKEE_TEST_RESULTS: '' }
 const unit = {
   env,
   // The default of one second is too short on a busy machine.
@@ -55,7 +71,7 @@ export const endToEnd = {
   ...unit,
   ...withoutVite,
   // At full size they use the real disk, which is larger, and slow as it is for users. Otherwise see memory-disk.ts.
-  env: process.env.ASKEE_CASES === 'thorough' ? { ...env, TMPDIR: tmpdir() } : env,
+  env: isThorough ? { ...env, TMPDIR: tmpdir() } : env,
   setupFiles: ['test/runner/resolver.ts', unit.setupFiles] as string[],
   testTimeout: 1_200_000,
   hookTimeout: 600_000,
@@ -69,7 +85,7 @@ function project(
   include: string[],
   others: string[] = [],
 ) {
-  const exclude = [...others, ...listPassedFiles(), '**/node_modules/**']
+  const exclude = [...others, ...listPassedFiles(), ...Object.keys(countCachedTests()), '**/node_modules/**']
   return { test: { ...options, name, include, exclude, sequence: { groupOrder } } }
 }
 
@@ -81,10 +97,11 @@ export default defineConfig({
       project('unit', 0, shared, UNIT, [...TASKS, ...ISOLATED]),
       project('unit-isolated', 0, unit, ISOLATED),
       project('unit-tasks', 1, { ...shared, maxWorkers: 2 }, TASKS, ISOLATED),
-      project('e2e', 2, endToEnd, E2E, alone(E2E)),
-      project('e2e-alone', 3, { ...endToEnd, maxWorkers: 1 }, alone(E2E)),
-      project('soak', 4, endToEnd, SOAK, alone(SOAK)),
-      project('soak-alone', 5, { ...endToEnd, maxWorkers: 1 }, alone(SOAK)),
+      project('e2e', 2, endToEnd, E2E, [...WAITING, ...alone(E2E)]),
+      project('e2e-waiting', 3, { ...endToEnd, maxWorkers: isThorough ? 3 : 6 }, WAITING),
+      project('e2e-alone', 4, { ...endToEnd, maxWorkers: 1 }, alone(E2E)),
+      project('soak', 5, endToEnd, SOAK, alone(SOAK)),
+      project('soak-alone', 6, { ...endToEnd, maxWorkers: 1 }, alone(SOAK)),
     ],
   },
 })

@@ -1,6 +1,7 @@
 /**
  * Builds what the tests need, and runs them. CONTRIBUTING.md describes the commands.
  * - No argument (`npm test`): the linter, the types, unused code, and the tests of `packages`, `apps` and `test/meta`.
+ *   Outside CI, it leaves out what has passed with the same inputs, unless it gets `--force`.
  * - `e2e [ARGUMENT…]`: the tests of `test/e2e`. The arguments are those of vitest, such as a part of a path.
  * - `platform NAME [ARGUMENT…]`: the folder `test/platform/NAME`.
  * - `soak [--restart] [ARGUMENT…]`: the first two at full size, and `test/soak`. Without arguments, it resumes an unfinished run on the same sources.
@@ -11,31 +12,31 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, existsSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { freshBundle } from '../apps/cli/bin/bundle.js'
 import { listPassedFiles, locateProgressFile, readProgress } from '../test/runner/progress.ts'
+import { pruneResults } from '../test/runner/results.ts'
+import { planTurbo } from './turbo.ts'
 
 /** Receives what the tests and their programs write to standard error. It is printed only after a failure. */
 const LOG = 'test.log'
 /** Receives each file's time and the skipped tests of a soak run that has passed, including the runs that it resumed. */
 const SOAK_LOG = 'soak.log'
+const RESULTS = resolve('node_modules/.cache/test-results.json')
 const isCi = process.env.CI === 'true'
 const isRecording = process.argv.includes('--record')
 const [command, ...args] = process.argv.slice(2).filter((arg) => arg !== '--record')
 
-if (command === undefined) {
+if (command === undefined || command === '--force') {
   await Promise.all([build(), checkSources()])
-  await runTests('tests', ['--project=unit*'], isCi ? undefined : LOG)
+  await runTests('tests', ['--project=unit*', ...(isCi ? [] : useResults())], isCi ? undefined : LOG)
 } else if (command === 'e2e') {
   await build()
   await runTests('end-to-end tests', ['--project=e2e*', ...args])
 } else if (command === 'platform') await testPlatform(args)
 // Releases up to 0.5.0 had the two options.
 else if (['soak', '--long', '--heavy'].includes(command)) await soak()
-else
-  fail(
-    'npm test takes no arguments. See test:e2e, test:platform and test:soak, or use npx vitest run PATH',
-    2,
-  )
+else fail('npm test takes no paths. See test:e2e, test:platform and test:soak, or use npx vitest run PATH', 2)
 
 async function build(): Promise<void> {
   await run('build', [process.execPath, 'scripts/build.ts', '--all', '--quiet'])
@@ -50,8 +51,25 @@ async function build(): Promise<void> {
 
 async function checkSources(): Promise<void> {
   const tasks = ['lint', 'typecheck', 'unused', 'unused:production', '--filter=//']
+  if (command === '--force') tasks.push('--force')
   await run('lint, types and unused code', [process.execPath, 'scripts/turbo.ts', ...tasks])
   await run('requirements page', [process.execPath, 'scripts/requirements.ts'])
+}
+
+/** Leaves out the test files whose inputs are unchanged since they passed. Returns the options for vitest. */
+function useResults(): string[] {
+  const prune = (): void => {
+    const { tasks } = planTurbo(['test', 'test:meta'])
+    const tests = tasks.filter(({ task }) => task.startsWith('test'))
+    const hashes = tests.map(({ directory, hash }) => [directory.replace('\\', '/') || 'test/meta', hash])
+    pruneResults(RESULTS, Object.fromEntries(hashes))
+  }
+  if (command === '--force' || isRecording) rmSync(RESULTS, { force: true })
+  process.env.ASKEE_TEST_RESULTS = RESULTS
+  prune()
+  // A file that was edited during the run may have been tested in either version.
+  process.once('exit', prune)
+  return ['--reporter=./test/runner/results.reporter.ts', '--passWithNoTests']
 }
 
 async function soak(): Promise<void> {

@@ -1,11 +1,12 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { listProjectFiles } from '../../scripts/test-names.ts'
-import { ROOT } from '../runner/durations.ts'
+import { ROOT, toProjectPath } from '../runner/durations.ts'
 import { locateProgressFile, readProgress } from '../runner/progress.ts'
+import { pruneResults, readResults } from '../runner/results.ts'
 
 const VITEST = join(ROOT, 'node_modules/vitest/vitest.mjs')
 
@@ -105,5 +106,53 @@ describe('the progress of a long run', () => {
     expect(locateProgressFile(cwd)).toBe(before)
     writeFileSync(join(cwd, 'a.ts'), '2')
     expect(locateProgressFile(cwd)).not.toBe(before)
+  })
+})
+
+describe('the cached results', () => {
+  const PASSING = "it('a', () => {}); it('b', () => {})"
+  const record = (files: Record<string, string>) => {
+    const cwd = createFolder(files)
+    const [file, folder] = [join(cwd, 'results.json'), toProjectPath(cwd)]
+    pruneResults(file, { [folder]: 'first' })
+    const reporters = ['results', 'summary'].map(
+      (name) => `--reporter=${ROOT}/test/runner/${name}.reporter.ts`,
+    )
+    const options = {
+      cwd,
+      env: { ...process.env, CI: '', ASKEE_TEST_RESULTS: file },
+      encoding: 'utf8',
+    } as const
+    const run = (...args: string[]) =>
+      spawnSync(process.execPath, [VITEST, 'run', '--globals', ...reporters, ...args], options)
+    run()
+    const list = () => Object.keys(readResults(file)[folder]?.files ?? {}).map((path) => basename(path))
+    return { run, list, prune: (hash: string) => pruneResults(file, { [folder]: hash }) }
+  }
+
+  it('OPS-7 hold the files whose tests all passed, until their inputs change', () => {
+    const { list, prune } = record({
+      'passed.test.js': PASSING,
+      'failed.test.js': `${PASSING}; it('c', () => expect.fail())`,
+      'failed-hook.test.js': `${PASSING}; afterAll(() => expect.fail())`,
+      'skipped.test.js': `${PASSING}; it.skip('c', () => {})`,
+    })
+    prune('first')
+    expect(list()).toEqual(['passed.test.js'])
+    prune('second')
+    expect(list()).toEqual([])
+  })
+
+  it('OPS-7 gain nothing from a run with an unhandled error', () => {
+    const test = "it('a', () => { Promise.reject(new Error()); return new Promise(setImmediate) })"
+    expect(record({ 'a.test.js': test }).list()).toEqual([])
+  })
+
+  it('OPS-7 count as passed in the summary', () => {
+    const { run } = record({ 'passed.test.js': PASSING, 'skipped.test.js': "it.skip('c', () => {})" })
+    expect(run('skipped')).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/2 tests have passed earlier.*\nTests: 2 passed, 0 failed, 1 skipped/),
+    })
   })
 })

@@ -1,5 +1,6 @@
 import type { Reporter, TestCase, TestModule, TestSpecification, TestSuite } from 'vitest/node'
 import { toProjectPath } from './durations.ts'
+import { countCachedTests } from './results.ts'
 
 /** The only reasons for which CI lets a test skip itself, as in `skip(isLinux, 'only for Windows')`. */
 const EXEMPT = /^(?:only for (?:Linux|macOS|Windows)(?: and (?:macOS|Windows))?|the kernel lacks .+)$/
@@ -11,6 +12,7 @@ const MAX_ERROR_LENGTH = 4000
  * A skipped test without an exemption fails the run in CI, or if no test ran.
  */
 export default class SummaryReporter implements Reporter {
+  readonly #cached: readonly number[] = Object.values(countCachedTests())
   #files = 0
   #finished = 0
 
@@ -31,7 +33,8 @@ export default class SummaryReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const select = (state: 'passed' | 'failed' | 'skipped'): TestCase[] =>
       modules.flatMap((module) => [...module.children.allTests(state)])
-    const [passed, skipped] = [select('passed'), select('skipped')]
+    const cached = this.#cached.reduce((sum, tests) => sum + tests, 0)
+    const [passed, skipped] = [select('passed').length + cached, select('skipped')]
     // A file that cannot load, or a failed `beforeAll`, fails no test.
     const suites = modules.flatMap((module) => [module, ...module.children.allSuites()])
     const failed = [
@@ -48,11 +51,13 @@ export default class SummaryReporter implements Reporter {
       const files = new Set(unexplained.map((test) => toProjectPath(test.module.moduleId)))
       print(`CI must run every test, but these files skipped some: ${[...files].join(', ')}`)
       process.exitCode = 1
-    } else if (passed.length + failed.length === 0 && unexplained.length > 0) {
+    } else if (passed + failed.length === 0 && unexplained.length > 0) {
       print('No test ran, because all were skipped.')
       process.exitCode = 1
     }
-    print(`Tests: ${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
+    if (cached > 0)
+      print(`${cached} tests have passed earlier with the same inputs. npm test -- --force repeats them.`)
+    print(`Tests: ${passed} passed, ${failed.length} failed, ${skipped.length} skipped`)
   }
 }
 
