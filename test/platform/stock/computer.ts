@@ -20,13 +20,18 @@ mount -t proc proc proc; mount --rbind /sys sys; mount --rbind /dev dev; mount -
 pivot_root . mnt; cd /; umount -l /mnt
 setpriv --reuid user --regid user --clear-groups "$@"; exit`
 
+/** Returns the cached archive of the system, without Node. */
+export function bootstrapStockSystem(): Promise<string> {
+  return bootstrapDebian('stock.tar', 'git ca-certificates libstdc++6 mount passwd procps')
+}
+
 /** A minimal Debian with git, Node and npm, whose ordinary user has cloned this checkout's last commit. */
 export class StockComputer implements Disposable {
   readonly #root: string = mkdtempSync(join(tmpdir(), 'askee-stock-'))
 
   async install({ node, npm }: Versions): Promise<void> {
     const root = this.#root
-    const system = await bootstrapDebian('stock.tar', 'git ca-certificates libstdc++6 mount passwd procps')
+    const system = await bootstrapStockSystem()
     execFileSync('tar', ['-xf', system, '-C', root, '--exclude=./dev/*'])
     chmodSync(root, 0o755)
     this.#unpack(`node-linux-${process.arch}@${node}`, 'usr/local')
