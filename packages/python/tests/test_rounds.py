@@ -95,6 +95,37 @@ class Rounds(unittest.TestCase):
         """
         self.assertEqual(campaign_sizes(textwrap.dedent(script)), [3, 1, 2, 4, 1])
 
+    def test_a_batch_that_has_crashed_is_not_sent_again_after_a_cancellation(self):
+        script = """
+            def crash_and_cancel(campaign, real=Campaign.next_update):
+                task = real(campaign)
+                if task is None:
+                    results.cancel()
+                return task and _campaign.Result(task.index, None, error="trap")
+            Campaign.next_update = crash_and_cancel
+            results = askee.map(double, range(8), compare="off", batch_size=8)
+            assert [result.error for result in results] == ["cancelled"] * 8
+        """
+        self.assertEqual(campaign_sizes(textwrap.dedent(script)), [1])
+
+    def test_a_batch_that_has_crashed_is_sent_again_only_once_despite_an_interruption(self):
+        script = """
+            outcomes = [{"files": {".askee-answer": b"run separately"}}, {"error": "trap"}]
+            def fail_first_round(campaign, real=Campaign.next_update):
+                task = real(campaign)
+                return _campaign.Result(task.index, None, **outcomes.pop()) if task and outcomes else task
+            def interrupt_once(*arguments, real=_calls.pack_separately):
+                _calls.pack_separately = real
+                raise KeyboardInterrupt
+            Campaign.next_update, _calls.pack_separately = fail_first_round, interrupt_once
+            results = askee.map(double, range(8), compare="off", batch_size=5)
+            try:
+                results.values()
+            except KeyboardInterrupt:
+                assert results.values() == list(range(0, 16, 2))
+        """
+        self.assertEqual(campaign_sizes(textwrap.dedent(script)), [2, 3, 5])
+
     def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
         script = """
             def compared(function, item=0, **options):

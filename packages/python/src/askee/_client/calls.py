@@ -306,11 +306,12 @@ class Calls:
 
     def _end_round(self, ended: _Round, submitter: Submitter) -> list[Result]:
         """Sends what the round has set aside. After a cancellation, returns failures for the unsent items."""
-        self._resend_failed(ended)
         if self._is_cancelled:
             self._rounds.popleft()
-            incomplete = [item for batch in ended.incomplete for item in batch.items]
-            return _cancellations([*ended.separate, *incomplete])
+            unsent = [item for batch in (*ended.failed, *ended.incomplete) for item in batch.items]
+            return _cancellations([*ended.separate, *unsent])
+        self._resend_failed(ended)
+        ended.failed = []
         if ended.incomplete:
             # The order is part of the work that an idempotency key stands for.
             self._send(sorted(ended.incomplete, key=lambda batch: batch.items[0].index), ended.splits)
