@@ -1,4 +1,8 @@
-"""Tunes two parameters with Optuna. The study stays on this computer, and volunteers evaluate each round of trials."""
+"""
+Tunes two parameters with Optuna.
+
+The study stays on this computer, and volunteers evaluate each round of trials.
+"""
 
 import optuna
 

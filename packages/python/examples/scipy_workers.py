@@ -1,4 +1,8 @@
-"""Gives `Executor.map` to a library that takes a `map`. Volunteers evaluate each generation of SciPy's differential evolution."""
+"""
+Gives `Executor.map` to a library that takes a `map`.
+
+Volunteers evaluate each generation of SciPy's differential evolution.
+"""
 
 import numpy as np
 from scipy.optimize import differential_evolution

@@ -1,4 +1,4 @@
-/** Judges the result of a Python function against native runs. `_difference.py` writes the request. */
+/** Judges the result of a Python function against native runs. `_client/comparison/difference.py` writes the request. */
 import { join } from 'node:path'
 import { MIB } from '@askee/core/units'
 import { z } from 'zod'

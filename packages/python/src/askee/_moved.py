@@ -1,7 +1,7 @@
 """
-Keeps the module names of 0.6.0 importable. Users' programs and pickles have them, and so do the pickled calls of a task.
+Keeps the module names of 0.6.0 importable.
 
-Tasks get this file too.
+Users' programs and pickles have these names. So do the pickled calls of a task, which gets this file too.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import TypeVar
 
 _Definition = TypeVar("_Definition", bound=Callable[..., object])
 
-#: The present name of each module, by its old one. `_guest` and `_shipping` have become packages, and keep their names.
+#: The present name of each module, by its old one. `_guest` and `_shipping` keep their names, as packages.
 MOVED = {
     "_answers": "_client.answers",
     "_batches": "_client.batches",

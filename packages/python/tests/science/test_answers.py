@@ -24,7 +24,7 @@ from unittest import mock
 import askee
 from askee._client.answers import read_answers
 from askee._guest import codec as _codec
-from askee._guest.main import ANSWER_FILE
+from askee._guest.wire import ANSWER_FILE
 
 HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
 PLAIN = [

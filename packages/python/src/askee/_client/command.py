@@ -21,7 +21,11 @@ from .._errors import AskeeError, with_keywords
 def run_askee(
     words: Sequence[str], folder: Path | None, relays: bool = False
 ) -> subprocess.CompletedProcess[str]:
-    """Runs the `askee` command. Echoes its stderr: every line if `relays` is true, else only the "Preparing ..." notices."""
+    """
+    Runs the `askee` command, and waits for it to end.
+
+    :param relays: whether to echo all of its standard error, instead of only the "Preparing ..." notices
+    """
     # The pip of this environment downloads the runtime, with its settings.
     env = {
         **os.environ,
@@ -61,7 +65,11 @@ def run_askee(
 
 
 def _worded(line: str) -> str:
-    """With `ASKEE_PHRASES`, the command prints a note that names options as JSON, after a record separator (RFC 7464)."""
+    """
+    Returns a line of the command's messages, with its options spelled as Python's keywords.
+
+    With `ASKEE_PHRASES`, the command prints such a message as JSON, after a record separator (RFC 7464).
+    """
     before, separator, phrase = line.rpartition("\x1e")
     with contextlib.suppress(ValueError, TypeError, KeyError):
         if separator:

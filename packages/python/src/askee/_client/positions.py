@@ -2,7 +2,7 @@
 Task names that say which items a task has, so that the agent alone can give a job's results in order.
 
 `4` has the items from position 4 on. Any other name lists runs of positions, with `x3` for three answers that
-the job no longer uses: `0-2,x3,9`. packages/jobs/src/python/function-results.ts reads these names too.
+the job no longer uses: `0-2,x3,9`. packages/jobs/src/python/positions.ts reads these names too.
 """
 
 from __future__ import annotations

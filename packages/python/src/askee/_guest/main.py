@@ -12,8 +12,6 @@ from .isolation import SharedState
 from .report import describe_exception
 from .wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, dump_answers
 
-__all__ = ["ANSWER_FILE", "CALL_RAISED", "RUN_SEPARATELY", "has_open_files", "main"]
-
 #: The sandbox's descriptors after the standard streams and the root folder.
 _FILE_DESCRIPTORS = range(4, 1024)
 

@@ -1,5 +1,5 @@
 """
-The child process that `sample` starts or forks. It runs a batch in the researcher's own Python.
+The child process that `native_run` starts or forks. It runs a batch in the researcher's own Python.
 
 It reports through the scratch folder, which is the parent of its working folder:
 

@@ -15,8 +15,8 @@ from typing import Literal
 
 from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
-from ..._guest.main import ANSWER_FILE
 from ..._guest.model import Model
+from ..._guest.wire import ANSWER_FILE
 from ..._shipping.files import Files
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers

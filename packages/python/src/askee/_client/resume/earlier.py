@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from ..._agent import Agent
 from ..._campaign import Campaign, Result
 from ..._errors import AskeeError, ignoring
-from ..._guest.main import CALL_RAISED
 from ..._guest.random import SHARED_DRAWS
+from ..._guest.wire import CALL_RAISED
 from ..api import CampaignOverview, CampaignSummary, OutputFormat, TaskOverview
 from ..positions import Positions
 from .ledger import Part

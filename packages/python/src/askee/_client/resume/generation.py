@@ -1,6 +1,7 @@
 """
-Calls are identified by the generation of Askee's code in the sandbox, not by that code's bytes, so that an update keeps
-finished results: docs/internals/execution.md, "Generations".
+States the generation of Askee's code in the sandbox: docs/internals/execution.md, "Generations".
+
+A call's key covers that generation instead of the code's bytes, so that an update keeps finished results.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 #: Raise it if a change to the code in the sandbox can alter a finished result.
 GENERATION = 2
 
-#: The digests with which 0.6.0, the first release of generation 2, identified that code and its part for estimators.
+#: Generation 2 began with 0.6.0, whose keys had the digest of that code, and sometimes that of `_remake.py`.
 _DIGEST_OF_0_6_0 = "077738bb8b470ddaee1d7957654c7ab7"
 _REMAKE_DIGEST_OF_0_6_0 = "fdfc5f5d9653c6697d35957c96e971c75aac73bdff73bd2644c2b1a261940400"
 
@@ -19,5 +20,9 @@ def identify_guest() -> str:
 
 
 def identify_remade_estimators() -> dict[str, str]:
-    """Returns the file that 0.6.0 added to the key of a call with an estimator of another scikit-learn, and its digest."""
+    """
+    Returns the path and the digest of a file that the key of some calls must still cover.
+
+    0.6.0 sent it among the user's files if a call had an estimator of another version of scikit-learn.
+    """
     return {".askee/askee/_remake.py": _REMAKE_DIGEST_OF_0_6_0}
