@@ -1,10 +1,18 @@
-"""Recognizes code that reads the clock. The sandbox's clock starts at the time of submission, so such code gives other results in each run."""
+"""
+Recognizes code that reads the clock.
+
+The sandbox's clock starts at the time of submission, so such code gives other results in each run, and its
+finished job is not continued.
+"""
 
 from __future__ import annotations
 
 import ast
 
-#: The functions that return the present time, or a value derived from it, with the most arguments with which they do.
+from .syntax import called_name, last_name
+
+#: The functions that return the present time, or a value derived from it. Each does so only with at most this
+#: number of arguments: `time.localtime()` reads the clock, but `time.localtime(seconds)` does not.
 CLOCKS = {
     **dict.fromkeys(("time", "time_ns", "utcnow", "localtime", "gmtime", "ctime", "asctime", "uuid7"), 0),
     **dict.fromkeys(("monotonic", "monotonic_ns", "perf_counter", "perf_counter_ns", "default_timer"), 0),
@@ -14,27 +22,46 @@ CLOCKS = {
 
 
 def reads_clock(tree: ast.AST) -> bool:
-    return any(map(_is_clock, ast.walk(tree)))
+    for node in ast.walk(tree):
+        if isinstance(node, ast.ImportFrom) and _imports_clock(node):
+            return True
+        if isinstance(node, ast.Attribute) and _names_clock(node):
+            return True
+        if isinstance(node, ast.Call) and _calls_clock(node):
+            return True
+    return False
 
 
-def _is_clock(node: ast.AST) -> bool:
-    if isinstance(node, ast.ImportFrom):
-        return node.module in ("time", "timeit", "uuid") and any(alias.name in CLOCKS for alias in node.names)
-    if isinstance(node, ast.Attribute):
-        # Such as `default_factory=time.time`.
-        owner = getattr(node.value, "id", getattr(node.value, "attr", ""))
-        return (
-            node.attr in CLOCKS
-            and owner in ("time", "datetime", "date")
-            and (owner, node.attr) != ("datetime", "time")
-        )
-    if not isinstance(node, ast.Call):
+def _imports_clock(statement: ast.ImportFrom) -> bool:
+    if statement.module not in ("time", "timeit", "uuid"):
         return False
-    name = getattr(node.func, "attr", getattr(node.func, "id", ""))
-    count = len(node.args) + len(node.keywords)
+    return any(alias.name in CLOCKS for alias in statement.names)
+
+
+def _names_clock(attribute: ast.Attribute) -> bool:
+    """Whether an attribute is a clock that may be called elsewhere, as in `default_factory=time.time`."""
+    owner = last_name(attribute.value)
+    if owner == "datetime" and attribute.attr == "time":
+        # This is the class for times of day.
+        return False
+    return owner in ("time", "datetime", "date") and attribute.attr in CLOCKS
+
+
+def _calls_clock(call: ast.Call) -> bool:
+    name = called_name(call)
+    argument_count = len(call.args) + len(call.keywords)
     if name == "strftime":
-        return count == 1 and getattr(getattr(node.func, "value", None), "id", "time") == "time"
+        # Given only a format, the function of `time` formats the present time.
+        return argument_count == 1 and _may_be_from_time_module(call.func)
+    if name in CLOCKS and argument_count <= CLOCKS[name]:
+        return True
     # Such as `np.datetime64("today")`.
-    return count <= CLOCKS.get(name, -1) or any(
-        getattr(one, "value", None) in ("now", "today") for one in node.args
-    )
+    constants = [argument.value for argument in call.args if isinstance(argument, ast.Constant)]
+    return "now" in constants or "today" in constants
+
+
+def _may_be_from_time_module(callee: ast.expr) -> bool:
+    """Rules out only the method of another variable, as in `day.strftime`."""
+    if isinstance(callee, ast.Attribute) and isinstance(callee.value, ast.Name):
+        return callee.value.id == "time"
+    return True

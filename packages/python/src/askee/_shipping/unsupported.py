@@ -1,4 +1,4 @@
-"""Refuses a function that always does what a task cannot. The table is in packages/jobs/src/python/unsupported.ts."""
+"""Refuses a function that always does what a task cannot, by the rules of `failing_calls.py`."""
 
 from __future__ import annotations
 
@@ -7,95 +7,112 @@ import functools
 import inspect
 import re
 import sys
-import types
-from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from types import FunctionType, ModuleType
+from typing import cast
 
 from .._errors import AskeeError
+from .failing_calls import (
+    START,
+    Aliases,
+    Step,
+    Unsupported,
+    assigned_aliases,
+    failing_names,
+    full_name,
+    imported_aliases,
+    outer_calls,
+    quote,
+)
 from .source import function_source
 
 #: The flags of generators and coroutines, whose code a call does not run.
 _DEFERRED = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
-#: The words of a statement after which the function may have ended, or may have replaced what it calls.
+#: Matches the `ast.dump` of a step after which the function may have ended, or may have replaced what it
+#: calls: one that returns, raises, uses one of these names, or assigns to an attribute.
 _MAY_AVOID = re.compile(r"Return\(|Raise\(|'(?:_?exit|setattr|patch|suppress)'|attr='\w+', ctx=Store")
 
 
-def refuse_unsupported(function: Any, table: Iterable[Mapping[str, Any]]) -> None:
-    """Raises `askee/unsupported` if no call of the function can succeed. Anything less certain is left to the task."""
+def refuse_unsupported(function: object, table: Iterable[Mapping[str, object]]) -> None:
+    """Raises `askee/unsupported` if no call can succeed. Anything less certain is left to the task."""
     while isinstance(function, functools.partial):
         function = function.func
-    if not isinstance(function, types.FunctionType) or function.__code__.co_flags & _DEFERRED:
+    if not isinstance(function, FunctionType) or function.__code__.co_flags & _DEFERRED:
         return
-    names = set(function.__code__.co_names)
-    aliases = {name: function.__globals__[name] for name in names & function.__globals__.keys()}
-    failing = {
-        name: kind
-        for kind in table
-        for name in (*kind["calls"], *(f"{one}().start" for one in kind["starts"]))
-    }
-    imported = {
-        alias: name
-        for alias, value in aliases.items()
-        for name in failing
-        if _is_named(value, name.removesuffix("().start"))
-    }
-    if not imported and names.isdisjoint(name.rpartition(".")[2] for name in failing):
+    advice_by_name = {}
+    for kind in cast("Iterable[Unsupported]", table):
+        for name in failing_names(kind):
+            advice_by_name[name] = kind["advice"]
+
+    used_globals = _used_globals(function)
+    aliases = _failing_aliases(used_globals, advice_by_name)
+    # Most functions are cleared here, without reading their source.
+    if not aliases and not _mentions_any(function, advice_by_name):
         return
-    meanings = {alias: name.removesuffix("().start") for alias, name in imported.items()}
-    meanings.update(
-        {alias: value.__name__ for alias, value in aliases.items() if isinstance(value, types.ModuleType)}
-    )
+    for variable, value in used_globals.items():
+        if isinstance(value, ModuleType):
+            aliases[variable] = value.__name__
+
+    for step in _certain_steps(_read_body(function)):
+        aliases.update(imported_aliases(step))
+        for call in outer_calls(step):
+            advice = advice_by_name.get(full_name(call.func, aliases))
+            if advice is not None:
+                text = f"{function.__name__} runs `{quote(call)}`. {advice}. Nothing was sent"
+                raise AskeeError("askee/unsupported", text)
+        aliases.update(assigned_aliases(step, aliases))
+
+
+def _used_globals(function: FunctionType) -> dict[str, object]:
+    scope = function.__globals__
+    return {name: scope[name] for name in function.__code__.co_names if name in scope}
+
+
+def _failing_aliases(variables: Mapping[str, object], failing: Collection[str]) -> Aliases:
+    """Returns the variables that hold a failing function or class, as after `from subprocess import run`."""
+    names = [name.removesuffix(START) for name in failing]
+    aliases = {}
+    for variable, value in variables.items():
+        for name in names:
+            if _is_named(value, name):
+                aliases[variable] = name
+    return aliases
+
+
+def _is_named(value: object, name: str) -> bool:
+    """Whether a value is what this full name refers to in a loaded module."""
+    module, _, attribute = name.rpartition(".")
+    return value is not None and getattr(sys.modules.get(module), attribute, None) is value
+
+
+def _mentions_any(function: FunctionType, failing: Iterable[str]) -> bool:
+    """Whether the function's code has the last part of one of these full names."""
+    last_parts = {name.rpartition(".")[2] for name in failing}
+    return not last_parts.isdisjoint(function.__code__.co_names)
+
+
+def _read_body(function: FunctionType) -> list[ast.stmt]:
+    """Returns the function's statements, or none if its source is not available."""
     try:
         node = function_source(function.__code__, function.__globals__).node
     except AskeeError:
-        return
-    for statement in _certain(node.body if isinstance(node.body, list) else [ast.Return(node.body)]):
-        if isinstance(statement, (ast.Import, ast.ImportFrom)):
-            prefix = f"{statement.module}." if isinstance(statement, ast.ImportFrom) else ""
-            meanings.update({one.asname or one.name: prefix + one.name for one in statement.names})
-            continue
-        value = (
-            statement.context_expr
-            if isinstance(statement, ast.withitem)
-            else getattr(statement, "value", None)
-        )
-        for call in _chain(value):
-            if kind := failing.get(_name_of(call.func, meanings)):
-                text = f"{function.__name__} runs `{ast.unparse(call)[:120]}`. {kind['advice']}. Nothing was sent"
-                raise AskeeError("askee/unsupported", text)
-        for target in getattr(statement, "targets", ()):
-            meanings[getattr(target, "id", "")] = _name_of(value, meanings)
+        return []
+    if isinstance(node, ast.Lambda):
+        return [ast.Return(node.body)]
+    return list(node.body)
 
 
-def _certain(statements: list[Any]) -> Iterator[Any]:
+def _certain_steps(statements: Iterable[ast.stmt]) -> Iterator[Step]:
+    """Yields the steps that every call reaches. Of a compound statement, only `with` is entered."""
     for statement in statements:
-        may_avoid = _MAY_AVOID.search(ast.dump(statement))
         if not isinstance(statement, ast.With):
             yield statement
-        elif not any(_MAY_AVOID.search(ast.dump(item)) for item in statement.items):
-            yield from (*statement.items, *_certain(statement.body))
-        if may_avoid:
+        elif not any(map(_may_avoid, statement.items)):
+            yield from statement.items
+            yield from _certain_steps(statement.body)
+        if _may_avoid(statement):
             return
 
 
-def _chain(node: Any) -> Iterator[ast.Call]:
-    """Yields the calls in an expression such as `run(...).stdout.decode()`."""
-    while isinstance(node, (ast.Call, ast.Attribute)):
-        if isinstance(node, ast.Call):
-            yield node
-        node = node.func if isinstance(node, ast.Call) else node.value
-
-
-def _name_of(node: Any, meanings: Mapping[str, str]) -> str:
-    if isinstance(node, ast.Attribute):
-        return f"{_name_of(node.value, meanings)}.{node.attr}"
-    return (
-        f"{_name_of(node.func, meanings)}()"
-        if isinstance(node, ast.Call)
-        else meanings.get(getattr(node, "id", None) or "?", "?")
-    )
-
-
-def _is_named(value: Any, name: str) -> bool:
-    module, _, attribute = name.rpartition(".")
-    return value is not None and getattr(sys.modules.get(module), attribute, None) is value
+def _may_avoid(step: Step) -> bool:
+    return _MAY_AVOID.search(ast.dump(step)) is not None
