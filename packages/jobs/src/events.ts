@@ -57,6 +57,7 @@ export type NoticeCode =
   | 'table-header'
   | 'task-failed'
   | 'transfer-time'
+  | 'unchecked-script'
   | 'undecided'
   | 'unknown-option'
   | 'unmatched-pattern'

@@ -15,7 +15,7 @@ import {
 import type { CampaignTerms } from './terms.ts'
 
 /** The memory and time limits that a new invitation asks for by default. */
-const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
+export const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
   memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
   timeMs: INVITATION_LIMITS.maxDurationHours * HOUR,
 }

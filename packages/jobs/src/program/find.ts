@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
-import { decodeText, escapeTerminalText } from '@askee/core/text'
+import { escapeTerminalText } from '@askee/core/text'
 import type { JobContext } from '../events.ts'
 import { readFileArgument } from '../inputs/files.ts'
 import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
@@ -8,7 +7,6 @@ import type { RunOptions } from '../options.ts'
 import { findScriptAndImports } from '../python/imports.ts'
 import { withPackages } from '../python/installed.ts'
 import { ADDED_MODULES, addStandIns, needsStandIns } from '../python/launcher.ts'
-import { NO_ADVICE } from '../python/limits.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
 import { checkUnsupported } from '../python/unsupported.ts'
 
@@ -44,17 +42,15 @@ export async function findProgram(
   const named = (options.files ?? []).map((file) => basename(file, '.py'))
   if (hasStandIns) named.push(...ADDED_MODULES)
   const available = modules && new Set([...modules, ...named])
-  const { files, packages } = isPython
-    ? await findScriptAndImports(path, available, { limits, inputs, python: options.compareWith }, context)
-    : { files: [path], packages: [] }
-  if (hasStandIns) {
-    const sources = files.map((file) => decodeText(readFileSync(file)))
-    const wanted = {
-      mayFail: options.okExit?.includes(1) === true,
-      wantsAdvice: !sources[0]?.includes(NO_ADVICE),
-    }
-    checkUnsupported(escapeTerminalText(relative(context.root, path)), sources, wanted, context.emit)
+  const setting = { limits, runtime, inputs, python: options.compareWith }
+  const found = isPython ? await findScriptAndImports(path, available, setting, context) : undefined
+  if (found !== undefined && hasStandIns) {
+    const checks = found.sources.map((source) => source.checks)
+    const wanted = { mayFail: options.okExit?.includes(1) === true, wantsAdvice: found.wantsAdvice }
+    checkUnsupported(escapeTerminalText(relative(context.root, path)), checks, wanted, context.emit)
   }
+  const files = found?.sources.map((source) => source.path) ?? [path]
+  const packages = found?.packages ?? []
   const code = files.flatMap((file) => [
     ...walkFiles(
       resolve(file),

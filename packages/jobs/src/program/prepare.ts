@@ -1,5 +1,6 @@
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
+import type { instrument } from '@askee/wasm'
 import { type Emit, warning } from '../events.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
 import { convertModuleWithCache, digestOfModule, moduleDigests } from './converted.ts'
@@ -38,4 +39,20 @@ export async function prepareModule(
   moduleDigests.set(task.module, digest)
   for (const text of task.warnings) emit(warning('module', `${escapeTerminalText(path)}: ${text}`))
   return task
+}
+
+/** Adds the sandbox's metering to a task's module, for a run on this machine. */
+export async function instrumentForThisMachine(
+  module: Uint8Array,
+  options: { readonly maxMemoryBytes: number; readonly checkpoints: boolean },
+  emit: Emit,
+): Promise<ReturnType<typeof instrument>> {
+  const wasm = await import('@askee/wasm')
+  return convertModuleWithCache(
+    module,
+    options,
+    'for this machine',
+    () => wasm.instrument(module, options),
+    emit,
+  )
 }

@@ -1,28 +1,19 @@
-import { readFileSync } from 'node:fs'
-import { basename, dirname, join, relative } from 'node:path'
-import { decodeText, escapeTerminalText } from '@askee/core/text'
-import { createUnreadableFileError, usageError } from '../errors.ts'
+/** Finds the local modules and installed packages that are sent with a script, and emits advice on its code. */
+import { basename, dirname, join } from 'node:path'
+import { escapeTerminalText } from '@askee/core/text'
+import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
+import { type AnalysisSetting, SourceAnalyzer } from './analysis.ts'
 import { type InstalledPackages, type PackageImport, selectPackages } from './installed.ts'
-import { findPitfalls, hasExactIntegers, INTEGER_NOTICE, NO_ADVICE, type PythonLimits } from './limits.ts'
-import { NOT_CODE } from './unsupported.ts'
+import { hasExactIntegers, INTEGER_NOTICE, NO_ADVICE, type PythonLimits } from './limits.ts'
+import { type Source, SourceReader } from './sources.ts'
 
-const IMPORT =
-  /(?:^|[;:])([ \t]*)(?:from[ \t]+([\p{IDC}.]+)[ \t]+)?import\b[ \t]*(\([^)]{0,10000}|[^;\n]+)/gmu
-const IMPORT_BY_NAME = /\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]/g
 /** The comment that names packages, as `modules=` does for a function. */
 const NAMED_PACKAGES = /^[ \t]*# askee: modules=(.*)/gm
 /** The folder of the script that runs a function's calls. The Python package has already chosen their packages. */
 const FUNCTION_FOLDER = '.askee'
-
-interface Import {
-  /** The full name. That from `from a import b` may be no module. */
-  readonly name: string
-  /** Whether the import is inside a function, `if` or `try`, or is only implied by a method's name, and so may never run. */
-  readonly isConditional: boolean
-}
 
 /** An import of a module that neither the runtime nor the script's folder has. */
 interface ForeignImport extends PackageImport {
@@ -31,29 +22,29 @@ interface ForeignImport extends PackageImport {
   readonly isInScript: boolean
 }
 
-export interface ScriptSetting {
-  readonly limits: PythonLimits
+export interface ScriptSetting extends AnalysisSetting {
   /** The paths of the tasks' own files. */
   readonly inputs: Iterable<string>
-  /** The researcher's interpreter, if it is not the one on the PATH. */
-  readonly python?: string | undefined
+}
+
+interface ScriptFiles {
+  /** The script, followed by its local modules. The tasks' keys depend on their order. */
+  readonly sources: readonly Source[]
+  readonly packages: InstalledPackages['files']
+  readonly wantsAdvice: boolean
 }
 
 const topOf = (name: string): string => name.split('.', 1)[0] ?? ''
 
-function importsOf(source: string, { methods }: PythonLimits): Import[] {
-  const code = source.replace(NOT_CODE, '""').replace(/\\\r?\n/g, ' ')
-  const stated = [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list = '']) =>
-    list.split(',').flatMap((item) => {
-      const last = /^[\s("]*([\p{IDC}.]+|\*)/u.exec(item)?.[1]
-      const isConditional = statement.startsWith(':') || (indent !== '' && !statement.startsWith(';'))
-      if (last === undefined || from?.startsWith('.')) return []
-      return [{ name: from === undefined ? last : `${from}.${last}`, isConditional }]
-    }),
-  )
-  const called = Object.entries(methods).filter(([method]) => code.includes(`.${method}(`))
-  const implied = new Set(called.map(([, name]) => name))
-  return [...stated, ...implied.values().map((name) => ({ name, isConditional: true }))]
+/** Returns the imports that a file states, and those that the names of its methods imply. */
+function listImports({ imports, checks }: Source, { methods }: PythonLimits): Source['imports'] {
+  const implied = new Set(checks?.methods.flatMap((method) => methods[method] ?? []))
+  return [...imports, ...implied.values().map((name) => ({ name, isNested: true }))]
+}
+
+/** Returns the packages that a file names in a comment. */
+function listNamedPackages({ text }: Source): string[] {
+  return [...text.matchAll(NAMED_PACKAGES)].flatMap(([, list = '']) => list.match(/[\p{IDC}.-]+/gu) ?? [])
 }
 
 /**
@@ -65,36 +56,35 @@ function importsOf(source: string, { methods }: PythonLimits): Import[] {
 export async function findScriptAndImports(
   script: string,
   available: ReadonlySet<string> | null,
-  { limits, inputs, python }: ScriptSetting,
+  setting: ScriptSetting,
   context: JobContext,
-): Promise<{ files: string[]; packages: InstalledPackages['files'] }> {
-  const { root, emit } = context
+): Promise<ScriptFiles> {
+  const { limits, inputs, python } = setting
+  const { emit } = context
   const folder = dirname(script)
+  const isFunctionScript = basename(folder) === FUNCTION_FOLDER
+  const analyzer = isFunctionScript ? undefined : new SourceAnalyzer(setting, context)
+  const reader = new SourceReader(script, analyzer, context)
+  /** Whether each file runs in every task. The loop below also visits the files that it adds. */
   const files = new Map([[script, true]])
   const seen = new Set<string>()
-  const sources: string[] = []
+  const sources: Source[] = []
   const libraries: string[] = []
   const foreign: ForeignImport[] = []
-  const wantsAdvice = !readSource(script).includes(NO_ADVICE)
+  const wantsAdvice = !(await reader.read(script)).text.includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
-    const source = readSource(file)
+    const source = await reader.read(file, files.keys())
     sources.push(source)
-    const label = escapeTerminalText(relative(root, file))
-    // A string of one word may name a type.
-    const code = source.replace(NOT_CODE, (text) =>
-      /^["']\w+["']$/.test(text) ? text : text[0] === '#' ? '' : '"…"',
-    )
-    if (wantsAdvice)
-      for (const text of findPitfalls(code)) emit(warning('advice', `${label} ${escapeTerminalText(text)}`))
+    const { label } = source
     const isInScript = file === script
-    for (const [, list = ''] of source.matchAll(NAMED_PACKAGES))
-      for (const name of list.match(/[\p{IDC}.-]+/gu) ?? [])
-        foreign.push({ name, need: 'named', label, isInScript })
-    for (const [, name = ''] of source.matchAll(IMPORT_BY_NAME))
+    if (isAlwaysRun) warnIfUnparsed(source, emit)
+    if (wantsAdvice) warnAboutPitfalls(source, emit)
+    for (const name of listNamedPackages(source)) foreign.push({ name, need: 'named', label, isInScript })
+    for (const name of source.importsByName)
       if (available?.has(topOf(name)) === false)
         foreign.push({ name, need: 'optional', label, isInScript: false })
-    for (const { name, isConditional } of importsOf(source, limits)) {
-      const [top, isRequired] = [topOf(name), isAlwaysRun && !isConditional]
+    for (const { name, isNested } of listImports(source, limits)) {
+      const [top, isRequired] = [topOf(name), isAlwaysRun && !isNested]
       if (seen.has(top)) continue
       const isAvailable = available === null || available.has(top) || top.startsWith('_')
       const local = localModule(folder, top, isAvailable, emit)
@@ -107,14 +97,26 @@ export async function findScriptAndImports(
   }
   // Askee 0.5.0 sent no optional package, and one would change the keys of the tasks that it has finished.
   const isEarlierJob = context.usesEarlierRuntime && foreign.every(({ need }) => need === 'optional')
-  const imports = isEarlierJob || basename(folder) === FUNCTION_FOLDER ? [] : foreign
+  const imports = isEarlierJob || isFunctionScript ? [] : foreign
   const present = [...(available ?? []), ...seen]
   const packages = await findPackages(imports, { available: present, limits, python }, context)
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
-  if (wantsAdvice && !hasExactIntegers(sources, [...libraries, ...packages.libraries]))
+  const texts = sources.map(({ text }) => text)
+  if (wantsAdvice && !hasExactIntegers(texts, [...libraries, ...packages.libraries]))
     emit(note('integer-width', INTEGER_NOTICE))
-  return { files: [...files.keys()], packages: packages.files }
+  return { sources, packages: packages.files, wantsAdvice }
+}
+
+function warnIfUnparsed({ label, error }: Source, emit: Emit): void {
+  if (error === null) return
+  const text = `Python cannot parse ${label} (${escapeTerminalText(error)}), so only its imports were checked`
+  emit(warning('unchecked-script', text))
+}
+
+function warnAboutPitfalls({ label, checks }: Source, emit: Emit): void {
+  for (const { line, advice } of checks?.pitfalls ?? [])
+    emit(warning('advice', `${label} ${escapeTerminalText(`has \`${line}\`. ${advice}`)}`))
 }
 
 /** Selects the installed packages, and reports them and the imports that would fail. */
@@ -163,12 +165,4 @@ function localModule(folder: string, name: string, isAvailable: boolean, emit: E
   return [...walkFiles(path, name, emit)]
     .map(({ source }) => source)
     .filter((source) => source.endsWith('.py'))
-}
-
-function readSource(path: string): string {
-  try {
-    return decodeText(readFileSync(path))
-  } catch (error) {
-    throw createUnreadableFileError(path, error)
-  }
 }

@@ -2,29 +2,16 @@
  * Asks the researcher's Python which installed packages a script needs. It runs the code that chooses a function's packages,
  * which reads their files and imports none of them.
  */
-import { execFile } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
-import { MIB } from '@askee/core/units'
 import { z } from 'zod'
 import { tryStat } from '../inputs/files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import type { PythonLimits } from './limits.ts'
 import type { InterpreterRuntime } from './runtime.ts'
+import { createProgramError, parseAnswer, runNatively } from './shipping.ts'
 
 /** The folder of a task with the packages that are sent. It comes after the runtime's library on `sys.path`. */
 const PACKAGES_FOLDER = '/usr/local/lib/askee-packages'
-const SELECTOR = fileURLToPath(new URL('../../../python/src/askee/_shipping/packages/', import.meta.url))
-/** Loads that folder as a package. The current folder, which may hold uploaded files, is removed from `sys.path` first. */
-const LOADER = `import sys
-sys.path[:] = filter(None, sys.path)
-if sys.version_info < (3, 9): sys.exit("it is older than Python 3.9")
-sys.modules["askee_packages"] = type(sys)("askee_packages")
-sys.modules["askee_packages"].__path__ = sys.argv[1:]
-from askee_packages.command import main
-main()`
-const MAX_ANSWER_BYTES = 128 * MIB
 
 export interface PackageImport {
   readonly name: string
@@ -67,12 +54,10 @@ export async function selectPackages(
   }
   const executable = imports.length === 0 ? undefined : findNativeProgram(python)
   if (executable === undefined) return withoutPackages(`there is no ${python ?? 'python3 on the PATH'}`)
-  const options = { signal, maxBuffer: MAX_ANSWER_BYTES, windowsHide: true }
-  const running = promisify(execFile)(executable, ['-B', '-c', LOADER, SELECTOR], options)
-  // A Python that exits early is reported below.
-  running.child.stdin?.on('error', () => {}).end(JSON.stringify({ imports, available, limits }))
   try {
-    const answer = answerSchema.parse(JSON.parse(lastLine((await running).stdout)))
+    const stdout = await runNatively(executable, 'packages', { imports, available, limits }, { signal })
+    const { data: answer } = answerSchema.safeParse(parseAnswer(stdout))
+    if (answer === undefined) throw createProgramError()
     const files = answer.files.map(([path, source]) => ({
       path: `${PACKAGES_FOLDER}/${path}`,
       source,
@@ -81,8 +66,7 @@ export async function selectPackages(
     return { ...answer, files }
   } catch (error) {
     signal?.throwIfAborted()
-    const cause = lastLine((error as { stderr?: string }).stderr ?? '') || 'it gave no answer'
-    return withoutPackages(`${executable} failed: ${cause.slice(0, 200)}`)
+    return withoutPackages(`${executable} failed: ${(error as Error).message}`)
   }
 }
 
@@ -101,5 +85,3 @@ function explainWithoutPython(name: string, reason: string, { compiled }: Python
     ? `, which cannot run on volunteers: it needs compiled code. ${compiled[top]}`
     : `, which the volunteers' Python does not have. Askee sends pure packages from your own Python, but ${reason}`
 }
-
-const lastLine = (text: string): string => text.trim().split('\n').at(-1) ?? ''

@@ -1,6 +1,6 @@
 /**
- * What works in the researcher's Python but not in a task, with advice. Scripts are checked here, and functions by the Python
- * package, which reads this table from `askee runtime --json`. So each pattern must be valid in both languages.
+ * What works in the researcher's Python but not in a task, with advice. The Python package applies this table to scripts, and to
+ * functions, for which it reads it from `askee runtime --json`. Each pattern must be valid in both languages.
  */
 import { NUMBA_NOTICE, UNSUPPORTED, type Unsupported } from './unsupported.ts'
 
@@ -146,14 +146,4 @@ export function adviseOnFormats(stderr: Uint8Array): string | undefined {
 export function hasExactIntegers(sources: readonly string[], libraries: readonly string[]): boolean {
   const { modules, unless } = LIMITS.exactIntegers
   return libraries.every((name) => modules.includes(name)) && !sources.some((source) => source.match(unless))
-}
-
-/** Describes each pitfall in Python code without comments, as the rest of a sentence that starts with the code's name. */
-export function findPitfalls(code: string): string[] {
-  return LIMITS.pitfalls.flatMap(({ patterns, advice }) => {
-    const [at = -1, ...others] = patterns.map((pattern) => code.search(pattern))
-    if (at < 0 || others.includes(-1)) return []
-    const [line = ''] = code.slice(code.lastIndexOf('\n', at) + 1).split('\n', 1)
-    return [`has \`${line.trim().slice(0, 120)}\`. ${advice}`]
-  })
 }

@@ -1,4 +1,4 @@
-/** What no stand-in can imitate: processes, threads, the network and GPUs. Finds it in a script, and explains a task's failure. */
+/** What no stand-in can imitate: processes, threads, the network and GPUs. Reports it in a script, and explains a task's failure. */
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
@@ -11,6 +11,13 @@ export interface Unsupported {
   /** A pattern for the exceptions that they raise. It must be valid in Python too. */
   readonly error: string
   readonly advice: string
+}
+
+/** What the analysis of a source file has found out about such calls. */
+interface CallChecks {
+  readonly mayAvoidCalls: boolean
+  readonly needsNumba: boolean
+  readonly failingCalls: readonly { readonly certain: string | null; readonly possible: string | null }[]
 }
 
 const { raw } = String
@@ -57,119 +64,27 @@ export const UNSUPPORTED: readonly Unsupported[] = [
 
 export const NUMBA_NOTICE = `Note: a task does not compile Numba's functions, so their loops are slow, and Python integers in them do not wrap at 64 bits (${GUIDE})`
 
-/** Matches Python comments and strings. */
-export const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
-const MAIN_GUARD = /^if __name__ ?== ?""\s*:$/
-const ASSIGNMENT = raw`^(?:(\w+)\s*=\s*|with\s+|return\s+)?`
-/** Code with one of these may end before a call, or may have replaced the function. */
-const MAY_AVOID =
-  /\b(?:_?exit|quit|SystemExit|setattr|patch|exec)\b(?!\(\w+\(\)\)\s*$)|\b(?:os|subprocess|socket|threading|multiprocessing|mp)\.[\w.]+\s*=[^=]/
-
-interface Statement {
-  readonly text: string
-  readonly body: Statement[]
-}
-
-/** Splits code without comments and strings into nested statements. */
-function parseStatements(code: string): Statement[] {
-  const stack = [{ indent: -1, body: [] as Statement[] }]
-  let [pending, depth] = ['', 0]
-  for (const line of code.split(/\r?\n/)) {
-    pending += line.replace(/\\$/, ' ')
-    for (const [bracket] of line.matchAll(/[()[\]{}]/g)) depth += '([{'.includes(bracket) ? 1 : -1
-    if (depth > 0 || line.endsWith('\\')) continue
-    const [indent, statement] = [pending.search(/\S/), { text: pending.trim(), body: [] }]
-    pending = ''
-    if (indent < 0) continue
-    while ((stack.at(-1)?.indent ?? -1) >= indent) stack.pop()
-    stack.at(-1)?.body.push(statement)
-    stack.push({ indent, body: statement.body })
-  }
-  return stack[0]?.body ?? []
-}
-
-const mentions = ({ text, body }: Statement, pattern: RegExp): boolean =>
-  pattern.test(text) || body.some((one) => mentions(one, pattern))
-
-/** Yields the statements that every successful run executes, including those of the functions that they call. */
-function* listCertain(
-  statements: readonly Statement[],
-  functions: Map<string, Statement>,
-): Generator<string> {
-  for (const [at, statement] of statements.entries()) {
-    const { text, body } = statement
-    const defined = /^def (\w+)/.exec(text)?.[1]
-    if (defined !== undefined) {
-      const isPlain = !statements[at - 1]?.text.startsWith('@') && !mentions(statement, /\byield\b/)
-      if (isPlain) functions.set(defined, statement)
-      continue
-    }
-    yield text
-    const name = new RegExp(raw`${ASSIGNMENT}(?:sys\.exit\()?(\w+)\(`).exec(text)?.[2] ?? ''
-    const called = functions.get(name)
-    functions.delete(name)
-    if (called !== undefined) yield* listCertain(called.body, functions)
-    if (MAIN_GUARD.test(text) || /^with (?!.*(?:suppress|raises))/i.test(text))
-      yield* listCertain(body, functions)
-    if (mentions(statement, /\breturn\b/)) return
-  }
-}
-
-/** Returns the full name of each name that these statements import. */
-function listImportedNames(statements: Iterable<string>): Map<string, string> {
-  const names = new Map<string, string>()
-  for (const text of statements) {
-    const [, from, list = ''] = /^(?:from\s+(\S+)\s+)?import\b(.*)/.exec(text) ?? []
-    for (const [, name = '', alias] of list.matchAll(/([\w.]+)(?:\s+as\s+(\w+))?/g))
-      names.set(alias ?? name, from === undefined ? name : `${from}.${name}`)
-  }
-  return names
-}
-
-const flatten = (statements: readonly Statement[]): string[] =>
-  statements.flatMap(({ text, body }) => [text, ...flatten(body)])
-
-/** Returns the first statement that has a failing call. With `isWhole`, the call must be the statement's outermost expression. */
-function findFailure(statements: readonly string[], { calls, starts }: Unsupported, isWhole: boolean) {
-  const imported = listImportedNames(statements)
-  const pattern = new RegExp(raw`${isWhole ? ASSIGNMENT : raw`()(?<![\w.])`}([\w]+)([\w.]*)\(`, 'g')
-  const unstarted = new Set<string>()
-  return statements.find((text) => {
-    if (unstarted.has(text)) return true
-    if (isWhole && /\b(?:if|lambda)\b/.test(text)) return false
-    return text.matchAll(pattern).some(([, variable, head = '', rest]) => {
-      const name = `${imported.get(head)}${rest}`
-      if (!starts.includes(name)) return calls.includes(name)
-      unstarted.add(`${variable}.start()`)
-      return !isWhole || text.endsWith('.start()')
-    })
-  })
-}
-
 /**
  * Warns about a script's calls that fail in a task, and says if it uses Numba.
- * @param sources the script, followed by the modules that are sent with it
+ * @param checks those of the script, followed by those of the modules that are sent with it
  * @throws AskeeError `cli/usage` if every run of the script would reach such a call
  */
 export function checkUnsupported(
   label: string,
-  sources: readonly string[],
+  checks: readonly (CallChecks | null)[],
   { mayFail, wantsAdvice }: { readonly mayFail: boolean; readonly wantsAdvice: boolean },
   emit: Emit,
 ): void {
-  const codes = sources.map((text) => text.replace(NOT_CODE, (found) => (found[0] === '#' ? '' : '""')))
-  const statements = parseStatements(codes[0] ?? '')
-  const isUncertain = mayFail || codes.some((code) => MAY_AVOID.test(code))
-  const [certain, all] = [isUncertain ? [] : [...listCertain(statements, new Map())], flatten(statements)]
-  const quote = (text: string): string => escapeTerminalText(text.replaceAll('""', '"…"').slice(0, 120))
-  for (const kind of UNSUPPORTED) {
-    const failing = findFailure(certain, kind, true)
-    if (failing) throw usageError(`${label} runs \`${quote(failing)}\`. ${kind.advice}. Nothing was sent.`)
-    const possible = wantsAdvice && findFailure(all, kind, false)
-    if (possible) emit(warning('advice', `${label} has \`${quote(possible)}\`. ${kind.advice}`))
+  // A file that could not be parsed may do anything.
+  const isUncertain = mayFail || checks.some((file) => file === null || file.mayAvoidCalls)
+  for (const [index, { advice }] of UNSUPPORTED.entries()) {
+    const { certain, possible } = checks[0]?.failingCalls[index] ?? {}
+    if (certain && !isUncertain)
+      throw usageError(`${label} runs \`${escapeTerminalText(certain)}\`. ${advice}. Nothing was sent.`)
+    if (possible && wantsAdvice)
+      emit(warning('advice', `${label} has \`${escapeTerminalText(possible)}\`. ${advice}`))
   }
-  const usesNumba = codes.some((code) => /(?<!try:\s*)^[ \t]*(?:from|import) numba\b/m.test(code))
-  if (wantsAdvice && usesNumba) emit(note('advice', NUMBA_NOTICE))
+  if (wantsAdvice && checks.some((file) => file?.needsNumba)) emit(note('advice', NUMBA_NOTICE))
 }
 
 const endOf = (stderr: Uint8Array): string => Buffer.from(stderr.subarray(-8192)).toString()

@@ -9,7 +9,6 @@ import {
   type Executor,
   extractCheckpointOutput,
 } from '@askee/sandbox'
-import { instrument } from '@askee/wasm'
 import { adviseOnMemory, adviseOnTime, listTrapAdvice } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { usageError } from '../errors.ts'
@@ -23,7 +22,8 @@ import {
   type PlannedTask,
   reserveResultNames,
 } from '../planning/tasks.ts'
-import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
+import { LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
+import { instrumentForThisMachine } from '../program/prepare.ts'
 import { adviseOnFormats } from '../python/limits.ts'
 import { adviseOnUnsupported, hasTraceback } from '../python/unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
@@ -248,9 +248,7 @@ async function instrumented(
   // Checkpoints change no result. They save the output of a task that runs out of time, but take long to add to an interpreter.
   const checkpoints = wanted !== undefined || task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
-  const convert = () => instrument(task.module, options)
-  const converted = await convertModuleWithCache(task.module, options, 'for this machine', convert, emit)
-  const { bytes, withoutCheckpoints } = converted
+  const { bytes, withoutCheckpoints } = await instrumentForThisMachine(task.module, options, emit)
   if (withoutCheckpoints !== undefined)
     emit(
       warning(

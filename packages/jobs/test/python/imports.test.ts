@@ -1,15 +1,19 @@
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { findProgram } from '../../src/program/find.ts'
+import { prepareSandboxedAnalysis } from '../../src/python/sandbox.ts'
+import { runNatively } from '../../src/python/shipping.ts'
 import { context, emit } from '../context.ts'
+import { hasPython, PYTHON } from './interpreters.ts'
+
+vi.mock('../../src/python/sandbox.ts', { spy: true })
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-imports-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-function write(files: Readonly<Record<string, string>>): void {
+function write(files: Readonly<Record<string, string | Uint8Array>>): void {
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(directory, name)), { recursive: true })
     writeFileSync(join(directory, name), text)
@@ -24,28 +28,32 @@ write({
 const programOf = (script: string) =>
   findProgram(join(directory, script), { runtime: join(directory, 'runtime') }, context)
 
-it('WSM-8 a Python script is sent together with the local modules that it imports and the standard library', async () => {
-  write({
-    'a.py':
-      '"""\nimport unused\n"""\nimport os, numpy.linalg as la, helper  # import unused\nimport math; from tools.x import y',
-    'helper.py': 'try:\n    import torch\nexcept ImportError:\n    import deep',
-    'deep.py': '',
-    'unused.py': '',
-    'tools/x.py': 'from . import z',
-    'tools/z.py': '',
-    'os/notes.py': '',
-  })
-  const { code, library } = await programOf('a.py')
-  expect(code.map(({ path }) => path)).toEqual(['a.py', 'helper.py', 'tools/x.py', 'tools/z.py', 'deep.py'])
-  expect(library.map(({ path }) => path)).toContain('/usr/local/lib/python3.12/os.py')
-})
+it.runIf(hasPython)(
+  'WSM-8 a Python script is sent together with the local modules that it imports and the standard library',
+  async () => {
+    write({
+      'a.py':
+        '"""\nimport unused\n"""\nimport os, numpy.linalg as la, helper  # import unused\nimport math; from tools.x import y',
+      'helper.py': 'try:\n    import torch\nexcept ImportError:\n    import deep',
+      'deep.py': '',
+      'unused.py': '',
+      'tools/x.py': 'from . import z',
+      'tools/z.py': '',
+      'os/notes.py': '',
+    })
+    const { code, library } = await programOf('a.py')
+    expect(code.map(({ path }) => path)).toEqual(['a.py', 'helper.py', 'tools/x.py', 'tools/z.py', 'deep.py'])
+    expect(library.map(({ path }) => path)).toContain('/usr/local/lib/python3.12/os.py')
+  },
+)
 
-it('WSM-8 the error for an import that the Python runtime lacks names the importing file', async () => {
-  write({ 'b.py': 'import model', 'model.py': 'from torch import nn' })
-  await expect(programOf('b.py')).rejects.toThrow(/model\.py imports torch.*Nothing was sent/)
-})
-
-const hasPython = spawnSync('python3', ['-V']).status === 0
+it.runIf(hasPython)(
+  'WSM-8 the error for an import that the Python runtime lacks names the importing file',
+  async () => {
+    write({ 'b.py': 'import model', 'model.py': 'from torch import nn' })
+    await expect(programOf('b.py')).rejects.toThrow(/model\.py imports torch.*Nothing was sent/)
+  },
+)
 
 function install(): void {
   write({
@@ -83,10 +91,103 @@ it.runIf(hasPython)('WSM-11 the refusal of a compiled module names its project',
   await expect(programOf('d.py')).rejects.toThrow(/Pure\._fast, .* of real-name 2\..*Nothing was sent/)
 })
 
-it('WSM-11 without a Python, only a script that needs a package is refused', async () => {
-  write({ 'e.py': 'import simpy', 'f.py': 'try: import simpy\nexcept ImportError: pass' })
-  vi.stubEnv('PATH', '')
+/** Lets this machine's Python play the runtime. `test/e2e/python/script-analysis.test.ts` uses the real one. */
+function imitateRuntime(): void {
+  vi.mocked(prepareSandboxedAnalysis).mockResolvedValue((request) =>
+    runNatively(PYTHON, 'scripts', request, {}),
+  )
+  onTestFinished(() => void vi.mocked(prepareSandboxedAnalysis).mockReset())
+}
+
+function setPath(path: string): void {
+  vi.stubEnv('PATH', path)
   onTestFinished(() => void vi.unstubAllEnvs())
+}
+
+/** Returns the paths of the code that is sent with a script, and the messages. */
+async function plan(script: string): Promise<{ sent: string[]; messages: string[] }> {
+  emit.mockClear()
+  const { code } = await programOf(script)
+  const messages = emit.mock.calls.flatMap(([event]) => ('message' in event ? event.message : []))
+  return { sent: code.map(({ path }) => path), messages }
+}
+
+it.runIf(hasPython)('WSM-11 without a Python, only a script that needs a package is refused', async () => {
+  write({ 'e.py': 'import simpy', 'f.py': 'try: import simpy\nexcept ImportError: pass' })
+  setPath('')
+  imitateRuntime()
   await expect(programOf('e.py')).rejects.toThrow(/imports simpy.*no python3 on the PATH/)
   expect((await programOf('f.py')).packages).toEqual([])
+})
+
+it.runIf(hasPython && process.platform !== 'win32').each([
+  ['only prints a message', 'echo Python was not found >&2; exit 49'],
+  ['gives another answer', 'echo [1]'],
+  ['is too old for the syntax', `echo '[{"imports":[],"importsByName":[],"checks":null,"error":"old"}]'`],
+])('WSM-11 the runtime analyzes a script if the Python on the PATH %s', async (_, commands) => {
+  write({ 'g.py': 'import os\nos.system("ls")', 'bin/python3': `#!/bin/sh\n${commands}` })
+  chmodSync(join(directory, 'bin/python3'), 0o755)
+  setPath(join(directory, 'bin'))
+  imitateRuntime()
+  await expect(programOf('g.py')).rejects.toThrow(/g\.py runs `os\.system.*Nothing was sent/)
+})
+
+it('WSM-11 if nothing can parse a script, it is sent with the modules that it seems to import, and a warning', async () => {
+  write({
+    'h.py': '"""\nimport the data\n"""\nimport os, h1 as one',
+    'h1.py': 'from h2 import x',
+    'h2.py': '',
+  })
+  setPath('')
+  const { sent, messages } = await plan('h.py')
+  expect(sent).toEqual(['h.py', 'h1.py', 'h2.py'])
+  expect(messages.filter((text) => text.includes('not checked'))).toEqual([
+    expect.stringMatching(/no python3 on the PATH, and the volunteers' Python failed.*--files/),
+  ])
+})
+
+it("WSM-8 the script of a function's tasks is sent with its package, and is not analyzed", async () => {
+  write({ '.askee/main.py': '# askee: no-advice\nfrom askee.guest import main', '.askee/askee/guest.py': '' })
+  setPath('')
+  const { sent, messages } = await plan('.askee/main.py')
+  expect([sent.map((path) => basename(path)), messages]).toEqual([['main.py', 'guest.py'], []])
+})
+
+it.runIf(hasPython)('WSM-8 a syntax error causes a warning only in a file that always runs', async () => {
+  write({
+    'i.py': 'import os\nif 0: import i1',
+    'i1.py': 'print "old"\n"""\nimport unused\n"""\nimport os; from i2 import (\n  x)',
+    'i2.py': '',
+    'j.py': 'import os\nprint "old"',
+  })
+  expect(await plan('i.py')).toEqual({ sent: ['i.py', 'i1.py', 'i2.py'], messages: [] })
+  expect((await plan('j.py')).messages).toEqual([expect.stringMatching(/cannot parse .*j\.py \(line 2: /)])
+})
+
+it.runIf(hasPython).each([
+  ['a byte order mark', Buffer.from('\ufeffimport k1')],
+  ['UTF-16', Buffer.from('\ufeffimport k1', 'utf16le')],
+  ['Latin-1', Buffer.from('# coding: latin-1\ngröße = 1\nimport k1', 'latin1')],
+  ['Shift JIS', Buffer.from('# coding: shift_jis\nx = "\x95\x5c"\nimport k1', 'latin1')],
+  ['CRLF', Buffer.from('import os, \\\r\n  k1\r\n')],
+])('WSM-8 finds the imports of a script with %s', async (_, bytes) => {
+  write({ 'k.py': bytes, 'k1.py': '' })
+  expect(await plan('k.py')).toEqual({ sent: ['k.py', 'k1.py'], messages: [] })
+})
+
+it.runIf(hasPython).each([900, 100_000])('WSM-8 finds the imports after a sum of %d terms', async (terms) => {
+  write({ 'l.py': `x = ${'1 + '.repeat(terms)}1\nimport l1`, 'l1.py': '' })
+  expect((await plan('l.py')).sent).toEqual(['l.py', 'l1.py'])
+})
+
+it.runIf(hasPython)('WSM-11 the analysis loads no module of the researcher', async () => {
+  write({ 'm.py': 'import os', 'own/ast.py': 'raise SystemExit', 'own/json.py': 'raise SystemExit' })
+  const before = process.cwd()
+  process.chdir(join(directory, 'own'))
+  vi.stubEnv('PYTHONPATH', '.')
+  onTestFinished(() => {
+    process.chdir(before)
+    vi.unstubAllEnvs()
+  })
+  expect((await plan('m.py')).messages).toEqual([])
 })

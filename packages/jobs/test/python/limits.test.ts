@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,11 +7,11 @@ import { readModule } from '../../src/program/read.ts'
 import { findScriptAndImports } from '../../src/python/imports.ts'
 import { INTEGER_NOTICE, NO_ADVICE, pythonLimits } from '../../src/python/limits.ts'
 import { context, emit } from '../context.ts'
+import { ABSENT_RUNTIME, hasPython, PYTHON } from './interpreters.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-limits-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 const limits = pythonLimits(true)
-const hasPython = spawnSync('python3', ['-V']).status === 0
 const PYTHON_SOURCES = new URL('../../../python/src/', import.meta.url)
 const MODULES = [
   ...limits.exactIntegers.modules,
@@ -61,14 +61,15 @@ async function checkScript(code: string, ...inputs: string[]): Promise<string> {
   writeFileSync(path, code)
   emit.mockClear()
   try {
-    await findScriptAndImports(path, new Set(MODULES), { limits, inputs }, context)
+    const setting = { limits, inputs, runtime: ABSENT_RUNTIME, python: PYTHON }
+    await findScriptAndImports(path, new Set(MODULES), setting, context)
   } catch (error) {
     return String(error)
   }
   return emit.mock.calls.map(([event]) => ('message' in event ? event.message : '')).join()
 }
 
-it.each(CASES)('CMP-23 checks a script before it is sent: %s', async (code, expected) => {
+it.runIf(hasPython).each(CASES)('CMP-23 checks a script before it is sent: %s', async (code, expected) => {
   expect(await checkScript(code)).toMatch(expected)
 })
 
@@ -90,18 +91,21 @@ for source in sources:
   expect(lines.slice(0, -1)).toEqual(CASES.map(([, expected]) => expect.stringMatching(expected)))
 })
 
-it.each(INEXACT)('CMP-23 notes that a script can truncate integers: %s; %s', async (setup, expression) => {
-  expect(await checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
-})
+it.runIf(hasPython).each(INEXACT)(
+  'CMP-23 notes that a script can truncate integers: %s; %s',
+  async (setup, expression) => {
+    expect(await checkScript(`${setup}\nprint(${expression})`)).toContain(INTEGER_NOTICE)
+  },
+)
 
-it.each(EXACT)(
+it.runIf(hasPython).each(EXACT)(
   'CMP-23 gives no notice for a script with exact integers: %s; %s',
   async (setup, expression) => {
     expect(await checkScript(`${setup}\nprint(${expression})`)).toBe('')
   },
 )
 
-it('CMP-23 gives no advice for a script that declines it', async () => {
+it.runIf(hasPython)('CMP-23 gives no advice for a script that declines it', async () => {
   expect(await checkScript(`${NO_ADVICE}\nimport numpy as np\nnp.arange(9).sum()`)).toBe('')
 })
 
@@ -140,13 +144,16 @@ for index, source in enumerate(sources):
   },
 )
 
-it('OPS-7 warns about a JPEG or Parquet input only if the script imports its reader', async () => {
-  expect(await checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(
-    /^a task fails if PIL .*b\.JPG.*Use PNG/,
-  )
-  expect(await checkScript('import pandas', 'a.parquet')).toMatch(/^a task fails if pandas .*Use CSV/)
-  expect(await checkScript('print(1)', 'b.JPG')).toBe('')
-})
+it.runIf(hasPython)(
+  'OPS-7 warns about a JPEG or Parquet input only if the script imports its reader',
+  async () => {
+    expect(await checkScript('from PIL import Image', 'a.png', 'b.JPG')).toMatch(
+      /^a task fails if PIL .*b\.JPG.*Use PNG/,
+    )
+    expect(await checkScript('import pandas', 'a.parquet')).toMatch(/^a task fails if pandas .*Use CSV/)
+    expect(await checkScript('print(1)', 'b.JPG')).toBe('')
+  },
+)
 
 it('CMP-23 refuses a TypeScript file, and names the closest language that works', async () => {
   await expect(readModule(import.meta.filename)).rejects.toThrow('askee new assemblyscript')

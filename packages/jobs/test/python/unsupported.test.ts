@@ -1,9 +1,11 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { SourceAnalyzer } from '../../src/python/analysis.ts'
 import { ADDED_MODULES } from '../../src/python/launcher.ts'
+import { pythonLimits } from '../../src/python/limits.ts'
 import {
   adviseOnUnsupported,
   checkUnsupported,
@@ -11,8 +13,9 @@ import {
   NUMBA_NOTICE,
   UNSUPPORTED,
 } from '../../src/python/unsupported.ts'
+import { context } from '../context.ts'
+import { ABSENT_RUNTIME, hasPython, PYTHON } from './interpreters.ts'
 
-const hasPython = spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 9)']).status === 0
 const IMPORTS = 'import os, sys, contextlib, multiprocessing as mp\nfrom subprocess import run as start\n'
 /** The bodies of functions, and whether each always fails. */
 const BODIES: readonly (readonly [string, boolean])[] = [
@@ -37,10 +40,15 @@ const ASYNCIO_FAILURE = `  File "asyncio/selector_events.py", line 121, in _make
 OSError: [Errno 40] a task has no network`
 const define = (body: string): string => `${IMPORTS}def main():\n${body.replace(/^/gm, '  ')}\n`
 
-function check(script: string, mayFail = false): string {
+async function check(script: string, mayFail = false): Promise<string> {
+  const setting = { limits: pythonLimits(true), runtime: ABSENT_RUNTIME, python: PYTHON }
+  const facts = await new SourceAnalyzer(setting, context).analyze([
+    { bytes: Buffer.from(script), isScript: true },
+  ])
+  const checks = [...facts.values()].map((file) => file.checks)
   const messages: unknown[] = []
   try {
-    checkUnsupported('s.py', [script], { mayFail, wantsAdvice: true }, (event) =>
+    checkUnsupported('s.py', checks, { mayFail, wantsAdvice: true }, (event) =>
       messages.push('message' in event && event.message),
     )
   } catch (error) {
@@ -49,10 +57,25 @@ function check(script: string, mayFail = false): string {
   return messages.join()
 }
 
-it.each(BODIES)('WSM-11 refuses a script only if it always fails, and otherwise warns: %s', (body, fails) => {
-  const script = `${define(body)}if __name__ == "__main__":\n  sys.exit(main())\n`
-  expect(check(script)).toMatch(fails ? /s\.py runs `.*A task .*Nothing was sent/ : /^s\.py has `/)
-  expect([check(define(body)), check(script, true)].join()).not.toContain('Nothing was sent')
+it.runIf(hasPython).each(BODIES)(
+  'WSM-11 refuses a script only if it always fails, and otherwise warns: %s',
+  async (body, fails) => {
+    const script = `${define(body)}if __name__ == "__main__":\n  sys.exit(main())\n`
+    expect(await check(script)).toMatch(fails ? /s\.py runs `.*A task .*Nothing was sent/ : /^s\.py has `/)
+    expect([await check(define(body)), await check(script, true)].join()).not.toContain('Nothing was sent')
+  },
+)
+
+it
+  .runIf(hasPython)
+  .each([
+    'launch = os.system\nif sys.argv: launch = print\nlaunch("ls")',
+    'def main(): os.system("ls")\ndef main(): pass\nmain()',
+    'def main():\n  os.system("ls")\n  yield\nmain()',
+    '@contextlib.contextmanager\ndef main(): os.system("ls")\nmain()',
+    'def main(): return main()\nif __name__ == "worker": os.system("ls")\nmain()',
+  ])('WSM-11 does not refuse a script whose failing call is replaced or never runs: %s', async (code) => {
+  expect(await check(IMPORTS + code)).not.toContain('Nothing was sent')
 })
 
 it.runIf(hasPython)('WSM-11 refuses functions by the same rules, and knows the same stand-ins', () => {
@@ -85,11 +108,16 @@ print(askee._limits.Limits(table).advise(traceback.splitlines()[-1], traceback))
   )
 })
 
-it('WSM-11 says nothing about mere imports, and says that Numba is slow unless the script has a fallback', () => {
-  expect(check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe('')
-  expect(check('from numba import njit')).toBe(NUMBA_NOTICE)
-  expect(check('try:\n  import numba\nexcept ImportError:\n  pass')).toBe('')
-})
+it.runIf(hasPython)(
+  'WSM-11 says nothing about mere imports, and says that Numba is slow unless the script has a fallback',
+  async () => {
+    expect(await check(`${IMPORTS}"""\nos.system("ls")\n"""\nmp.Pool().map(print, [])  # start("ls")`)).toBe(
+      '',
+    )
+    expect(await check('from numba import njit')).toBe(NUMBA_NOTICE)
+    expect(await check('try:\n  import numba\nexcept ImportError:\n  pass')).toBe('')
+  },
+)
 
 it('WSM-11 explains an exception of a task, and does not take it for an answer', () => {
   const stderr = Buffer.from(`Traceback:\n  File "s.py", line 1\nRuntimeError: can't start new thread\n`)

@@ -1,0 +1,135 @@
+"""Answers the request of packages/jobs/src/python/analysis.ts, which describes each field."""
+
+from __future__ import annotations
+
+import ast
+import binascii
+import contextlib
+import gc
+import json
+import re
+import sys
+import warnings
+from collections.abc import Iterable
+from typing import TypedDict
+
+from ..._limits import Limits
+from ..failing_calls import Unsupported
+from ..syntax import Import, list_imports
+from .parsing import PARSE_ERRORS, decode_source, describe_error, recover_imports
+from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls, needs_numba
+
+#: This searches the text and not the tree, so that it also finds a call in a string for `exec`. What it
+#: finds is sent, so a stricter rule would change the keys of tasks.
+_IMPORT_BY_NAME = re.compile(r"""\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]""", re.ASCII)
+#: A string of one word may name a type, as in `dtype="int"`. Any other string is no code.
+_WORD = re.compile(r"\w+", re.ASCII)
+_ELLIPSIS = "…"
+
+
+class Table(TypedDict):
+    """The part of packages/jobs/src/python/limits.ts that is not read through `Limits`."""
+
+    unsupported: list[Unsupported]
+
+
+class SourceFile(TypedDict):
+    base64: str
+    isScript: bool
+
+
+class Request(TypedDict):
+    files: list[SourceFile]
+    limits: Table
+
+
+class ImportedName(TypedDict):
+    name: str
+    isNested: bool
+
+
+class Pitfall(TypedDict):
+    line: str
+    advice: str
+
+
+class Checks(TypedDict):
+    """What only a complete syntax tree shows."""
+
+    methods: list[str]
+    pitfalls: list[Pitfall]
+    mayAvoidCalls: bool
+    needsNumba: bool
+    failingCalls: list[FailingCalls]
+
+
+class Facts(TypedDict):
+    imports: list[ImportedName]
+    importsByName: list[str]
+    checks: Checks | None
+    error: str | None
+
+
+def main() -> None:
+    request: Request = json.load(sys.stdin.buffer)
+    # The parser warns about such things as invalid escape sequences.
+    warnings.simplefilter("ignore")
+    # Syntax trees have no cycles, and searching a large one for them takes longer than parsing it.
+    gc.disable()
+    print(json.dumps([_analyze(file, request["limits"]) for file in request["files"]]))
+
+
+def _analyze(file: SourceFile, table: Table) -> Facts:
+    text = decode_source(binascii.a2b_base64(file["base64"]))
+    by_name = list(dict.fromkeys(_IMPORT_BY_NAME.findall(text)))
+    try:
+        tree = ast.parse(text)
+        imports = _distinct(list_imports(tree))
+        checks = _check(tree, file["isScript"], table)
+    except PARSE_ERRORS as error:
+        imports = _distinct(recover_imports(text))
+        return Facts(imports=imports, importsByName=by_name, checks=None, error=describe_error(error))
+    return Facts(imports=imports, importsByName=by_name, checks=checks, error=None)
+
+
+def _distinct(imports: Iterable[Import]) -> list[ImportedName]:
+    return [ImportedName(name=found.name, isNested=found.is_nested) for found in dict.fromkeys(imports)]
+
+
+def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
+    limits = Limits(table)
+    nodes = list(ast.walk(tree))
+    called = _called_methods(nodes)
+    _blank_strings(nodes)
+    return Checks(
+        methods=[method for method in limits.methods if method in called],
+        pitfalls=[Pitfall(line=line, advice=advice) for line, advice in limits.pitfalls(_unparse(tree))],
+        mayAvoidCalls=may_avoid_calls(tree, nodes),
+        needsNumba=needs_numba(nodes),
+        failingCalls=find_failing_calls(tree, table["unsupported"]) if is_script else [],
+    )
+
+
+def _called_methods(nodes: Iterable[ast.AST]) -> set[str]:
+    callees = (node.func for node in nodes if isinstance(node, ast.Call))
+    return {callee.attr for callee in callees if isinstance(callee, ast.Attribute)}
+
+
+def _blank_strings(nodes: Iterable[ast.AST]) -> None:
+    """Replaces the text of strings, so that the pitfalls' patterns do not match a docstring or a message."""
+    for node in nodes:
+        if isinstance(node, ast.JoinedStr):
+            node.values = [ast.Constant(_ELLIPSIS)]
+        elif isinstance(node, ast.Constant) and isinstance(node.value, (str, bytes)):
+            is_word = isinstance(node.value, str) and _WORD.fullmatch(node.value)
+            if not is_word:
+                node.value = _ELLIPSIS
+
+
+def _unparse(tree: ast.Module) -> str:
+    """Returns the code without comments, and without statements that are nested too deeply to unparse."""
+    statements = []
+    for statement in tree.body:
+        with contextlib.suppress(*PARSE_ERRORS):
+            statements.append(ast.unparse(statement))
+    return "\n".join(statements)

@@ -1,0 +1,177 @@
+"""Finds a script's calls that fail in a task, and whether every run of the script reaches them."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Iterator, Sequence
+from typing import TypedDict
+
+from ..failing_calls import (
+    Aliases,
+    Step,
+    Unsupported,
+    assigned_aliases,
+    failing_names,
+    full_name,
+    imported_aliases,
+    outer_calls,
+    quote,
+)
+from ..syntax import called_name, imported_names, last_name
+
+#: Code that uses one of these names may end before a call, or may have replaced the function.
+_AVOIDING_NAMES = ("exit", "_exit", "quit", "SystemExit", "setattr", "patch", "exec")
+#: So may code that assigns to an attribute of one of these modules.
+_PATCHED_MODULES = ("os", "subprocess", "socket", "threading", "multiprocessing", "mp")
+#: A context manager with one of these words in its source text may catch the failure.
+_CATCHING_WORDS = ("suppress", "raises")
+
+#: The functions that a script has defined so far, by name.
+_Functions = dict[str, ast.FunctionDef]
+
+
+class FailingCalls(TypedDict):
+    """A script's first calls of one row of the table, as source text."""
+
+    #: One that every successful run reaches, unless `may_avoid_calls` holds for the script or a module.
+    certain: str | None
+    #: One anywhere in the script.
+    possible: str | None
+
+
+def find_failing_calls(tree: ast.Module, table: Iterable[Unsupported]) -> list[FailingCalls]:
+    """Returns an entry for each row of the table."""
+    steps = list(_certain_steps(tree.body, {}))
+    calls = _named_calls(tree)
+    return [
+        FailingCalls(certain=_find_certain(steps, kind), possible=_find_possible(calls, kind))
+        for kind in table
+    ]
+
+
+def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
+    """Whether a file, which has these nodes, may end the script early or replace a failing function."""
+    final_exit = None
+    for node in nodes:
+        # A call comes before its callee, since `ast.walk` yields parents first.
+        if isinstance(node, ast.Call) and _is_final_exit(node, tree):
+            final_exit = node.func
+        name = node.name if isinstance(node, ast.alias) else last_name(node)
+        if (name in _AVOIDING_NAMES and node is not final_exit) or _patches_module(node):
+            return True
+    return False
+
+
+def needs_numba(nodes: Iterable[ast.AST]) -> bool:
+    """Whether a file imports Numba, other than at the start of a `try`, which shows a fallback."""
+    guarded: set[ast.AST] = set()
+    for node in nodes:
+        if isinstance(node, ast.Try):
+            guarded.add(node.body[0])
+        for name in imported_names(node):
+            if name.partition(".")[0] == "numba" and node not in guarded:
+                return True
+    return False
+
+
+def _find_certain(steps: Iterable[Step], kind: Unsupported) -> str | None:
+    failing = failing_names(kind)
+    aliases: Aliases = {}
+    for step in steps:
+        aliases.update(imported_aliases(step))
+        for call in outer_calls(step):
+            if full_name(call.func, aliases) in failing:
+                return quote(call)
+        for variable, value in assigned_aliases(step, aliases).items():
+            # Only threads and processes are tracked. A variable that holds a function may get another one
+            # in a statement that is not certain.
+            if f"{value}.start" in failing:
+                aliases[variable] = value
+            else:
+                aliases.pop(variable, None)
+    return None
+
+
+def _find_possible(calls: Iterable[tuple[str, ast.Call]], kind: Unsupported) -> str | None:
+    for name, call in calls:
+        if name in kind["calls"] or name in kind["starts"]:
+            return quote(call)
+    return None
+
+
+def _named_calls(tree: ast.Module) -> list[tuple[str, ast.Call]]:
+    """Returns every call with the full name of its callee, in the order of the source."""
+    aliases: Aliases = {}
+    calls = []
+    for node in ast.walk(tree):
+        aliases.update(imported_aliases(node))
+        if isinstance(node, ast.Call):
+            calls.append(node)
+    calls.sort(key=lambda call: (call.lineno, call.col_offset))
+    return [(full_name(call.func, aliases), call) for call in calls]
+
+
+def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Iterator[Step]:
+    """Yields the steps of every successful run, including those of the functions that they call."""
+    for statement in statements:
+        if isinstance(statement, ast.FunctionDef):
+            functions[statement.name] = statement
+            continue
+        if isinstance(statement, ast.With):
+            if not any(map(_may_catch, statement.items)):
+                for item in statement.items:
+                    yield from _with_called_steps(item, functions)
+                yield from _certain_steps(statement.body, functions)
+        elif isinstance(statement, ast.If) and _is_main_guard(statement.test):
+            yield from _certain_steps(statement.body, functions)
+        else:
+            yield from _with_called_steps(statement, functions)
+        if _contains(statement, ast.Return):
+            return
+
+
+def _with_called_steps(step: Step, functions: _Functions) -> Iterator[Step]:
+    """Yields a step, and those of the script's function that it calls, as in `sys.exit(main())`."""
+    yield step
+    for call in outer_calls(step):
+        callee = call.func
+        if called_name(call) == "exit" and call.args and isinstance(call.args[0], ast.Call):
+            callee = call.args[0].func
+        # Each function is followed only once, so recursion ends.
+        function = functions.pop(callee.id, None) if isinstance(callee, ast.Name) else None
+        if function is not None and _runs_when_called(function):
+            yield from _certain_steps(function.body, functions)
+
+
+def _runs_when_called(function: ast.FunctionDef) -> bool:
+    return not function.decorator_list and not _contains(function, ast.Yield, ast.YieldFrom)
+
+
+def _contains(tree: ast.AST, *kinds: type[ast.AST]) -> bool:
+    return any(isinstance(node, kinds) for node in ast.walk(tree))
+
+
+def _may_catch(item: ast.withitem) -> bool:
+    text = ast.unparse(item).lower()
+    return any(word in text for word in _CATCHING_WORDS)
+
+
+def _is_main_guard(condition: ast.expr) -> bool:
+    return isinstance(condition, ast.Compare) and ast.unparse(condition) == "__name__ == '__main__'"
+
+
+def _is_final_exit(call: ast.Call, tree: ast.Module) -> bool:
+    """Whether a call is like `sys.exit(main())` in the file's last line, where it skips nothing."""
+    if call.end_lineno != tree.body[-1].end_lineno or called_name(call) not in _AVOIDING_NAMES:
+        return False
+    return len(call.args) == 1 and isinstance(call.args[0], ast.Call) and not call.args[0].args
+
+
+def _patches_module(node: ast.AST) -> bool:
+    """Whether a node is the target of an assignment such as `os.system = print`."""
+    if not isinstance(node, ast.Attribute) or not isinstance(node.ctx, ast.Store):
+        return False
+    owner = node.value
+    while isinstance(owner, ast.Attribute) and owner.attr not in _PATCHED_MODULES:
+        owner = owner.value
+    return last_name(owner) in _PATCHED_MODULES
