@@ -1,8 +1,8 @@
 """
 One small, typical function for each of 26 packages that scientists use. The choice is model-labelled.
 
-Prints what happens to each with default options: `works` if it returns what it returns here, or the refusal. test/platform/python
-installs the packages and checks the outcomes.
+Prints what happens to each with default options: `works` if it returns what it returns here, or the
+refusal. test/platform/python installs the packages and checks the outcomes.
 """
 
 import json

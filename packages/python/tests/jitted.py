@@ -1,4 +1,8 @@
-"""Prints what Numba's decorators do. jitted.txt has what it prints with Numba 0.68.1, and the stand-in must print the same."""
+"""
+Prints what Numba's decorators do.
+
+jitted.txt has what it prints with Numba 0.68.1, and the stand-in must print the same.
+"""
 
 import random
 

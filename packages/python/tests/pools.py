@@ -1,4 +1,8 @@
-"""Prints what pools do. `test_stand_ins` expects the same lines from the real pools and from their stand-ins."""
+"""
+Prints what pools do.
+
+`test_stand_ins` expects the same lines from the real pools and from their stand-ins.
+"""
 
 import decimal
 import functools

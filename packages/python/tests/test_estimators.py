@@ -40,7 +40,9 @@ def send(version, item):
         model = {item}
         model.note = "mine"
         with warnings.catch_warnings(record=True) as seen:
-            result, = askee.map(lambda model: vars(model), [model], modules=["sklearn"], local=True, compare="off")
+            (result,) = askee.map(
+                lambda model: vars(model), [model], modules=["sklearn"], local=True, compare="off"
+            )
         print("pip install scikit-learn==1.9.1" in str(seen[0].message))
         print(result.error or result.value, *(one.message for one in seen[1:]), sep="\\n")
     """

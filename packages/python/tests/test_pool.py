@@ -25,10 +25,15 @@ class Exit(unittest.TestCase):
     SCRIPT = """
         class Settings:
             scale = 2
-        def scaled(x): return x * Settings.scale
+
+        def scaled(x):
+            return x * Settings.scale
+
         executor = askee.Executor(local=True)
         for x in range(3):
-            executor.submit(scaled, x).add_done_callback(lambda future: print(future.exception() or future.result()))
+            executor.submit(scaled, x).add_done_callback(
+                lambda future: print(future.exception() or future.result())
+            )
     """
 
     def test_pending_calls_finish_before_the_script_exits(self):
@@ -40,19 +45,30 @@ class Isolation(unittest.TestCase):
     def test_a_call_sees_no_change_that_another_made_to_arguments_or_variables(self):
         script = """
             import decimal
+
             SEEN, LARGE, count = {"items": []}, [0] * 10_000, 0
+
             class Counter:
                 n = 0
+
             def step(item, default=[]):
                 global count
                 import lazy
+
                 index, state = item
                 for one in (state, SEEN["items"], default, lazy.SEEN):
                     one.append(1)
                 count, Counter.n = count + 1, Counter.n + 1
                 before, LARGE[0] = LARGE[0], index
                 decimal.getcontext().prec += 1
-                return *map(len, (state, SEEN["items"], default, lazy.SEEN)), count, Counter.n, before, decimal.getcontext().prec
+                return (
+                    *map(len, (state, SEEN["items"], default, lazy.SEEN)),
+                    count,
+                    Counter.n,
+                    before,
+                    decimal.getcontext().prec,
+                )
+
             decimal.getcontext().prec = 50
             print(set(unchecked(step, enumerate([[]] * 5)).values()))
         """
@@ -97,11 +113,17 @@ class Isolation(unittest.TestCase):
         self.assertEqual(run(script), ["[(5, True), (5, True)]"] * 2 + ["[(0, True), (0, False)]"])
 
     def test_items_that_use_a_global_iterator_get_a_task_each_and_a_warning(self):
-        model = "import itertools\nALL = iter([1, 2]), itertools.cycle([1, 2]), (n for n in (1, 2)), open(__file__)"
+        model = textwrap.dedent("""
+            import itertools
+            ALL = iter([1, 2]), itertools.cycle([1, 2]), (n for n in (1, 2)), open(__file__)
+        """)
         script = """
             import model
+
             for at in (None, 0, 1, 2, 3):
-                values, tasks = zip(*unchecked(lambda _: (at is None or next(model.ALL[at]), os.getpid()), range(2)).values())
+                values, tasks = zip(
+                    *unchecked(lambda _: (at is None or next(model.ALL[at]), os.getpid()), range(2)).values()
+                )
                 print(len(set(values)), len(set(tasks)), "global iterator" in str(warned))
                 warned.clear()
         """
@@ -112,16 +134,22 @@ class Isolation(unittest.TestCase):
             @functools.cache
             def prepare():
                 os.mkdir("work")
+
             def append(text):
                 import lazy
+
                 prepare()
                 for name in ("log", "work/log", f"out/{text}"):
                     with open(name, "a") as file:
                         file.write(text)
                 return os.getpid()
+
             for initializer in (None, lambda: pathlib.Path("log").write_text("0")):
                 results = list(unchecked(append, ["a", "b"], initializer=initializer))
-                print(len({one.value for one in results}), [(one.files["log"], one.files["work/log"], "out/b" in one.files) for one in results])
+                print(
+                    len({one.value for one in results}),
+                    [(one.files["log"], one.files["work/log"], "out/b" in one.files) for one in results],
+                )
         """
         expected = [
             "1 [(b'a', b'a', False), (b'b', b'b', True)]",
@@ -132,30 +160,56 @@ class Isolation(unittest.TestCase):
     def test_random_numbers_differ_between_items_and_do_not_depend_on_batches(self):
         script = """
             rng = random.Random(1)
+
             def draw(_):
                 import model
+
                 __import__("tempfile").gettempdir()
-                return random.random(), random.Random().random(), os.urandom(8), rng.random(), model.rng.random()
+                return (
+                    random.random(),
+                    random.Random().random(),
+                    os.urandom(8),
+                    rng.random(),
+                    model.rng.random(),
+                )
+
             whole, parts = (unchecked(draw, [0] * 4, batch_size=size).values() for size in (4, 2))
-            print(whole == parts, len({one for row in whole for one in row}), "global generator rng" in str(warned))
+            print(
+                whole == parts,
+                len({one for row in whole for one in row}),
+                "global generator rng" in str(warned),
+            )
         """
         self.assertEqual(run(script, model="import random\nrng = random.Random()"), ["True 20 True"])
 
     def test_a_generator_that_several_items_receive_causes_a_warning(self):
         script = """
             for generators in ([random.Random(1), random.Random(2)], [random.Random(1)] * 2):
-                print(unchecked(lambda rng: rng.random(), generators).values()[1] == generators[1].random(), len(warned))
+                print(
+                    unchecked(lambda rng: rng.random(), generators).values()[1] == generators[1].random(),
+                    len(warned),
+                )
         """
         self.assertEqual(run(script), ["True 0", "True 1"])
 
     def test_each_call_keeps_its_version_of_a_file(self):
-        script = 'print([one.files["out"] for one in unchecked(lambda text: pathlib.Path("out").write_text(text), ["a", "b", "c"])])'
+        script = """
+            results = unchecked(lambda text: pathlib.Path("out").write_text(text), ["a", "b", "c"])
+            print([result.files["out"] for result in results])
+        """
         self.assertEqual(run(script), ["[b'a', b'b', b'c']"])
 
 
 class Session(unittest.TestCase):
     def test_modules_have_the_values_of_the_session_and_unused_ones_stay_private(self):
-        model = "N = 1\nKEY = None\nclass Settings:\n n = 1\ndef rate(): return 1\ndef f(_): return N, Settings.n, rate(), globals()['KEY']"
+        model = textwrap.dedent("""
+            N = 1
+            KEY = None
+            class Settings:
+                n = 1
+            def rate(): return 1
+            def f(_): return N, Settings.n, rate(), globals()['KEY']
+        """)
         script = """
             import model
             model.N, model.Settings.n, model.rate, model.KEY = 7, 8, lambda: 9, "private"
@@ -185,25 +239,36 @@ class Session(unittest.TestCase):
     def test_an_executor_has_pool_options_and_returns_own_classes_exceptions_and_warnings(self):
         script = """
             import math, model
+
             class Diverged(ValueError):
                 def __init__(self, step, why):
                     super().__init__(why)
                     self.step = step
+
             def prepare(value):
                 global offset
                 offset = value
+
             @functools.singledispatch
             def work(x, y):
                 warnings.warn("slow", model.Slow)
                 return model.Fit(x + y + offset + eval("math.sqrt(4)"))
+
             @work.register
             def _(x: str):
                 raise Diverged(3, x)
+
             with askee.Executor(2, initializer=prepare, initargs=[10], local=True, compare=False) as executor:
                 failed, missing = executor.submit(work, "large"), executor.submit(lambda: open("missing"))
                 print([(type(fit) is model.Fit, fit.x) for fit in executor.starmap(work, [(1, 2), (3, 4)])])
             error = failed.exception()
-            print(isinstance(error, Diverged), error.step, error.args, missing.exception().filename, {type(one) for one in warned})
+            print(
+                isinstance(error, Diverged),
+                error.step,
+                error.args,
+                missing.exception().filename,
+                {type(one) for one in warned},
+            )
         """
         model = "class Slow(Warning): pass\nclass Fit:\n def __init__(self, x): self.x = x"
         self.assertEqual(
@@ -214,9 +279,13 @@ class Session(unittest.TestCase):
     def test_local_time_causes_a_warning_outside_utc(self):
         script = """
             import datetime, time
+
             os.environ["TZ"] = "JST-9"
             time.tzset()
-            for function in (lambda _: datetime.datetime.now(datetime.timezone.utc), lambda _: datetime.datetime.now()):
+            for function in (
+                lambda _: datetime.datetime.now(datetime.timezone.utc),
+                lambda _: datetime.datetime.now(),
+            ):
                 unchecked(function, [0])
                 print("time zone" in str(warned))
         """
@@ -224,7 +293,12 @@ class Session(unittest.TestCase):
 
     def test_a_link_that_leaves_what_was_named_is_not_sent(self):
         script = """
-            for link, target in {"data/up": "..", "data/b.py": "a.py", "package/key.txt": "../private.py", "named": "other.py"}.items():
+            for link, target in {
+                "data/up": "..",
+                "data/b.py": "a.py",
+                "package/key.txt": "../private.py",
+                "named": "other.py",
+            }.items():
                 os.symlink(target, link)
             try:
                 unchecked(abs, [0], files=["data"])
@@ -232,7 +306,10 @@ class Session(unittest.TestCase):
                 print(error.code)
             os.remove("data/up")
             (result,) = unchecked(abs, [0], files=["data", "named"], modules=["package"])
-            print(sorted(path for path in result.files if not path.startswith(".askee") or "key" in path), len(warned))
+            print(
+                sorted(path for path in result.files if not path.startswith(".askee") or "key" in path),
+                len(warned),
+            )
         """
         files = dict.fromkeys(("data/a", "package/__init__", "private", "other"), "")
         self.assertEqual(

@@ -23,12 +23,16 @@ import base64, copy, logging, os, pathlib, pickle, struct, sys, threading, plain
 import askee
 from askee import _agent
 from askee._client import runtime as _runtime
+
 logging.getLogger("askee.advice").setLevel("ERROR")
 logging.basicConfig(stream=open("notices", "w"), format="%(message)s")
 STATE, lock, sent = pathlib.Path("campaigns"), threading.RLock(), []
 campaigns = pickle.loads(STATE.read_bytes()) if STATE.exists() else {}
 after_submit = lambda: None
-plain.PlainRuntime.store = lambda self, control, memory, files, *_: {"module": "", "shared": pickle.dumps(files).hex()}
+plain.PlainRuntime.store = lambda self, control, memory, files, *_: {
+    "module": "",
+    "shared": pickle.dumps(files).hex(),
+}
 
 def ask(_, method, path, body=None):
     with lock:
@@ -42,15 +46,41 @@ def route(path, body):
     if path == ["status"]:
         return {"features": ["jobs", "idempotency"], "node": "node", "peers": []}
     if path == ["runs", "plan"]:
-        return dict(purpose="", kind="", memoryMb=1, replicas=1, maxTasks=100, inlineBytes=2**20, inlineTotalBytes=2**30)
+        return dict(
+            purpose="",
+            kind="",
+            memoryMb=1,
+            replicas=1,
+            maxTasks=100,
+            inlineBytes=2**20,
+            inlineTotalBytes=2**30,
+        )
     if path == ["runs"]:
         for one in campaigns.values():
             if one["job"].get("id", one["id"]) == body["job"].get("id"):
                 one["names"] = [None if name in body["taskNames"] else name for name in one["names"]]
-        id, inputs = f"{len(campaigns):x}".ljust(12, "a"), [base64.b64decode(one["stdin"]["base64"]) for one in body["tasks"]]
+        id, inputs = (
+            f"{len(campaigns):x}".ljust(12, "a"),
+            [base64.b64decode(one["stdin"]["base64"]) for one in body["tasks"]],
+        )
         job = {**body["job"], "name": body["options"].get("name")}
-        campaigns[id] = dict(id=id, job=job, names=body["taskNames"], idempotencyKey=body["idempotencyKey"], state="running", purpose="")
-        campaigns[id].update(inputs=inputs, files=body["program"]["shared"], outputs={}, tasks=len(inputs), outcomes={}, accepted=0, undecided=0)
+        campaigns[id] = dict(
+            id=id,
+            job=job,
+            names=body["taskNames"],
+            idempotencyKey=body["idempotencyKey"],
+            state="running",
+            purpose="",
+        )
+        campaigns[id].update(
+            inputs=inputs,
+            files=body["program"]["shared"],
+            outputs={},
+            tasks=len(inputs),
+            outcomes={},
+            accepted=0,
+            undecided=0,
+        )
         sent.append(sum(len(pickle.loads(one)[3]) for one in inputs))
         return {"id": id, "kind": "program", "advice": {}}
     if path == ["campaigns"]:
@@ -63,26 +93,46 @@ def route(path, body):
         one["job"].update(body.get("job", {}))
     if path[2] == "cancel":
         one["state"] = "cancelled"
-    tasks = [{"index": at, "state": "", "result": {"trap": None} if at in one["outputs"] else None} for at in range(one["tasks"])]
+    tasks = [
+        {"index": at, "state": "", "result": {"trap": None} if at in one["outputs"] else None}
+        for at in range(one["tasks"])
+    ]
     return {**one, "tasks": tasks}
 
 def lines(_, path):
     one = campaigns[path.split("/")[3]]
     for at, stdin in enumerate(one["inputs"]):
         if at not in one["outputs"] and one["state"] == "running":
-            made, _ = _runtime._runtimes[None].run_locally(pickle.loads(bytes.fromhex(one["files"])), stdin, [])
-            files = [struct.pack("<I", len(name)) + name.encode() + made[name] for name in made if not name.startswith(".askee/")]
-            one["outputs"][at] = b"".join(struct.pack("<BI", 3, len(file)) + file for file in files) + struct.pack("<BIi", 0, 4, 70 * (b"traceback" in made[".askee-answer"]))
+            made, _ = _runtime._runtimes[None].run_locally(
+                pickle.loads(bytes.fromhex(one["files"])), stdin, []
+            )
+            files = [
+                struct.pack("<I", len(name)) + name.encode() + made[name]
+                for name in made
+                if not name.startswith(".askee/")
+            ]
+            one["outputs"][at] = b"".join(
+                struct.pack("<BI", 3, len(file)) + file for file in files
+            ) + struct.pack("<BIi", 0, 4, 70 * (b"traceback" in made[".askee-answer"]))
         if at in one["outputs"]:
-            yield {"type": "accepted", "index": at, "trap": None, "output": base64.b64encode(one["outputs"][at])}
+            yield {
+                "type": "accepted",
+                "index": at,
+                "trap": None,
+                "output": base64.b64encode(one["outputs"][at]),
+            }
         else:
             yield {"type": "undecidable", "index": at, "reason": "cancelled"}
     one["state"] = one["state"].replace("running", "finished")
     yield {"type": "over"}
 
 _agent.Agent.ask, _agent.Agent.lines = ask, lines
-def jobs(): return len({one["job"].get("id", one["id"]) for one in campaigns.values()})
-def run(function, items, **options): return askee.map(function, items, **{"compare": "off", "batch_size": 100, **options})
+
+def jobs():
+    return len({one["job"].get("id", one["id"]) for one in campaigns.values()})
+
+def run(function, items, **options):
+    return askee.map(function, items, **{"compare": "off", "batch_size": 100, **options})
 """
 
 
@@ -147,11 +197,19 @@ class Resuming(unittest.TestCase):
     def test_nothing_is_reused_after_a_change_of_anything_that_can_change_a_value(self):
         script = """
             import model
+
             words = {"a", "b", "c", "d"}
+
             class Item:
-                def size(self): return 1 + (CHANGE == "class")
-            def prepare(value): pass
-            def work(item): return len(words), offset, model.value(), item.size()
+                def size(self):
+                    return 1 + (CHANGE == "class")
+
+            def prepare(value):
+                pass
+
+            def work(item):
+                return len(words), offset, model.value(), item.size()
+
             for CHANGE in CHANGES:
                 offset, model.N = int(CHANGE == "variable"), 1 + (CHANGE == "setting")
                 pathlib.Path("data").write_text("x" * (1 + (CHANGE == "file")))
@@ -159,7 +217,14 @@ class Resuming(unittest.TestCase):
                 options = {"f": {"f": 2}, "name": {"name": "n"}, "fresh": {"resume": False}}.get(CHANGE, {})
                 function = (lambda item: work(item)) if CHANGE == "function" else work
                 CHANGE, change = CHANGE if CHANGE == "class" else "", CHANGE
-                run(function, [Item()], files=["data"], initializer=prepare, initargs=[change == "initializer"], **options)
+                run(
+                    function,
+                    [Item()],
+                    files=["data"],
+                    initializer=prepare,
+                    initargs=[change == "initializer"],
+                    **options,
+                )
             print(sent)
         """
         self.write(model="N = 1\ndef value(): return N")
@@ -177,7 +242,11 @@ class Resuming(unittest.TestCase):
         ]
         self.assertEqual(self.script(f"CHANGES = {[*changes, '']}", script), [1] * len(changes))
         self.assertEqual(self.script("CHANGES = ['fresh']", script), [1])
-        runtime = "import dataclasses; known = askee._client.runtime._runtimes; known[None] = dataclasses.replace(known[None], packages={'a': '2'})"
+        runtime = """
+            import dataclasses
+            known = askee._client.runtime._runtimes
+            known[None] = dataclasses.replace(known[None], packages={'a': '2'})
+        """
         self.assertNotIn("has changed", self.notices())
         self.assertEqual(self.script(runtime, "CHANGES = ['', '']", script), [1, 1])
         self.assertEqual(self.notices().count("its Python runtime has changed"), 1)
@@ -197,7 +266,11 @@ class Resuming(unittest.TestCase):
 
     def test_a_job_is_not_taken_from_a_living_process_nor_continued_after_its_deletion(self):
         script = "run(abs, [1]); print(sent)"
-        nested = "import subprocess, sys; sys.argv[1:] or subprocess.run([sys.executable, '-BS', __file__, 'nested'], check=True)"
+        nested = """
+            import subprocess, sys
+            if not sys.argv[1:]:
+                subprocess.run([sys.executable, '-BS', __file__, 'nested'], check=True)
+        """
         self.assertEqual(self.script(script, nested), [[1], [1]])
         self.assertEqual(self.script("agent.campaigns.clear()", script), [1])
 
@@ -224,21 +297,26 @@ class Resuming(unittest.TestCase):
 
     def test_other_limits_replace_only_unfinished_tasks(self):
         self.script("run(abs, [1])")
-        self.assertEqual(
-            self.script(
-                "print(run(abs, [1], time=5).values(), sent, agent.campaigns['0' + 'a' * 11]['state'] == 'cancelled')"
-            ),
-            ([1], [1], True),
-        )
+        script = """
+            values = run(abs, [1], time=5).values()
+            first_campaign = agent.campaigns["0aaaaaaaaaaa"]
+            print(values, sent, first_campaign["state"] == "cancelled")
+        """
+        self.assertEqual(self.script(script), ([1], [1], True))
         self.assertEqual(self.script("print(run(abs, [1], time=9).values(), sent)"), ([1], []))
 
     def test_unseeded_numbers_are_kept_only_while_items_are_appended(self):
         function = """
             import random
+
             rng = random.Random(1)
+
             def draw(item):
-                if item == "seeded": random.seed(1)
-                return {"global": rng.random, "new": lambda: random.Random().random()}.get(item, random.random)()
+                if item == "seeded":
+                    random.seed(1)
+                return {"global": rng.random, "new": lambda: random.Random().random()}.get(
+                    item, random.random
+                )()
         """
         items = ["seeded", "plain", "global", "new", "plain"]
         show = "print(run(draw, {}).values(), sent)".format
@@ -259,7 +337,11 @@ class Resuming(unittest.TestCase):
         self.assertEqual([self.script(f"COUNT = {count}", script) for count in (1, 2)], [[1], [1]])
 
     def test_a_function_that_reads_the_clock_is_continued_only_until_its_results_were_received(self):
-        functions = "import time\nfrom time import time_ns as clock\nall = [lambda _: time.time(), lambda _: clock(), lambda _: time.sleep(0)]"
+        functions = """
+            import time
+            from time import time_ns as clock
+            all = [lambda _: time.time(), lambda _: clock(), lambda _: time.sleep(0)]
+        """
         self.script(functions, "[run(one, [0]) for one in all]")
         script = "[run(one, [0]).values() for one in all]; print(sent)"
         self.assertEqual([self.script(functions, script) for _ in range(2)], [[], [1, 1]])

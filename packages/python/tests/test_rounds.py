@@ -18,40 +18,63 @@ AGENT = """
     from askee._client import job as _job
     from askee._client import runtime as _runtime
     from askee._client import tasks as _tasks
+
     state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:
         can_continue = False
         plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
         agent = types.SimpleNamespace(ask=lambda *_: {"peers": [1]}, control=None)
-        def __init__(self, options): pass
-        def content(self, content): return content
+
+        def __init__(self, options):
+            pass
+
+        def content(self, content):
+            return content
+
         def submit(self, *_, tasks, **fields):
             print(len(tasks))
             return {"id": "id", "tasks": tasks}
 
     class Campaign:
         id = "id"
+
         def __init__(self, agent, response, *_, **options):
             tasks = response["tasks"]
             self.tasks, self.cancelled = list(enumerate(tasks)), threading.Event()
             self.count = len(tasks)
             self.stalls, state.stalls = state.stalls, False
-        def __len__(self): return self.count
-        def _is_computing(self): return self.stalls
-        def cancel(self, reason): self.cancelled.set()
+
+        def __len__(self):
+            return self.count
+
+        def _is_computing(self):
+            return self.stalls
+
+        def cancel(self, reason):
+            self.cancelled.set()
+
         def next_update(self):
-            if not self.tasks: return None
+            if not self.tasks:
+                return None
             index, task = self.tasks.pop()
             if self.stalls and self.cancelled.wait():
                 return _campaign.Result(index, None, error="cancelled", _is_own_failure=False)
-            made = {".askee-answer": _codec.dumps([(_codec.dumps(2 * at), "", "", [], []) for at in pickle.loads(task["stdin"])[3]])}
+            made = {
+                ".askee-answer": _codec.dumps(
+                    [(_codec.dumps(2 * at), "", "", [], []) for at in pickle.loads(task["stdin"])[3]]
+                )
+            }
             return _campaign.Result(index, None, files=made, _fuel=state.start + state.call * 8 // len(self))
 
     _job.Submitter, _tasks.Campaign = Submitter, Campaign
     plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
-    def double(x): return 2 * x
-    def round(**options): assert askee.map(double, range(8), compare="off", **options).values() == list(range(0, 16, 2))
+
+    def double(x):
+        return 2 * x
+
+    def round(**options):
+        assert askee.map(double, range(8), compare="off", **options).values() == list(range(0, 16, 2))
 """
 
 
@@ -81,17 +104,27 @@ class Rounds(unittest.TestCase):
     def test_tasks_that_miss_a_package_are_sent_once_more_with_the_whole_library(self):
         script = """
             import dataclasses
+
             table = {"likely": {"sympy": []}, "possible": {"sympy": []}, "exitCode": 121}
             _runtime._runtimes[None] = dataclasses.replace(_runtime._runtimes[None], omittable=table)
+
             def store(*args):
                 state.omits = "--omit" in args[-1]
                 return {"module": "", "shared": ""}
+
             def next_update(self, real=Campaign.next_update):
                 task = real(self)
                 is_missing = task is not None and task.index == 1 and state.omits
-                return dataclasses.replace(task, files={}, error="exit code 121", _exit_code=121) if is_missing else task
+                return (
+                    dataclasses.replace(task, files={}, error="exit code 121", _exit_code=121)
+                    if is_missing
+                    else task
+                )
+
             plain.PlainRuntime.store, Campaign.next_update = store, next_update
-            round(batch_size=3); round(batch_size=4); round(batch_size=2, idempotency_key="key")
+            round(batch_size=3)
+            round(batch_size=4)
+            round(batch_size=2, idempotency_key="key")
         """
         self.assertEqual(campaign_sizes(textwrap.dedent(script)), [3, 1, 2, 4, 1])
 
@@ -132,9 +165,16 @@ class Rounds(unittest.TestCase):
                 results = askee.map(function, [item], local=True, **options)
                 results.values()
                 return results.comparison["compared"]
+
             logged = lambda function: lambda x: function(x)
             same = logged(lambda x: x)
-            print([compared(same) for _ in range(5)], compared(same, compare="error"), compared(same, 9), compared(same, 9), compared(same, 3))
+            print(
+                [compared(same) for _ in range(5)],
+                compared(same, compare="error"),
+                compared(same, 9),
+                compared(same, 9),
+                compared(same, 3),
+            )
             print([compared(logged(lambda x: "SANDBOX" in os.environ)) for _ in range(5)])
         """
         self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1 1 1 0", "[1, 1, 1, 1, 1]"])

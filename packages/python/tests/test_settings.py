@@ -5,6 +5,7 @@ The tests use the stand-in for the sandbox of `test_shipping`.
 """
 
 import ast
+import textwrap
 import unittest
 
 from test_pool import run
@@ -92,14 +93,22 @@ class Settings(unittest.TestCase):
     def test_text_is_sent_only_if_the_code_states_it_and_it_looks_like_no_credential(self):
         script = """
             import library as lib
+
             lib.SOURCE, lib.DATABASE, lib.accessToken = "terces"[::-1], "postgres://me:word@localhost", "word"
-            lib.CREDENTIALS["site"], lib.SITES, lib.LABEL = "word", [{"password": "word"}], f"Run {3 + 4}".upper()
+            lib.CREDENTIALS["site"], lib.SITES, lib.LABEL = (
+                "word",
+                [{"password": "word"}],
+                f"Run {3 + 4}".upper(),
+            )
             lib.LOADED.update(size=1)
             lib.DEFAULTS.update(size=1)
             sent = unchecked(lib.f, [0], modules=["library"])._calls._shipment.settings[1]
             print([path[0] for _, path, _, _ in sent], sum("may be private" in str(one) for one in warned))
         """
-        library = "CREDENTIALS, DEFAULTS, LOADED = {}, {'method': 'exact'}, {'id': 'olleh'[::-1]}\ndef f(x): return x"
+        library = textwrap.dedent("""
+            CREDENTIALS, DEFAULTS, LOADED = {}, {'method': 'exact'}, {'id': 'olleh'[::-1]}
+            def f(x): return x
+        """)
         self.assertEqual(run(script, **{"site-packages/library": library}), ["['LABEL', 'DEFAULTS'] 6"])
 
     def test_a_seed_of_the_script_causes_a_warning_only_for_a_call_that_relies_on_it(self):

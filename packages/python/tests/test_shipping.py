@@ -24,12 +24,29 @@ class PlainRuntime(_runtime.Runtime):
         with _runtime.staged(files) as (folder, _):
             # Compiling the package would take half of a task's time.
             for package in (".", "_guest", "_guest/stand_ins"):
-                (folder / ".askee/askee" / package / "__pycache__").symlink_to(pathlib.Path(askee.__file__).parent / package / "__pycache__")
-            subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, env={"SANDBOX": "1"}, check=True)
-            return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, "no answer"
+                (folder / ".askee/askee" / package / "__pycache__").symlink_to(
+                    pathlib.Path(askee.__file__).parent / package / "__pycache__"
+                )
+            subprocess.run(
+                [sys.executable, "-BSE", _runtime.SCRIPT],
+                cwd=folder,
+                input=stdin,
+                env={"SANDBOX": "1"},
+                check=True,
+            )
+            return {
+                file.relative_to(folder).as_posix(): file.read_bytes()
+                for file in folder.rglob("*")
+                if file.is_file()
+            }, "no answer"
 
-modules = frozenset("collections copyreg dataclasses enum fractions functools itertools math operator random os sys xml datetime decimal pathlib time uuid warnings builtins".split())
-_runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {}, sampling={"positions": [0, 1, 0.5], "groupFactor": 2})
+modules = frozenset(
+    "collections copyreg dataclasses enum fractions functools itertools math operator random os sys xml "
+    "datetime decimal pathlib time uuid warnings builtins".split()
+)
+_runtime._runtimes[None] = PlainRuntime(
+    [], [], {}, modules, {}, sampling={"positions": [0, 1, 0.5], "groupFactor": 2}
+)
 """
 
 
@@ -73,55 +90,130 @@ class Shipping(unittest.TestCase):
     def test_members_that_were_assigned_or_deleted_later_behave_as_they_do_here(self):
         script = """
             import collections, dataclasses, functools, math, fractions, helper
+
             def doubled(function):
                 @functools.wraps(function)
-                def wrapper(*args): return 2 * function(*args)
+                def wrapper(*args):
+                    return 2 * function(*args)
+
                 return wrapper
+
             class Base:
-                def gone(self): return "base"
-                def inherited(self): return 1
+                def gone(self):
+                    return "base"
+
+                def inherited(self):
+                    return 1
+
             @functools.total_ordering
             @dataclasses.dataclass
             class Model(Base):
                 size: int = 1
                 flag = True
-                def __lt__(self, other): return self.size < other.size
-                def rate(self, by=1): return 1
-                def alias(self): return 1
-                def other(self): return 3
-                def wrapped(self): return 1
+
+                def __lt__(self, other):
+                    return self.size < other.size
+
+                def rate(self, by=1):
+                    return 1
+
+                def alias(self):
+                    return 1
+
+                def other(self):
+                    return 3
+
+                def wrapped(self):
+                    return 1
+
                 @doubled
-                def twice(self): return 1
+                def twice(self):
+                    return 1
+
                 @doubled
-                def kept(self): return Model().size
-                def gone(self): return "model"
-                def __call__(self): return 1
+                def kept(self):
+                    return Model().size
+
+                def gone(self):
+                    return "model"
+
+                def __call__(self):
+                    return 1
+
                 @staticmethod
-                def static(x): return 1
+                def static(x):
+                    return 1
+
                 @property
-                def value(self): return 1
+                def value(self):
+                    return 1
+
             Pair = collections.namedtuple("Pair", "a b")
-            def rate(self, by=5): return by
-            Model.rate, Model.alias, Model.wrapped, Model.twice = rate, Model.other, doubled(Model.wrapped), doubled(Model.twice)
-            Model.__call__, Model.static, Model.value = lambda self: 6, staticmethod(math.sqrt), property(lambda self: 7)
-            Model.inherited = Pair.total = helper.Imported.rate = helper.Hidden.rate = fractions.Fraction.conjugate = rate
+
+            def rate(self, by=5):
+                return by
+
+            Model.rate, Model.alias, Model.wrapped, Model.twice = (
+                rate,
+                Model.other,
+                doubled(Model.wrapped),
+                doubled(Model.twice),
+            )
+            Model.__call__, Model.static, Model.value = (
+                lambda self: 6,
+                staticmethod(math.sqrt),
+                property(lambda self: 7),
+            )
+            Model.inherited = Pair.total = helper.Imported.rate = helper.Hidden.rate = (
+                fractions.Fraction.conjugate
+            ) = rate
             del Model.gone, Model.flag
             Fraction = fractions.Fraction
+
             def work(_):
                 one = Model()
-                own = one.rate(), one.alias(), one.wrapped(), one.twice(), one.kept(), one.gone(), one(), one.static(4), one.value
-                return *own, hasattr(one, "flag"), one.inherited(), one >= one, Pair(1, 2).total(), helper.Imported().rate(), helper.use(), Fraction(1).conjugate()
+                own = (
+                    one.rate(),
+                    one.alias(),
+                    one.wrapped(),
+                    one.twice(),
+                    one.kept(),
+                    one.gone(),
+                    one(),
+                    one.static(4),
+                    one.value,
+                )
+                return (
+                    *own,
+                    hasattr(one, "flag"),
+                    one.inherited(),
+                    one >= one,
+                    Pair(1, 2).total(),
+                    helper.Imported().rate(),
+                    helper.use(),
+                    Fraction(1).conjugate(),
+                )
+
             print(askee.map(work, [0], local=True, compare="off").values()[0], work(0), sep="\\n")
         """
-        helper = "class Imported:\n def rate(self): return 1\nclass Hidden:\n def rate(self): return 1\ndef use(): return Hidden().rate()"
+        helper = textwrap.dedent("""
+            class Imported:
+                def rate(self): return 1
+            class Hidden:
+                def rate(self): return 1
+            def use(): return Hidden().rate()
+        """)
         remote, native = run(script, helper=helper)
         self.assertEqual(remote, native)
 
     def test_a_seed_from_whole_seconds_causes_a_warning(self):
         script = """
             import random, time, warnings
+
             warnings.showwarning = lambda message, *_: print(message)
-            askee.map(lambda _: random.Random(int(time.time())).random(), [0], local=True, compare="off").values()
+            askee.map(
+                lambda _: random.Random(int(time.time())).random(), [0], local=True, compare="off"
+            ).values()
         """
         self.assertIn("takes a seed from the clock", run(script)[0])
 
@@ -145,7 +237,9 @@ class Shipping(unittest.TestCase):
                 return wrapper
             @doubled
             def shifted(x, by=SCALE): return x + by
-            calls = [lambda: Point().moved() , lambda: Pair(Sign.PLUS, fib(50)), lambda: shifted(1), lambda: (lambda: helper.f())()]
+            # Several lambdas share a line, so a line number does not identify them.
+            calls = [lambda: Point().moved() , lambda: Pair(Sign.PLUS, fib(50)), lambda: shifted(1)]
+            calls += [lambda: (lambda: helper.f())()]
             calls += [lambda: xml.dom.minidom.parseString("<a/>").firstChild.tagName, lambda: 1, lambda: 2]
             values = askee.map(lambda call: call(), calls, local=True).values()
             print(values == [call() for call in calls], type(values[1]) is Pair)
@@ -158,14 +252,19 @@ class Shipping(unittest.TestCase):
         script = """
             import dataclasses
             from random import gauss, random
+
             K = 1
+
             @dataclasses.dataclass
             class Config:
                 a: int = K
                 b: list = dataclasses.field(default_factory=list)
                 n = 1
+
             K, Config.n = 2, 5
-            first, second = askee.map(lambda _: (random(), gauss(0, 1), Config(), Config.n), [0, 0], local=True, batch_size=1).values()
+            first, second = askee.map(
+                lambda _: (random(), gauss(0, 1), Config(), Config.n), [0, 0], local=True, batch_size=1
+            ).values()
             print(first[0] != second[0], first[1] != second[1], first[2:])
         """
         self.assertEqual(run(script), ["True True (Config(a=1, b=[]), 5)"])
@@ -204,8 +303,13 @@ class Shipping(unittest.TestCase):
     def test_an_executor_fails_only_the_call_that_cannot_be_sent(self):
         script = """
             import threading
+
             with askee.Executor(local=True) as executor:
                 good, bad = executor.submit(pow, 2, exp=3), executor.submit(id, threading.Lock())
-                print(list(executor.map(lambda a, b: a * b, [1, 2], [3, 4])), good.result(), bad.exception().code)
+                print(
+                    list(executor.map(lambda a, b: a * b, [1, 2], [3, 4])),
+                    good.result(),
+                    bad.exception().code,
+                )
         """
         self.assertEqual(run(script), ["[3, 8] 8 askee/cannot-send"])

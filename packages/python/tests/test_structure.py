@@ -17,12 +17,12 @@ import askee
 PACKAGE = pathlib.Path(askee.__file__).parent
 MODULES_OF_0_6_0 = """
     _agent _answers _batches _calls _campaign _clock _codec _command _comparison _continuation
-    _continued_campaign _difference _errors _estimators _executor _files _fingerprint _fork _guest _guest_files
-    _guest_main _guest_model _guest_numba _guest_preload _guest_random _guest_settings _guest_state _history
-    _inputs _interrupts _job _ledger _library_variables _limits _map _members _modules _native_main _numba
-    _packages _packages.command _packages.imports _packages.installed _packages.selection _positions
-    _private_values _process _program _progress _queue _record _remake _remote _request _results _runtime
-    _session _settings _shipping _snapshot _source _stand_ins _stand_ins.copying _stand_ins.executors
+    _continued_campaign _difference _errors _estimators _executor _files _fingerprint _fork _guest
+    _guest_files _guest_main _guest_model _guest_numba _guest_preload _guest_random _guest_settings
+    _guest_state _history _inputs _interrupts _job _ledger _library_variables _limits _map _members _modules
+    _native_main _numba _packages _packages.command _packages.imports _packages.installed _packages.selection
+    _positions _private_values _process _program _progress _queue _record _remake _remote _request _results
+    _runtime _session _settings _shipping _snapshot _source _stand_ins _stand_ins.copying _stand_ins.executors
     _stand_ins.missing _stand_ins.network _stand_ins.parallel _stand_ins.plotting _stand_ins.pools
     _stand_ins.primitives _stand_ins.shared _stand_ins.worker _stored _tailoring _tasks _unsupported
 """

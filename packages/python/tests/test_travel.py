@@ -4,6 +4,7 @@ Tests that askee.map sends files, models and packages (CMP-23).
 The tests use the stand-in for the sandbox of `test_shipping`.
 """
 
+import textwrap
 import unittest
 
 from test_shipping import run
@@ -13,13 +14,26 @@ class Travel(unittest.TestCase):
     def test_a_file_is_only_in_the_tasks_of_its_items(self):
         script = """
             import pathlib
-            def read(path): return path.name, path.read_text(), len(list(pathlib.Path().rglob("data.py")))
+
+            def read(path):
+                return path.name, path.read_text(), len(list(pathlib.Path().rglob("data.py")))
+
             a, b = askee.File("a/data.py"), askee.File("b/data.py")
             results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
-            print(askee._client.batches.shared_values(results._calls._shipment, results._calls._rounds[0].batches), results.values())
-            print("askee.File(path)" in next(askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")).error)
-            try: askee.map(read, [askee.File("a")], local=True)
-            except askee.AskeeError as error: print(error.code)
+            print(
+                askee._client.batches.shared_values(
+                    results._calls._shipment, results._calls._rounds[0].batches
+                ),
+                results.values(),
+            )
+            print(
+                "askee.File(path)"
+                in next(askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")).error
+            )
+            try:
+                askee.map(read, [askee.File("a")], local=True)
+            except askee.AskeeError as error:
+                print(error.code)
         """
         expected = [
             "set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]",
@@ -31,9 +45,17 @@ class Travel(unittest.TestCase):
     def test_files_of_one_folder_arrive_in_one_folder_with_its_name(self):
         script = """
             import os, pathlib
-            def look(paths): return [(path.parent.name, sorted(os.listdir(path.parent)), path.read_text()) for path in paths], str(paths)
+
+            def look(paths):
+                return [
+                    (path.parent.name, sorted(os.listdir(path.parent)), path.read_text()) for path in paths
+                ], str(paths)
+
             names = "one/cats/x.py", "two/../one/cats/index.py", "two/cats/x.py"
-            def send(): return askee.map(look, [list(map(askee.File, names))], local=True, compare="off")
+
+            def send():
+                return askee.map(look, [list(map(askee.File, names))], local=True, compare="off")
+
             first = send()
             digest = first._calls._rounds[0].batches[0].parcel.digest
             [(seen, paths)] = first.values()
@@ -62,18 +84,35 @@ class Travel(unittest.TestCase):
     def test_a_returned_pickle_is_not_loaded_here_even_by_the_comparison(self):
         script = """
             import fractions, os
-            [model] = askee.map(lambda n: askee.Model(fractions.Fraction(n)), [2], local=True, compare="off").values()
-            try: model.load()
-            except PermissionError: print("refused")
-            results = askee.map(lambda content: __import__("pickle").loads(content), [bytes(model)], local=True)
-            print(results.values(), results.comparison["compared"], "loads a pickle" in results.comparison["summary"])
+
+            [model] = askee.map(
+                lambda n: askee.Model(fractions.Fraction(n)), [2], local=True, compare="off"
+            ).values()
+            try:
+                model.load()
+            except PermissionError:
+                print("refused")
+            results = askee.map(
+                lambda content: __import__("pickle").loads(content), [bytes(model)], local=True
+            )
+            print(
+                results.values(),
+                results.comparison["compared"],
+                "loads a pickle" in results.comparison["summary"],
+            )
         """
         self.assertEqual(run(script), ["refused", "[Fraction(2, 1)] 0 True"])
 
     def test_the_item_with_the_largest_integer_is_compared(self):
         script = """
             import os
-            results = askee.map(lambda n: n % 2**32 if "SANDBOX" in os.environ else n, [1, 5 * 10**9, 3, 4, 5], local=True, compare="error")
+
+            results = askee.map(
+                lambda n: n % 2**32 if "SANDBOX" in os.environ else n,
+                [1, 5 * 10**9, 3, 4, 5],
+                local=True,
+                compare="error",
+            )
             print([one.index for one in results if one.error])
         """
         self.assertEqual(run(script), ["[1]"])
@@ -92,22 +131,40 @@ class Travel(unittest.TestCase):
             import helper
             print(askee.map(helper.double, [2], local=True, compare="off").values())
         """
-        helper = "with __import__('contextlib').suppress(ImportError):\n    import absent\ndef double(x): return 2 * x"
+        helper = textwrap.dedent("""
+            with __import__('contextlib').suppress(ImportError):
+                import absent
+            def double(x): return 2 * x
+        """)
         self.assertEqual(run(script, helper=helper), ["[4]"])
 
     def test_a_package_is_refused_only_if_it_needs_compiled_code(self):
         script = """
             import pathlib, outer
+
             root = pathlib.Path("site-packages")
             for name in ("optional", "inner", "outer"):
                 (root / f"{name}-1.dist-info").mkdir()
                 (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,")
-                (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
-            for name in ("optional", "inner"): (root / name / "_fast.so").touch()
+                (root / f"{name}-1.dist-info/METADATA").write_text(
+                    f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer")
+                )
+            for name in ("optional", "inner"):
+                (root / name / "_fast.so").touch()
             (root / "inner/__init__.py").write_text("from . import _fast")
             for name in ("optional", "outer"):
-                try: print(askee.map(lambda name: __import__(name).__name__, [name], modules=[name], local=True, compare="off").values())
-                except askee.AskeeError as error: print(str(error).split(",")[0], "inner._fast, which is compiled" in str(error))
+                try:
+                    print(
+                        askee.map(
+                            lambda name: __import__(name).__name__,
+                            [name],
+                            modules=[name],
+                            local=True,
+                            compare="off",
+                        ).values()
+                    )
+                except askee.AskeeError as error:
+                    print(str(error).split(",")[0], "inner._fast, which is compiled" in str(error))
         """
         packages = {
             "optional": "try: from . import _fast\nexcept ImportError: pass",
@@ -120,17 +177,30 @@ class Travel(unittest.TestCase):
     def test_a_package_is_sent_if_only_a_submodule_needs_compiled_code(self):
         script = """
             import pathlib, warnings, outer.plots
+
             root = pathlib.Path("site-packages")
             for name in ("inner", "outer"):
                 (root / f"{name}-1.dist-info").mkdir()
                 (root / f"{name}-1.dist-info/RECORD").write_text(f"{name}/__init__.py,,\\n{name}/plots.py,,")
-                (root / f"{name}-1.dist-info/METADATA").write_text(f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer"))
+                (root / f"{name}-1.dist-info/METADATA").write_text(
+                    f"Name: {name}\\n" + "Requires-Dist: inner\\n" * (name == "outer")
+                )
             (root / "inner/_fast.so").touch()
             (root / "inner/__init__.py").write_text("from . import _fast")
-            try: askee.map(lambda _: outer.plots, [0], local=True)
-            except askee.AskeeError as error: print(error.code)
+            try:
+                askee.map(lambda _: outer.plots, [0], local=True)
+            except askee.AskeeError as error:
+                print(error.code)
             with warnings.catch_warnings(record=True) as seen:
-                print(askee.map(lambda name: __import__(name).VALUE, ["outer"], modules=["outer"], local=True, compare="off").values())
+                print(
+                    askee.map(
+                        lambda name: __import__(name).VALUE,
+                        ["outer"],
+                        modules=["outer"],
+                        local=True,
+                        compare="off",
+                    ).values()
+                )
             print("imports outer.plots" in str(seen[0].message))
         """
         modules = {"outer/__init__": "VALUE = 5", "outer/plots": "import inner", "inner/__init__": ""}

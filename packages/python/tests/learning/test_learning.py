@@ -1,4 +1,8 @@
-"""CMP-23 in the real sandbox, for `npm run test:platform -- python`. The tests need the `askee` command, the extra `science` and Pillow."""
+"""
+CMP-23 in the real sandbox, for `npm run test:platform -- python`.
+
+The tests need the `askee` command, the extra `science` and Pillow.
+"""
 
 import importlib.metadata
 import io

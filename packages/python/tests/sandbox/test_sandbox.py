@@ -1,4 +1,8 @@
-"""Tests in the real sandbox, for `npm run test:platform -- python`. They need the `askee` command, scikit-learn, pandas and patsy."""
+"""
+Tests in the real sandbox, for `npm run test:platform -- python`.
+
+They need the `askee` command, scikit-learn, pandas and patsy.
+"""
 
 import datetime
 import os

@@ -8,6 +8,7 @@ import io
 import pickle
 import platform
 import sys
+import textwrap
 import unittest
 from unittest import mock
 
@@ -157,6 +158,7 @@ class ScriptState(unittest.TestCase):
     def test_a_setting_that_is_not_sent_is_a_difference_or_else_the_summary_has_a_reservation(self):
         script = """
             import library, threading, time
+
             options = {"local": True, "modules": ["library"], "compare": "error"}
             library.scale(2)
             results, executor = askee.map(library.f, [3], **options), askee.Executor(**options)
@@ -170,7 +172,10 @@ class ScriptState(unittest.TestCase):
             lock = threading.Lock()
             lock.acquire()
             threading.Thread(target=lambda: lock.acquire(), daemon=True).start()
-            while not any(frame.f_code.co_name == "<lambda>" for frame in __import__("sys")._current_frames().values()): time.sleep(0.001)
+            while not any(
+                frame.f_code.co_name == "<lambda>" for frame in __import__("sys")._current_frames().values()
+            ):
+                time.sleep(0.001)
             results = askee.map(library.f, [3], **options)
             print(results.values(), results.comparison["summary"])
         """
@@ -181,7 +186,11 @@ class ScriptState(unittest.TestCase):
         self.assertRegex(threaded, r"\[3\] .*none differed. That was a new process")
 
     def test_the_copy_leaves_the_files_and_the_logs_of_the_script_alone_and_ends(self):
-        model = "data, log = open('table.py', 'rb', 0), open('log', 'ab', 0)\ndef f(n): return data.read(n), log.write(b'call')"
+        model = textwrap.dedent("""
+            data = open('table.py', 'rb', 0)
+            log = open('log', 'ab', 0)
+            def f(n): return data.read(n), log.write(b'call')
+        """)
         script = """
             import model
             results = askee.map(model.f, [4], local=True, files=["table.py"])
@@ -212,7 +221,11 @@ class NativeRun(unittest.TestCase):
     def test_a_difference_is_reported_with_the_item_both_values_and_the_cause(self):
         script = """
             def total(n):
-                return {"pid": os.getpid() * (n > 9), "sum": sum(range(n)) % 2 ** (32 if "SANDBOX" in os.environ else 64)}
+                return {
+                    "pid": os.getpid() * (n > 9),
+                    "sum": sum(range(n)) % 2 ** (32 if "SANDBOX" in os.environ else 64),
+                }
+
             results = askee.map(total, [1, 2, 3, 4, 10**5], local=True)
             print(len(results.values()), results.comparison["summary"], *warned, sep="\\n")
             with askee.Executor(local=True, compare="error") as executor:
@@ -235,7 +248,12 @@ class NativeRun(unittest.TestCase):
     def test_a_call_that_crashes_only_natively_is_a_difference(self):
         script = """
             for crash in (lambda: os._exit(0), lambda: os.kill(os.getpid(), 11)):
-                results = askee.map(lambda n: n if "SANDBOX" in os.environ or n < 3 else crash(), [1, 2, 3], local=True, compare="error")
+                results = askee.map(
+                    lambda n: n if "SANDBOX" in os.environ or n < 3 else crash(),
+                    [1, 2, 3],
+                    local=True,
+                    compare="error",
+                )
                 print([result.error for result in results], results.comparison["summary"])
         """
         for line, ending in zip(run(script), ("code 0", "SIGSEGV")):
@@ -247,7 +265,12 @@ class NativeRun(unittest.TestCase):
         script = """
             def send(number):
                 return "SANDBOX" in os.environ or os.kill(os.getpid(), number)
-            for function, item, initializer in ((send, 9, None), (abs, 1, lambda: send(11)), (lambda n: os._exit(n), 0, None)):
+
+            for function, item, initializer in (
+                (send, 9, None),
+                (abs, 1, lambda: send(11)),
+                (lambda n: os._exit(n), 0, None),
+            ):
                 results = askee.map(function, [item], local=True, initializer=initializer)
                 print(len(list(results)), results.comparison["summary"])
         """
@@ -273,14 +296,20 @@ class NativeRun(unittest.TestCase):
     )
     def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):
         script = """
-            askee.map(lambda _: "SANDBOX" in os.environ or "-FMA" in os.environ.get("GLIBC_TUNABLES", ""), [0], local=True).values()
+            askee.map(
+                lambda _: "SANDBOX" in os.environ or "-FMA" in os.environ.get("GLIBC_TUNABLES", ""),
+                [0],
+                local=True,
+            ).values()
             print(*warned)
         """
         self.assertIn("Likely cause: rounding by fused multiply-add", run(script)[0])
 
     def test_the_summary_names_doubtful_values_and_why_items_were_left_out(self):
         script = """
-            results = askee.map(lambda n: (3e-15 if "SANDBOX" in os.environ else 4e-15) / n, [1, 0], local=True)
+            results = askee.map(
+                lambda n: (3e-15 if "SANDBOX" in os.environ else 4e-15) / n, [1, 0], local=True
+            )
             print(len(list(results)), warned, results.comparison["summary"])
         """
         self.assertRegex(
@@ -290,7 +319,9 @@ class NativeRun(unittest.TestCase):
 
     def test_unseeded_random_numbers_are_compared_without_a_false_alarm(self):
         script = """
-            results = askee.map(lambda _: [random.Random().random() < 0.5 for _ in range(50)], range(3), local=True)
+            results = askee.map(
+                lambda _: [random.Random().random() < 0.5 for _ in range(50)], range(3), local=True
+            )
             print(len(results.values()), results.comparison["compared"], warned)
         """
         self.assertEqual(run(script), ["3 3 []"])
@@ -313,12 +344,21 @@ class NativeRun(unittest.TestCase):
     def test_the_native_run_has_a_time_limit_and_changes_no_file_of_the_researcher(self):
         script = """
             def endless(_):
-                while "SANDBOX" not in os.environ: pass
+                while "SANDBOX" not in os.environ:
+                    pass
+
             def overwrite(path):
                 for one in () if "SANDBOX" in os.environ else ("data.py", path):
                     pathlib.Path(one).write_text("lost")
+
             for function, seconds in ((endless, 0.2), (overwrite, 60)):
-                results = askee.map(function, [os.path.abspath("data.py")], local=True, files=["data.py"], compare_seconds=seconds)
+                results = askee.map(
+                    function,
+                    [os.path.abspath("data.py")],
+                    local=True,
+                    files=["data.py"],
+                    compare_seconds=seconds,
+                )
                 print(results.values(), pathlib.Path("data.py").read_text(), results.comparison["summary"])
         """
         self.assertRegex(
