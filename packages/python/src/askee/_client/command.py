@@ -38,9 +38,9 @@ def run_askee(
     env["ASKEE_PHRASES"] = "2"
     command = [*find_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
-    with (
-        tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout,
-        subprocess.Popen(
+    with contextlib.ExitStack() as cleanup:
+        stdout = cleanup.enter_context(tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace"))
+        process = subprocess.Popen(
             command,
             cwd=folder,
             env=env,
@@ -48,8 +48,8 @@ def run_askee(
             stdout=stdout,
             stderr=subprocess.PIPE,
             creationflags=flags,
-        ) as process,
-    ):
+        )
+        cleanup.enter_context(process)
         messages = []
         try:
             for line in process.stderr or ():

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import sys
 from collections.abc import Iterator
+from contextlib import redirect_stderr, redirect_stdout
 
 from . import call_process, wire
 from .call_generators import Draws
@@ -81,11 +81,7 @@ class Batch:
         stdout, stderr = CapturedStream(), CapturedStream()
         warnings = WarningLog()
         outcome: bytes | wire.ExceptionDescription
-        with (
-            contextlib.redirect_stdout(stdout.file),
-            contextlib.redirect_stderr(stderr.file),
-            warnings.recording(),
-        ):
+        with redirect_stdout(stdout.file), redirect_stderr(stderr.file), warnings.recording():
             try:
                 (function, args, kwargs), passed_generators = copy_call(call)
                 apply_filters(self._warning_filters)
