@@ -82,6 +82,7 @@ def pickled_as(module: str) -> Callable[[_Definition], _Definition]:
     """
 
     def rename(definition: _Definition) -> _Definition:
+        # Pickle looks the definition up in the module that it names.
         sys.modules.setdefault(module, sys.modules[definition.__module__])
         definition.__module__ = module
         return definition
@@ -90,7 +91,7 @@ def pickled_as(module: str) -> Callable[[_Definition], _Definition]:
 
 
 def _present_name(name: str) -> str | None:
-    """Returns None for a module that has not moved."""
+    """Translates a name such as `askee._stand_ins.pools`. Returns None for a module that has not moved."""
     package, _, rest = name.partition(".")
     top, dot, submodule = rest.partition(".")
     return f"askee.{MOVED[top]}{dot}{submodule}" if package == "askee" and top in MOVED else None
@@ -108,6 +109,7 @@ class _Importer:
         return None
 
     def exec_module(self, placeholder: ModuleType) -> None:
+        # An import returns whatever `sys.modules` holds afterwards, so the empty placeholder is discarded.
         name = placeholder.__name__
         sys.modules[name] = importlib.import_module(_present_name(name) or name)
 

@@ -2,7 +2,8 @@
 Watches the random generators that the researcher's code holds, to report which of them a call drew from.
 
 A generator that is a global variable also gets another stream for each item, which would otherwise all draw
-the same numbers. The generators behind `random.random()` and `np.random.rand()` belong to `random.Entropy`.
+the same numbers. The generators behind `random.random()` and `np.random.rand()`, which `is_global_generator`
+identifies, are left to `random.Entropy`.
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from typing import NamedTuple
 from .random import RandomGenerator, fingerprint, is_generator, is_global_generator, reseed
 from .wire import Namespace
 
-#: Only this many generators in variables are checked for use by several calls: each item may have one.
+#: How many of the generators within the researcher's objects are watched. A list may hold one for each item,
+#: and checking all of them for every call would take quadratic time.
 _MAX_REACHABLE = 16
 
 
@@ -54,14 +56,21 @@ class CallGenerators:
         self._reachable = [value for value in reachable if is_generator(value)][:_MAX_REACHABLE]
 
     def start(self, index: int, passed: Iterable[object] = ()) -> None:
-        """Starts to watch those that are new to the call at `index`, including the ones `passed` to it."""
+        """
+        Starts to watch the generators that the call at `index` may use.
+
+        It runs again after an import during the call, and then adds only the new generators.
+
+        :param passed: the generators in the call's arguments
+        """
         in_variables = [variable.generator for variable in self._variables.values()]
         for generator in (*in_variables, *self._reachable, *passed):
             if id(generator) in self._started or is_global_generator(generator):
                 continue
             variable = self._variables.get(id(generator))
+            # The first item continues the researcher's own stream, as it would in a loop.
             if variable is not None and index > 0:
-                reseed(generator, variable.original_fingerprint << 64 | index)
+                reseed(generator, (variable.original_fingerprint << 64) | index)
             self._started[id(generator)] = generator, fingerprint(generator)
 
     def finish(self) -> Draws:

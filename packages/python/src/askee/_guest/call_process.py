@@ -15,10 +15,12 @@ _FIRST_PID = 1000
 
 def advance_clock(seconds: float, nanoseconds: int = 0) -> None:
     """
-    Moves the clock forward to `seconds` since the epoch, and then to `nanoseconds` past a microsecond.
+    Moves the clock forward to `seconds` since the epoch, unless it is already later.
 
-    The sandbox's clock starts in the year 2000, and runs in whole microseconds. Sleeping advances it, and
-    takes no real time.
+    The sandbox's clock starts in the year 2000. Sleeping advances it, and takes no real time.
+
+    :param nanoseconds: the last three digits of `time.time_ns()` from now on. They stay, because the clock
+        runs in whole microseconds
     """
     time.sleep(max(0, seconds - time.time()))
     missing_nanoseconds = (nanoseconds - time.time_ns()) % 1000
@@ -29,9 +31,10 @@ def replace_getpid(index: int, entropy: Entropy, modules: OwnModules) -> None:
     """Gives the call at `index` its own process id. Reading it counts as drawing an unseeded number."""
 
     def getpid() -> int:
-        caller = sys._getframe(1).f_globals.get("__name__")
-        # Logging asks for the id too, but only for its own records.
-        if caller == "__main__" or caller in modules.imported_names():
+        calling_module = sys._getframe(1).f_globals.get("__name__")
+        is_researchers_code = calling_module == "__main__" or calling_module in modules.imported_names()
+        # Libraries such as `logging` read the id too, but do not use it as a seed.
+        if is_researchers_code:
             entropy.has_drawn = True
         return _FIRST_PID + index
 

@@ -70,6 +70,7 @@ class Malformed(ValueError):
 class Record(tuple):  # type: ignore[type-arg]
     """A named tuple of a class that stayed at the volunteer, such as a result of `scipy.stats`."""
 
+    #: The value of each field, by its name.
     _names: Mapping[str, object] = {}
 
     def __getattr__(self, name: str) -> UserValue:
@@ -89,7 +90,8 @@ class Bunch(dict):  # type: ignore[type-arg]
 
 
 def _public_item(items: Mapping[str, object], name: str) -> object:
-    # Libraries act on attributes such as __array_interface__, which holds a memory address, and _repr_html_.
+    # The items are untrusted, so they must not pose as special attributes. NumPy would read memory at the
+    # address in `__array_interface__`, and a notebook would display `_repr_html_`.
     if name.startswith("_") or name not in items:
         raise AttributeError(name)
     return items[name]
@@ -153,6 +155,7 @@ def field_names(kind: type) -> list[str]:
 def _is_plain_class(kind: type, own_classes: Container[type]) -> bool:
     """Whether an instance is only its attributes, and runs no code when it is discarded."""
     for base in kind.__mro__:
+        # Bases such as `ABC` and `Generic` add no state to an instance.
         if base is object or base.__module__ in ("abc", "typing"):
             continue
         if base not in own_classes or "__slots__" in vars(base):
@@ -182,6 +185,7 @@ class Encoder:
         if value is None or kind in (str, float, bool):
             return value
         if kind is int:
+            # Python limits the length of integers in decimal text, but not in hexadecimal.
             return value if abs(value) < 2**63 else ["int", hex(value)]
         if kind in (list, tuple, set, frozenset):
             return self.node(kind.__name__, *value)
@@ -246,6 +250,7 @@ def _dict_tag(kind: type) -> str:
         return "dict"
     if kind in (collections.Counter, collections.OrderedDict):
         return kind.__name__
+    # A subclass with `__getattr__` presumably offers its keys as attributes, as `Bunch` does.
     return "bunch" if hasattr(kind, "__getattr__") else "dict"
 
 
@@ -277,6 +282,7 @@ class Decoder:
             return expect(node, str, int, float, bool, type(None))
         tag, *fields = node
         if tag not in self._builders:
+            # Any other valid tag belongs to a scientific type. An invalid one raises KeyError here.
             from .codec_science import BUILDERS
 
             self._builders[tag] = BUILDERS[tag]

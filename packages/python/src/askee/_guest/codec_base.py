@@ -35,6 +35,7 @@ class NodeEncoder(Protocol):
 
 def is_a(value: object, module: str, name: str) -> bool:
     """Works like `isinstance`, but does not import the class's module, which would slow down every task."""
+    # If the module is not loaded, no instance can exist. Nothing is an instance of an empty tuple of classes.
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
 
@@ -50,7 +51,11 @@ def expect(value: object, *kinds: type[_T]) -> _T:
 
 
 def may_set(kind: type, name: object) -> bool:
-    """Whether a message may set an attribute: it replaces no method, and is none that libraries act on."""
+    """
+    Whether an untrusted message may set an attribute on an instance of `kind`.
+
+    It must not replace a method, or set a special name such as `__array_interface__` or `_repr_html_`.
+    """
     name = expect(name, str)
     is_special = name.startswith("__") or (name.startswith("_") and name.endswith("_"))
     return not is_special and not callable(getattr(kind, name, None))

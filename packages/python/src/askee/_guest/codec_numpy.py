@@ -10,7 +10,8 @@ import numpy as np
 
 from .codec_base import Builder, Node, NodeEncoder, NotData, expect
 
-#: The types whose bytes are plain data. Objects, which are pointers, are not among them.
+#: Matches the `dtype.str` of types whose bytes are plain data: a byte order, and then a kind with its size,
+#: as in `<f8`, or a time with its unit, as in `<M8[ns]`. Objects, which are pointers, do not match.
 _PLAIN_DTYPE = re.compile(r"[<>|](?:[biufcSU][1-9]\d{0,8}|[Mm]8(?:\[\d{0,9}[a-zA-Z]{1,2}\])?)")
 #: Replacements for long doubles, which have another format on each processor, by `dtype.char`.
 _LONG_DOUBLES = {"g": "f8", "G": "c16"}
@@ -26,6 +27,7 @@ def encode_numpy(encoder: NodeEncoder, value: object) -> Node | None:
     if isinstance(value, np.generic):
         return encoder.node("scalar", np.asarray(value))
     if isinstance(value, np.ndarray):
+        # Mentioning `np.ma` would import it, and no masked array can exist before that.
         if "numpy.ma" in sys.modules and isinstance(value, np.ma.MaskedArray):
             return encoder.node("masked", np.asarray(value.data), np.ma.getmaskarray(value))
         if type(value) in (np.matrix, np.recarray):

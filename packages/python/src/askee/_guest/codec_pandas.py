@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from pandas.api.extensions import ExtensionArray
 
 _NULLABLE_DTYPE = re.compile(r"U?Int(?:8|16|32|64)|Float(?:32|64)|boolean|string|str")
+#: Matches a frequency such as `D`, `15min` or `Q-DEC`.
 _FREQUENCY = re.compile(r"\d{0,9}[A-Za-z]{1,4}(?:-[A-Z]{3})?")
 #: The units of periods that pandas 2.2 renamed, by their old names.
 _NEW_PERIOD_UNITS = {"A": "Y", "H": "h", "T": "min", "S": "s", "L": "ms", "U": "us", "N": "ns"}
@@ -57,6 +58,7 @@ def encode_pandas(encoder: NodeEncoder, value: object) -> Node | None:
 
 def _encode_frame(encoder: NodeEncoder, frame: DataFrame) -> Node:
     columns = [_values_of(column) for _, column in frame.items()]
+    # Without a column, the decoder has no data to check the length of a RangeIndex against.
     index = frame.index if columns else _with_explicit_labels(frame.index)
     return encoder.node("frame", frame.attrs, index, frame.columns, *columns)
 
@@ -147,6 +149,7 @@ def _period_frequency(name: object) -> str:
     """Translates a frequency such as `3H` for this pandas, because the sender's may be older or newer."""
     name = expect_match(_FREQUENCY, name)
     units = _OLD_PERIOD_UNITS if _pandas_version() < (2, 2) else _NEW_PERIOD_UNITS
+    # Only the first word is the unit. A second one is an anchor, as in `A-DEC`.
     return re.sub("[A-Za-z]+", lambda unit: units.get(unit.group(), unit.group()), name, count=1)
 
 
@@ -202,7 +205,7 @@ def _build_frame(attrs: object, index: object, names: object, *columns: object) 
     import pandas as pd
 
     if not columns:
-        return pd.DataFrame(index=_expect_index(index), columns=_expect_index(names, 0))
+        return pd.DataFrame(index=_expect_index(index), columns=_expect_index(names, length=0))
     # Labels may repeat, so the frame is assembled with numbered rows and columns.
     rows = pd.RangeIndex(len(_expect_column(columns[0])))
     numbered = {number: _build_series(rows, None, values) for number, values in enumerate(columns)}

@@ -16,7 +16,8 @@ from . import codec_numpy, codec_pandas
 from .codec_base import Builder, Node, NodeEncoder, UserValue, expect
 from .codec_numpy import expect_array
 
-#: The sparse formats that are restored from CSR. Others could take far more memory than the message has.
+#: A matrix travels as compressed rows (CSR) or columns (CSC), and is converted back if it had one of these
+#: formats. Others, such as `dia`, could take far more memory than the message has, so they stay CSR.
 _RESTORED_FORMATS = ("coo", "lil", "dok")
 
 
@@ -54,7 +55,8 @@ def _build_sparse(
 ) -> object:
     from scipy import sparse
 
-    # SciPy's compiled code trusts the indices, and its own check misses pointers that end at zero.
+    # SciPy's compiled code would read out of bounds if the pointers decreased. `check_format` below tests
+    # that too, but skips the test if the last pointer is zero.
     pointers = expect_array(index_pointers)
     if np.any(pointers[1:] < pointers[:-1]):
         raise ValueError("the index pointers decrease")

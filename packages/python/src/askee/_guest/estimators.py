@@ -15,24 +15,25 @@ def remake_estimator(
     """
     Constructs an estimator with the researcher's parameters. Those that only this version has get defaults.
 
-    :param changed: the parameters that differ from the researcher's defaults. The constructor raises if it
-        lacks one
-    :param defaults: the other parameters. The script may have stated them, so they are kept wherever this
-        version accepts them
-    :param stated: those of the defaults that the script names. They are kept even if deprecated, or else
-        cause a warning
+    :param changed: the parameters that differ from their defaults in the researcher's version. All are
+        passed on, so the constructor raises if this version lacks one
+    :param defaults: the parameters that equal those defaults. They are passed on if this version accepts them
+    :param stated: the names in `defaults` that the script mentions. They are passed on even if this version
+        deprecates them. If it rejects one, the researcher gets a warning
     """
-    own_defaults = constructor_defaults(kind)
+    task_defaults = constructor_defaults(kind)
     kept = {}
     for name, value in defaults.items():
+        # Such a default is only a placeholder of the researcher's version, and has no meaning in this one.
         if _is_marker(value, "deprecated", "warn"):
             continue
         is_stated = name in stated
-        is_accepted = name in own_defaults and (is_stated or not _is_marker(own_defaults[name], "deprecated"))
+        is_deprecated = _is_marker(task_defaults.get(name), "deprecated")
+        is_accepted = name in task_defaults and (is_stated or not is_deprecated)
         if is_accepted and _is_valid(kind, name, value):
             kept[name] = value
         elif is_stated:
-            _report_dropped(kind, name, value, own_defaults)
+            _report_dropped(kind, name, value, task_defaults)
     return kind(**kept, **changed)
 
 
@@ -56,8 +57,8 @@ def _is_valid(kind: type, name: str, value: object) -> bool:
     return True
 
 
-def _report_dropped(kind: type, name: str, value: object, own_defaults: dict[str, object]) -> None:
-    instead = f"uses {own_defaults[name]!r}" if name in own_defaults else "has no such parameter"
+def _report_dropped(kind: type, name: str, value: object, task_defaults: dict[str, object]) -> None:
+    instead = f"uses {task_defaults[name]!r}" if name in task_defaults else "has no such parameter"
     problem = (
         f"{kind.__name__}({name}={value!r}) does not reach the task: the volunteers' scikit-learn {instead}"
     )

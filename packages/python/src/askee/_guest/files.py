@@ -1,7 +1,8 @@
 """
 Keeps a call from seeing the files that earlier calls of its batch created. Runs in the sandbox.
 
-After each call, its new files move to a folder of their own, from which the client collects them.
+After each call, its new files move to a folder of their own, from which the client collects them. A change
+to a file that all calls share cannot be undone, so it is reported, and each call then gets a task of its own.
 """
 
 from __future__ import annotations
@@ -45,10 +46,12 @@ def changed_paths(event: str, args: AuditArgs) -> list[str]:
             return []
     paths = []
     for position in CHANGES[event]:
+        # The path behind a descriptor was already reported when it was opened.
         is_descriptor = isinstance(args[position], int)
         if is_descriptor:
             continue
         path = os.fsdecode(args[position])
+        # `os.makedirs(exist_ok=True)` also tries to create a folder that exists, which changes nothing.
         is_existing_folder = event == "os.mkdir" and os.path.isdir(path)
         if path not in (os.devnull, "") and not is_existing_folder:
             paths.append(path)
@@ -59,8 +62,8 @@ class FileTracker:
     """Tracks new files through audit events. Listing the runtime's folders after each call would be slow."""
 
     def __init__(self) -> None:
-        #: A file that a call changed and that cannot be reset.
-        self.shared: str | None = None
+        #: The name of a file whose change by a call cannot be undone, or None while there is no such file.
+        self.unrestorable_file: str | None = None
         self._task_folder = os.getcwd()
         #: The paths that imports and the initializer created. They stay for all calls.
         self._created_by_setup: set[str] = set()
@@ -73,14 +76,18 @@ class FileTracker:
         if self._is_moving:
             return
         for path in map(os.path.abspath, changed_paths(event, args)):
-            is_new = not os.path.lexists(path)
-            if not is_in_call or _is_importing():
-                if is_new:
-                    self._created_by_setup.add(path)
-            elif is_new:
-                self._created_by_call.add(path)
-            elif path in self._created_by_setup and path not in self._created_by_call:
-                self.shared = os.path.basename(path)
+            # A module is imported once for all calls, so its import is setup even in the middle of a call.
+            if is_in_call and not _is_importing():
+                self._record_change_by_call(path)
+            elif not os.path.lexists(path):
+                self._created_by_setup.add(path)
+
+    def _record_change_by_call(self, path: str) -> None:
+        if not os.path.lexists(path):
+            self._created_by_call.add(path)
+        elif path in self._created_by_setup and path not in self._created_by_call:
+            self.unrestorable_file = os.path.basename(path)
+        # Any other file is the call's own and already recorded, or came with the task and is read-only.
 
     def set_aside(self, index: int) -> bool:
         """
@@ -96,15 +103,15 @@ class FileTracker:
         try:
             self._move(paths, os.path.join(self._task_folder, CALLS_FOLDER, str(index)))
         except OSError as error:
-            self.shared = str(error.filename)
+            self.unrestorable_file = str(error.filename)
         self._is_moving = False
         return True
 
     def _move(self, paths: list[str], call_folder: str) -> None:
-        # The call may have run before.
+        # A batch may repeat a call, and then the files of its first run are discarded.
         _remove(call_folder)
         for path in paths:
-            # It may have moved with its folder.
+            # The paths are sorted, so a new folder has already moved with all of its content.
             if not os.path.lexists(path):
                 continue
             relative_path = os.path.relpath(path, self._task_folder)

@@ -44,7 +44,9 @@ class Isolation:
         self._precision: Changes = {}
         if self._has_several_calls:
             sys.addaudithook(self._audit)
-        sys.meta_path.insert(0, stand_ins.ImportHook(self._is_observed, self._importing, self._imported))
+        sys.meta_path.insert(
+            0, stand_ins.ImportHook(self._is_observed, self._before_import, self._after_import)
+        )
 
     def save_state(self) -> None:
         """Saves the present state as the one from which later calls start."""
@@ -91,9 +93,10 @@ class Isolation:
         """
         has_created_files = self._files.set_aside(index)
         if has_created_files:
+            # A cached function may have created them, and must do so again for the next call.
             self._snapshot.clear_caches()
-        if self._files.shared is not None:
-            raise SharedState(f"the file {self._files.shared}")
+        if self._files.unrestorable_file is not None:
+            raise SharedState(f"the file {self._files.unrestorable_file}")
 
     def _audit(self, event: str, args: tuple[object, ...]) -> None:
         if event in CHANGES:
@@ -102,24 +105,32 @@ class Isolation:
     def _is_observed(self, name: str) -> bool:
         return name == _NUMPY_RANDOM or self._modules.is_own(name)
 
-    def _importing(self, module: ModuleType) -> None:
+    def _before_import(self, module: ModuleType) -> None:
+        """
+        Prepares for the import of one of the researcher's modules in the middle of a call.
+
+        Python runs it only once, so its effects must last for later calls. What the call itself has changed
+        so far must still be undone.
+        """
         if self._index is None or module.__name__ == _NUMPY_RANDOM:
             return
-        # An import runs once, so its effects must last. Those of the call before it must not.
         if self._modules.is_outermost_import(module):
-            self._snapshot.mark()
+            self._snapshot.exclude_changes_so_far()
 
-    def _imported(self, module: ModuleType) -> None:
+    def _after_import(self, module: ModuleType) -> None:
+        """Sets up a new module. During a call, it also adds the import's effects to the saved state."""
         if module.__name__ == _NUMPY_RANDOM:
             self._entropy.seed_numpy()
             return
         self._modules.adopt(module)
         if self._index is None:
             return
-        # Python binds a submodule only after its import, and restoring the package must not remove it.
+        # Python makes a submodule an attribute of its package only after this hook. The saved state must
+        # already have that attribute, or restoring the package would remove it.
         package, _, name = module.__name__.rpartition(".")
         if package:
             setattr(sys.modules[package], name, module)
         if self._modules.is_outermost_import(module):
             self.save_state()
+            # The running call may go on to draw from generators that the import has created.
             self._generators.start(self._index)

@@ -22,7 +22,7 @@ def main() -> None:
     stand_ins.install()
     try:
         batch = Batch(sys.stdin.buffer.read())
-        # A call may run twice, and then its later answer counts.
+        # The batch repeats calls that may have seen another call's changes. The later answer counts.
         answers = {}
         for answer in batch.answers():
             answers[answer.call_index] = answer
@@ -43,11 +43,12 @@ def main() -> None:
 def _exit(code: int) -> None:
     """Skips Python's shutdown if it can, because freeing every object can take longer than the calls."""
     if has_open_files():
-        # The shutdown flushes them.
+        # Only the regular shutdown flushes the files that a call has left open.
         sys.exit(code)
     atexit._run_exitfuncs()
     os._exit(code)
 
 
 def has_open_files() -> bool:
+    # Given a number, `os.path.exists` checks whether that descriptor is open.
     return any(map(os.path.exists, _FILE_DESCRIPTORS))

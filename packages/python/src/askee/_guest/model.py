@@ -65,7 +65,7 @@ class Model:
 
     def call(self, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Calls a method of the fitted object in the sandbox, as in `model.call("predict_proba", X)`."""
-        # Tasks, and their native runs for the comparison, get a package without `starmap`.
+        # Only the client has `starmap`. Without it, this already runs in a task, or in its native comparison.
         starmap = getattr(sys.modules["askee"], "starmap", None)
         if starmap is None:
             return _call(self, method, args, kwargs)

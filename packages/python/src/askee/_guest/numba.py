@@ -19,14 +19,14 @@ NumbaObject = Any
 @pickled_as("askee._guest_numba")
 def parse_type(text: str) -> NumbaObject:
     """Returns the type or signature that a text such as `float64(int64)` describes."""
-    type_names = dict(vars(make_module("numba.core.types", [])))
+    type_names = dict(vars(make_module("numba.core.types", submodules=[])))
     return eval(text, type_names)
 
 
 @pickled_as("askee._guest_numba")
 def make_dispatcher(function: Callable[..., object], options: dict[str, object]) -> NumbaObject:
     """Applies `numba.jit`."""
-    return make_module("numba", []).jit(**options)(function)
+    return make_module("numba", submodules=[]).jit(**options)(function)
 
 
 @pickled_as("askee._guest_numba")
@@ -34,7 +34,8 @@ def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
     """
     Restricts a dispatcher to its declared signatures.
 
-    `make_dispatcher` cannot compile them yet, because a recursive function's globals hold its dispatcher.
+    This is a separate step after `make_dispatcher`. Compiling needs the function's globals, and those of a
+    recursive function include the dispatcher itself.
     """
     for signature in signatures:
         dispatcher.compile(signature)
@@ -44,7 +45,7 @@ def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
 @pickled_as("askee._guest_numba")
 def make_ufunc(function: Callable[..., object], signatures: list[str], layout: str | None) -> NumbaObject:
     """Applies `numba.vectorize`, or `numba.guvectorize` if there is a layout such as `(n),()->(n)`."""
-    numba = make_module("numba", [])
+    numba = make_module("numba", submodules=[])
     if layout is None:
         decorator = numba.vectorize(signatures) if signatures else numba.vectorize()
     else:
@@ -55,14 +56,14 @@ def make_ufunc(function: Callable[..., object], signatures: list[str], layout: s
 @pickled_as("askee._guest_numba")
 def make_list(item_type: str | None) -> NumbaObject:
     """Creates an empty typed list. Without a type, its first item decides."""
-    typed_list = make_module("numba.typed", []).List
+    typed_list = make_module("numba.typed", submodules=[]).List
     return typed_list() if item_type is None else typed_list.empty_list(parse_type(item_type))
 
 
 @pickled_as("askee._guest_numba")
 def make_dict(key_and_value_types: list[str]) -> NumbaObject:
     """Creates an empty typed dict. Without types, its first item decides."""
-    typed_dict = make_module("numba.typed", []).Dict
+    typed_dict = make_module("numba.typed", submodules=[]).Dict
     if not key_and_value_types:
         return typed_dict()
     key_type, value_type = key_and_value_types

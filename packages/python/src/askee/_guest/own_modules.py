@@ -13,12 +13,14 @@ from .wire import Assignment, Namespace, Setup
 
 
 class OwnModules:
-    """The modules that the researcher wrote, as opposed to libraries. None counts before `configure`."""
+    """The modules that the researcher wrote, as opposed to libraries. It is empty until `configure`."""
 
     def __init__(self) -> None:
+        #: The names of the top-level modules and packages.
         self._top_names: list[str] = []
+        #: The keys of the classes whose instances may be returned to the client.
         self._class_keys: Container[str] = ()
-        #: The assignments to each module, by its name.
+        #: What the script has assigned to each module, as in `config.N = 7`, by the module's name.
         self._assignments: dict[str, list[Assignment]] = {}
         self._imported: list[ModuleType] = []
 
@@ -51,7 +53,7 @@ class OwnModules:
     def is_outermost_import(self, module: ModuleType) -> bool:
         """Whether no other own module is in the middle of its import."""
         others = [name for name in sys.modules if self.is_own(name) and name != module.__name__]
-        return not any(getattr(sys.modules[name].__spec__, "_initializing", False) for name in others)
+        return not any(_is_being_imported(sys.modules[name]) for name in others)
 
     def imported_names(self) -> list[str]:
         return [module.__name__ for module in self._imported]
@@ -59,3 +61,7 @@ class OwnModules:
     def scopes(self) -> list[Namespace]:
         """Returns the globals of all of the researcher's code, whether it was rebuilt or imported."""
         return [*rebuild.scopes.values(), *map(vars, self._imported)]
+
+
+def _is_being_imported(module: ModuleType) -> bool:
+    return getattr(module.__spec__, "_initializing", False)

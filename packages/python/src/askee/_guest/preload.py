@@ -19,13 +19,15 @@ def preload(modules: list[str]) -> None:
     :raises OSError: if an import has left a file open, which a snapshot cannot hold
     """
     stand_ins.install()
-    # Creating it installs hooks. They record the generators that the imports create, for each task to seed.
-    Entropy(0)
+    # The constructor installs hooks that record the random generators which the imports create.
+    # Each task seeds those again, so the seed here does not matter.
+    Entropy(seed=0)
     for name in modules:
         # The name may be that of a function, as in `from pandas import concat`.
         with contextlib.suppress(ModuleNotFoundError):
             importlib.import_module(name)
-    # Python caches the listing of each folder, but tasks have other files there. The archives stay the same.
+    # Python caches the listing of each folder on its path. Tasks have other files in these folders, so only
+    # the listings of zip archives remain valid.
     for path in list(sys.path_importer_cache):
         if ".zip" not in path:
             del sys.path_importer_cache[path]

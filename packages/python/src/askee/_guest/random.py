@@ -46,6 +46,7 @@ class _ImportDraw(NamedTuple):
     generator: random.Random | None
 
 
+#: It outlives an `Entropy`: `preload` fills it before the memory is saved, and each task then replays it.
 _import_draws: list[_ImportDraw] = []
 
 
@@ -64,13 +65,15 @@ class Entropy:
         self._install()
 
     def _repeat_import_draws(self) -> None:
-        """Seeds the generators of a snapshot's imports, which ran before the job's seed was known."""
+        """Seeds the generators of preloaded modules, which were imported before the job's seed was known."""
         for draw in _import_draws:
             drawn = self._read_for_import(draw.module, draw.size)
             if draw.generator is not None:
                 _original_seed(draw.generator, int.from_bytes(drawn, "little"))
 
     def _install(self) -> None:
+        """Redirects `os.urandom`, and the seeding of `random` without an argument, to `_read`."""
+
         def seed_from_stream(generator: random.Random, a: int | None = None, version: int = 2) -> None:
             self._check_for_draws(generator)
             if a is None:
@@ -89,9 +92,11 @@ class Entropy:
     def start(self, index: int) -> None:
         """Starts the streams of the call at `index`."""
         self._unseeded_states.clear()
+        #: Whether the call has used unseeded random numbers.
         self.has_drawn = False
         #: The modules from whose global generator the call has drawn before seeding it.
         self.used_modules: set[str] = set()
+        # Adding 1 keeps `_SETUP_INDEX` from being negative.
         self._stream = random.Random((self._seed << 64) | (index + 1))
         random.seed(self._stream.getrandbits(128))
         self._unseeded_states[_global_python_generator()] = random.getstate()
@@ -128,7 +133,7 @@ class Entropy:
 
     def _check_for_draws(self, generator: RandomGenerator) -> None:
         """Records whether a global generator has advanced while unseeded, and stops tracking it."""
-        # A subclass may not be hashable.
+        # `in` would hash the generator, which fails for some subclasses of `random.Random`.
         if not any(generator is unseeded for unseeded in self._unseeded_states):
             return
         initial_state = self._unseeded_states.pop(generator)
@@ -146,7 +151,11 @@ class Entropy:
         return set_state
 
     def _read(self, size: int, generator: random.Random | None = None) -> bytes:
-        """Replaces `os.urandom`. If the bytes are the seed of a generator, that is passed too."""
+        """
+        Replaces `os.urandom`.
+
+        :param generator: the generator that the bytes will seed, if any
+        """
         # A module is imported by only one call of a batch, so the import must not advance that call's stream.
         module = _initializing_module()
         if module is not None:
@@ -218,6 +227,7 @@ def _comparable_state(generator: RandomGenerator) -> object:
 def fingerprint(generator: RandomGenerator) -> int:
     """Returns 64 bits that identify a generator's state."""
     text = json.dumps(get_state(generator), default=lambda array: array.tolist(), sort_keys=True).encode()
+    # A CRC has only 32 bits, so that of the reversed text supplies the other half.
     return (zlib.crc32(text) << 32) | zlib.crc32(text[::-1])
 
 

@@ -45,6 +45,7 @@ class WarningLog:
     """The warnings of one call, in order and without repetitions."""
 
     def __init__(self) -> None:
+        #: A dict serves as an ordered set.
         self._warnings: dict[WarningDescription, None] = {}
 
     @contextlib.contextmanager
@@ -56,7 +57,8 @@ class WarningLog:
 
     def add_own(self, message: str) -> None:
         """Adds a warning from Askee itself, which no filter or limit suppresses."""
-        self._warnings[WarningDescription(("builtins:UserWarning",), message, "askee", 0)] = None
+        warning = WarningDescription(("builtins:UserWarning",), message, filename="askee", line=0)
+        self._warnings[warning] = None
 
     def descriptions(self) -> list[WarningDescription]:
         return list(self._warnings)
@@ -96,7 +98,8 @@ def describe_exception(error: BaseException) -> ExceptionDescription:
         summary = "".join(traceback.format_exception_only(type(error), error)).strip()
         text = "".join(traceback.format_exception(type(error), error, frames))
     except Exception:
-        # Python's search for similar names fails in a frame whose variables are no dict, as in a formula.
+        # To suggest "Did you mean ...?", Python searches the frame's variables. That fails if they are not
+        # a dict, as when a library evaluates a formula with its own mapping.
         summary = f"{type(error).__name__}: {error}"
         text = "".join(["Traceback (most recent call last):\n", *traceback.format_tb(frames), summary])
     attributes = _encode_attributes(error)

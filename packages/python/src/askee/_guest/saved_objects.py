@@ -21,6 +21,9 @@ COLLECTIONS = {list, set, collections.deque}
 #: One of the `DICTS` or `COLLECTIONS`, which have no common interface.
 _ContainerType = Any
 
+#: Stands for the content of a closure's cell or an instance's slot that has no value.
+_EMPTY = object()
+
 #: Comparing this many elements of an array counts as much as comparing one reference.
 _ARRAY_ELEMENTS_PER_UNIT = 100
 #: The fixed costs of comparing a random generator and a data frame, in the units of `Saved.size`.
@@ -60,11 +63,11 @@ def save(value: UserValue) -> Saved | None:
     kind = type(value)
     if kind in DICTS or kind in COLLECTIONS:
         return _SavedContainer(value)
-    if kind is types.CellType and cell_content(value):
+    if kind is types.CellType and cell_content(value) is not _EMPTY:
         return _SavedCell(value)
     if is_own_class(value):
         return _SavedClass(value)
-    if is_own_class(kind) and _layout(value.__class__).has_elements():
+    if is_own_class(kind) and _layout_of(value).has_elements():
         return _SavedInstance(value)
     if kind is bytearray or is_a(value, "array", "array"):
         return _SavedBuffer(value)
@@ -107,7 +110,7 @@ def _read_elements(container: object, kind: _ContainerType) -> tuple[object, ...
     """
     Returns a container's elements, or a dict's keys and then its values.
 
-    It calls the methods of `kind`, not those of a subclass.
+    It calls the methods of `kind`, because the researcher's subclass may have overridden them.
     """
     if kind in DICTS:
         return (*kind.keys(container), *kind.values(container))
@@ -118,8 +121,9 @@ def _write_elements(container: UserValue, kind: _ContainerType, elements: Sequen
     """Replaces a container's content with a result of `_read_elements`."""
     kind.clear(container)
     if kind in DICTS:
-        count = len(elements) // 2
-        for key, value in zip(elements[:count], elements[count:]):
+        key_count = len(elements) // 2
+        keys, values = elements[:key_count], elements[key_count:]
+        for key, value in zip(keys, values):
             kind.__setitem__(container, key, value)
     elif kind is set:
         kind.update(container, elements)
@@ -138,18 +142,18 @@ class _SavedCell(Saved):
         self.size = 1
 
     def has_changed(self) -> bool:
-        return not _are_identical(cell_content(self.value), [self._content])
+        return cell_content(self.value) is not self._content
 
     def write_back(self) -> None:
         self.value.cell_contents = self._content
 
 
-def cell_content(cell: types.CellType) -> list[object]:
-    """Returns a list with the cell's value, or an empty list if the cell is empty."""
+def cell_content(cell: types.CellType) -> object:
+    """Returns the cell's value, or `_EMPTY`."""
     try:
-        return [cell.cell_contents]
+        return cell.cell_contents
     except ValueError:
-        return []
+        return _EMPTY
 
 
 class _SavedClass(Saved):
@@ -178,7 +182,11 @@ def _class_attributes(kind: type) -> dict[str, object]:
 
 
 class _SavedInstance(Saved):
-    """What an instance of the researcher's class holds outside its `__dict__`, which is saved separately."""
+    """
+    The slots of an instance of the researcher's class, and its elements if the class extends a container.
+
+    Its `__dict__` is saved separately, like any other dict.
+    """
 
     __slots__ = ("_elements",)
 
@@ -191,14 +199,12 @@ class _SavedInstance(Saved):
         return not _are_identical(instance_elements(self.value), self._elements)
 
     def write_back(self) -> None:
-        slots, container_type = _layout(self.value.__class__)
+        slots, container_type = _layout_of(self.value)
         for slot, content in zip(slots, self._elements):
-            # Deleting a slot that is already empty would raise, so it is set first in either case.
-            slot.__set__(self.value, content)
-            if content is slot:
-                slot.__delete__(self.value)
+            _write_slot(self.value, slot, content)
         if container_type is not None:
-            _write_elements(self.value, container_type, self._elements[len(slots) :])
+            container_elements = self._elements[len(slots) :]
+            _write_elements(self.value, container_type, container_elements)
 
 
 class _Layout(NamedTuple):
@@ -212,8 +218,12 @@ class _Layout(NamedTuple):
         return bool(self.slots) or self.container_type is not None
 
 
+def _layout_of(instance: UserValue) -> _Layout:
+    return _class_layout(instance.__class__)
+
+
 @functools.cache
-def _layout(kind: type) -> _Layout:
+def _class_layout(kind: type) -> _Layout:
     slots = []
     for base in filter(is_own_class, kind.__mro__):
         slots += [member for member in vars(base).values() if isinstance(member, types.MemberDescriptorType)]
@@ -222,21 +232,26 @@ def _layout(kind: type) -> _Layout:
 
 
 def instance_elements(instance: UserValue) -> list[object]:
-    """
-    Returns the values of an instance's slots, and then the elements of the container that it extends.
-
-    An empty slot is represented by its descriptor.
-    """
-    slots, container_type = _layout(instance.__class__)
-    elements: list[object] = []
-    for slot in slots:
-        try:
-            elements.append(slot.__get__(instance))
-        except AttributeError:
-            elements.append(slot)
+    """Returns the contents of an instance's slots, and then the elements of the container that it extends."""
+    slots, container_type = _layout_of(instance)
+    elements = [_read_slot(instance, slot) for slot in slots]
     if container_type is not None:
         elements += _read_elements(instance, container_type)
     return elements
+
+
+def _read_slot(instance: object, slot: types.MemberDescriptorType) -> object:
+    try:
+        return slot.__get__(instance)
+    except AttributeError:
+        return _EMPTY
+
+
+def _write_slot(instance: object, slot: types.MemberDescriptorType, content: object) -> None:
+    if content is not _EMPTY:
+        slot.__set__(instance, content)
+    elif _read_slot(instance, slot) is not _EMPTY:
+        slot.__delete__(instance)
 
 
 class _SavedBuffer(Saved):
@@ -308,7 +323,9 @@ class _SavedFrame(Saved):
         self.size = _FRAME_OVERHEAD + frame.size // _ARRAY_ELEMENTS_PER_UNIT
 
     def has_changed(self) -> bool:
+        # The method comes from the class, because `frame.equals = ...` would hide it on the instance.
         return not type(self.value).equals(self.value, self._copy)
 
     def write_back(self) -> None:
+        # The frame takes over the data that it is given, so the saved copy is copied again.
         self.value._update_inplace(self._copy.copy())

@@ -163,6 +163,7 @@ class _ScipyErrors(Group):
         return dict(special.geterr())
 
     def defaults(self, special: ModuleType) -> Values:
+        # Only newer versions have `memory`, whose default is not "ignore". Leaving it out keeps it unsent.
         return {error: "ignore" for error in special.geterr() if error != "memory"}
 
     def write(self, special: ModuleType, error: str, action: str) -> None:
@@ -204,6 +205,7 @@ class _SklearnConfig(Group):
 
 
 class _MatplotlibParams(Group):
+    #: These settings concern the researcher's screen, and a task has none.
     _NOT_SENT = ("backend", "backend_fallback", "interactive")
 
     def read(self, mpl: ModuleType) -> Values:
@@ -214,7 +216,8 @@ class _MatplotlibParams(Group):
         return {key: value for key, value in dict.items(mpl.rcParamsDefault) if key not in self._NOT_SENT}
 
     def write(self, mpl: ModuleType, key: str, value: SettingValue) -> None:
-        # Another package, such as seaborn, may have registered the colormap.
+        # The colormap may come from a package that the task has not loaded, such as seaborn. Matplotlib would
+        # accept its name here, and fail only when it draws.
         if key == "image.cmap" and isinstance(value, str) and value not in mpl.colormaps:
             raise ValueError("Matplotlib has no such colormap")
         mpl.rcParams[key] = value

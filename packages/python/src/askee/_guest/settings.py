@@ -22,7 +22,8 @@ from .setting_groups import GROUPS, Group
 #: The settings that are not at their defaults, by their group's name in `GROUPS` and their key.
 Changes = dict[str, dict[str, object]]
 
-#: The groups that are reset after each call. Importing a package may change the others, which must then last.
+#: The groups that are reset after each call. The others are not: a package may change them when a call
+#: imports it, and that import does not run again for the next call.
 PRECISION = ("decimal", "decimal's traps", "mpmath")
 
 #: Warnings about the state that a task has received. Each of its calls issues them.
@@ -181,7 +182,11 @@ def category_name(kind: type) -> str:
 
 
 class _NamedCategory(type):
-    """Matches warnings by the name of their class, so that a filter needs no import."""
+    """
+    The metaclass of a filter's category, which matches warnings by the name of their class.
+
+    `warnings` tests a filter with `issubclass`, so this works without importing the real class.
+    """
 
     def __subclasscheck__(cls, kind: type) -> bool:
         return cls.__name__ in map(category_name, kind.__mro__)
@@ -194,6 +199,7 @@ def _category_named(name: str) -> type[Warning]:
 
 def apply_filters(filters: Sequence[PlainFilter]) -> None:
     """Puts the filters before the existing ones, in their given order."""
+    # `filterwarnings` inserts at the front, so the last filter goes in first.
     for rule in map(Filter._make, reversed(filters)):
         warnings.filterwarnings(
             rule.action,  # type: ignore[arg-type]

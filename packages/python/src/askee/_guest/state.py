@@ -51,23 +51,28 @@ class Snapshot:
     def __init__(self) -> None:
         #: The objects that are restored after every call: the smallest, and those that a call has changed.
         self._watched: list[Saved] = []
+        #: The remaining objects, which are too large to be compared that often.
         self._others: list[Saved] = []
-        #: The content at the time of `mark` of the objects that had changed by then, by `id`.
-        self._marked: dict[int, Saved | None] = {}
+        #: The changed objects as `exclude_changes_so_far` found them, by `id`.
+        self._excluded: dict[int, Saved | None] = {}
         #: The number of misses of each cached function. More misses mean that it has run.
         self._cache_misses: dict[functools._lru_cache_wrapper[object], int] = {}
         self._iterator_positions: dict[object, object] = {}
 
-    def mark(self) -> None:
-        """Keeps the changes so far out of the next `update`."""
+    def exclude_changes_so_far(self) -> None:
+        """Makes the next `update` save only later changes, so that the present ones can still be undone."""
         changed = (saved.value for saved in self._watched + self._others if saved.has_changed())
-        self._marked = {id(value): save(value) for value in changed}
+        self._excluded = {id(value): save(value) for value in changed}
 
     def update(self, objects: Iterable[UserValue]) -> None:
-        """Saves the objects that are new, or have changed since `mark`."""
+        """
+        Saves the objects that are new, or have changes that are not excluded.
+
+        Cached functions and iterators cannot be saved, so it records how far they have been used.
+        """
         saved_by_id = {id(saved.value): saved for saved in self._watched + self._others}
         for value in objects:
-            earlier = self._marked.get(id(value)) or saved_by_id.get(id(value))
+            earlier = self._excluded.get(id(value)) or saved_by_id.get(id(value))
             if earlier is not None and not earlier.has_changed():
                 continue
             saved = save(value)
@@ -77,7 +82,7 @@ class Snapshot:
                 self._cache_misses.setdefault(value, value.cache_info().misses)
             elif is_iterator(value):
                 self._iterator_positions.setdefault(value, _position(value))
-        self._marked = {}
+        self._excluded = {}
         self._watch_smallest(saved_by_id.values())
 
     def _watch_smallest(self, all_saved: Iterable[Saved]) -> None:
@@ -92,8 +97,11 @@ class Snapshot:
                 self._others.append(saved)
 
     def restore_watched(self) -> None:
-        restored = [saved for saved in self._watched if saved.restore()]
-        if restored:
+        has_changed = False
+        for saved in self._watched:
+            if saved.restore():
+                has_changed = True
+        if has_changed:
             self.clear_caches()
 
     def restore_others(self) -> bool:
@@ -119,7 +127,7 @@ class Snapshot:
         ]
 
     def clear_caches(self) -> None:
-        """Clears the cached functions that have run. They may have made the changes that were undone."""
+        """Clears the cached functions that have run, so that they repeat any side effect that was undone."""
         for function, misses in self._cache_misses.items():
             if function.cache_info().misses != misses:
                 function.cache_clear()
@@ -148,12 +156,14 @@ def _position(iterator: object) -> object:
     if type(iterator) is types.GeneratorType:
         import inspect
 
+        # A generator shows only whether it has started or ended, not how many values it has yielded.
         state = inspect.getgeneratorstate(iterator)
         return _UNKNOWN_POSITION if state == inspect.GEN_SUSPENDED else state
     with contextlib.suppress(OverflowError, OSError, ValueError):
         if isinstance(iterator, io.IOBase):
             return "closed" if iterator.closed else iterator.tell()
         if hasattr(iterator, "line_num"):
+            # It is a reader of `csv`.
             return iterator.line_num
         if hasattr(iterator, "__length_hint__"):
             return operator.length_hint(iterator, _UNKNOWN_POSITION)
@@ -164,7 +174,8 @@ def _position(iterator: object) -> object:
 
 
 def _inner_positions(iterator: object) -> list[object]:
-    """Returns the positions of the iterators with which one such as `zip` or `cycle` advances."""
+    """Returns the positions of the iterators that a wrapper such as `zip` or `cycle` reads from."""
+    # Only the garbage collector exposes them. `zip` and `map` hold theirs in a tuple.
     parts: list[object] = []
     for referent in gc.get_referents(iterator):
         if type(referent) is tuple:
@@ -188,6 +199,7 @@ def reachable(scopes: Sequence[Mapping[str, object]], definitions: Iterable[obje
     :param definitions: its functions and classes
     """
     scope_ids = set(map(id, scopes))
+    # `sys.modules` counts as seen, so that it is never restored, even if a variable refers to it.
     seen = {id(sys.modules)}
     queue = collections.deque([*scopes, *definitions])
     while queue:
@@ -199,6 +211,7 @@ def reachable(scopes: Sequence[Mapping[str, object]], definitions: Iterable[obje
 
 
 def _children(value: UserValue, scope_ids: set[int]) -> Iterable[object]:
+    """Returns the objects that a value holds. `scope_ids` identifies the globals of the researcher's code."""
     kind = type(value)
     if id(value) in scope_ids:
         return [child for name, child in value.items() if not name.startswith("__")]
@@ -210,7 +223,7 @@ def _children(value: UserValue, scope_ids: set[int]) -> Iterable[object]:
         cells = value.__closure__ or ()
         return [*cells, value.__defaults__, value.__kwdefaults__, vars(value)]
     if kind is types.CellType:
-        return cell_content(value)
+        return [cell_content(value)]
     if kind in (types.MethodType, types.BuiltinFunctionType):
         return [value.__self__]
     if kind in (staticmethod, classmethod):
@@ -232,7 +245,7 @@ def _holds_data_in_attributes(kind: type) -> bool:
     return is_namespace or any(hasattr(kind, marker) for marker in _LIBRARY_MARKERS)
 
 
-#: The objects that bypass the pickle of the copy in progress, which has only their indexes.
+#: The objects that `_Copier` does not pickle. It pickles a call of `_reference` with their index instead.
 _references: list[object] = []
 
 
@@ -244,6 +257,7 @@ class _Copier(pickle.Pickler):
     """Pickles a call for `copy_call`. The copy shares code and the global generators with the original."""
 
     def reducer_override(self, value: object) -> UserValue:
+        # `NotImplemented` selects the usual pickling. `_reference` needs it, or it would refer to itself.
         if value is _reference:
             return NotImplemented
         is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
@@ -262,7 +276,8 @@ def copy_call(call: _Call) -> tuple[_Call, list[RandomGenerator]]:
     file = io.BytesIO()
     try:
         _Copier(file, protocol=4).dump(call)
-        # The native run of the comparison allows this unpickling by its frame, so no helper may do it.
+        # `_client.comparison.native_main` allows unpickling only in functions that it lists, such as this
+        # one. So this line must not move to a helper.
         copied = pickle.loads(file.getvalue())
         return copied, [value for value in _references if is_generator(value)]
     finally:

@@ -51,12 +51,13 @@ def install() -> None:
     _is_installed = True
     is_sandbox = sys.platform == "wasi"
     if not is_sandbox:
+        # This is the native run that a task's results are compared with. Its Python lacks no modules.
         _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES)
         return
     _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES)
     sys.meta_path.insert(0, _MissingModules())
     vars(os).setdefault("sched_getaffinity", lambda pid: {0})
-    # platformdirs, and so Pint, imports it on every system but Windows.
+    # The package platformdirs, which Pint uses, imports `getuid` on every system but Windows.
     vars(os).setdefault("getuid", lambda: 1000)
 
 
@@ -75,7 +76,7 @@ def _install_patches(patches: dict[str, str]) -> None:
     def patch(module: ModuleType) -> None:
         _load_function(patches[module.__name__])(module)
 
-    sys.meta_path.insert(0, ImportHook(lambda name: name in patches, prepare, patch))
+    sys.meta_path.insert(0, ImportHook(lambda name: name in patches, importing=prepare, imported=patch))
     for name in sorted(patches.keys() & sys.modules.keys()):
         patch(sys.modules[name])
 
@@ -110,6 +111,7 @@ class ImportHook:
         if not self._is_wanted(name):
             return None
         for finder in sys.meta_path:
+            # Asking this hook or another one would lead back here.
             if isinstance(finder, ImportHook):
                 continue
             spec = finder.find_spec(name, path, target)
@@ -126,6 +128,7 @@ class ImportHook:
 
     def exec_module(self, module: ModuleType) -> None:
         loader = self._real_loaders[module.__name__]
+        # The module's code, and whatever inspects the module later, must see the real loader.
         module.__loader__ = loader
         module.__spec__.loader = loader  # type: ignore[union-attr]
         self._importing(module)

@@ -29,6 +29,7 @@ def patch_context(module: ModuleType) -> None:
         setattr(module.BaseContext, name, _forward_to_primitive(name))
     module.BaseContext.RawValue = _forward_to_primitive("Value")
     if sys.platform == "wasi":
+        # `get_context("forkserver")` would raise here. The base class's check accepts every platform.
         module.ForkServerContext._check_available = module.BaseContext._check_available
         module.BaseContext.Pipe = _refuse_process
         module.process.BaseProcess.start = _refuse_process
@@ -36,7 +37,7 @@ def patch_context(module: ModuleType) -> None:
 
 def _forward_to_primitive(name: str) -> Callable[..., object]:
     def method(context: object, *args: object, **kwargs: object) -> object:
-        # Many packages import `multiprocessing` without using it.
+        # This import is deferred, because many packages import `multiprocessing` without using it.
         from . import primitives
 
         return getattr(primitives, name)(*args, **kwargs)

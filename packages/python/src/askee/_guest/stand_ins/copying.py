@@ -23,8 +23,12 @@ from .shared import Shared
 _T = TypeVar("_T")
 #: Any object of the researcher's. It is tested with `type()`, since `isinstance` can run the object's code.
 Value = Any
-#: Returns the object that stands for a value in the copy, or `Clone`, or `NotImplemented` for the default.
+#: Returns the object that stands for a value in the copy, or `CLONE`, or `NO_REPLACEMENT`.
 Replace = Callable[[Value], object]
+#: Asks for a new function with copies of the original's variables.
+CLONE = object()
+#: Asks for the value to be copied in the usual way.
+NO_REPLACEMENT = object()
 #: Tells the unpickler how to rebuild an object, in the format of `object.__reduce__`.
 _Reduction = tuple[object, ...]
 
@@ -41,10 +45,6 @@ _TYPES_BY_REFERENCE = (
 )
 #: Their objects stand for something outside of the process, or register themselves when they are unpickled.
 _SHARED_PACKAGES = ("logging", "tempfile", "tqdm", "threading")
-
-
-class Clone:
-    """As the result of a `Replace`, asks for a new function with copies of the original's variables."""
 
 
 def copy(value: _T, replace: Replace | None = None) -> _T:
@@ -65,19 +65,22 @@ class _Pickler(pickle.Pickler):
 
     def reducer_override(self, value: Value) -> Any:
         if value is _look_up_reference:
+            # This selects the usual pickling, by name.
             return NotImplemented
         if self._replace is not None:
             replacement = self._replace(value)
-            if replacement is Clone:
+            if replacement is CLONE:
                 return self._as_clone(value)
-            if replacement is not NotImplemented:
+            if replacement is not NO_REPLACEMENT:
                 return self._by_reference(replacement)
         kind = type(value)
-        if isinstance(value, _TYPES_BY_REFERENCE) or kind is object or _is_library_object(value):
+        is_sentinel = kind is object
+        if isinstance(value, _TYPES_BY_REFERENCE) or is_sentinel or _is_library_object(value):
             return self._by_reference(value)
         if kind is types.MethodType:
             return kind, (value.__func__, value.__self__)
         if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
+            # NumPy copies an array of plain data faster than pickle does.
             return self._by_reference(value.copy(order="A"))
         return self._by_value_if_possible(value)
 
@@ -109,7 +112,7 @@ class _Pickler(pickle.Pickler):
 
 
 def _look_up_reference(index: int) -> None:
-    """Is never called. It is the only global name in a pickle, and `_Unpickler` resolves it to its table."""
+    """Stands in the pickle for a lookup in the table. `_Unpickler.find_class` substitutes the real lookup."""
 
 
 class _Unpickler(pickle.Unpickler):
@@ -118,6 +121,7 @@ class _Unpickler(pickle.Unpickler):
         self._references = references
 
     def find_class(self, module: str, name: str) -> Callable[[int], object]:
+        # All classes and functions are passed by reference, so the name can only be `_look_up_reference`.
         return self._references.__getitem__
 
 

@@ -41,8 +41,9 @@ class _Future(Future, Shared):  # type: ignore[type-arg]
         self._number = next(_future_numbers)
 
     def __hash__(self) -> int:
-        # `as_completed` yields a set of finished futures from its end, so the hashes descend. They start at
-        # -2, because -1 is not a valid hash.
+        # `as_completed` puts the finished futures in a set, which orders them by hash, and yields the last
+        # one first. Descending hashes therefore give the order of submission. They start at -2, because -1
+        # is not a valid hash.
         return -2 - self._number
 
 
@@ -60,7 +61,7 @@ class _Executor(Executor, Shared):
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
-        # A task has one CPU, so `cpu_count() - 1` must be accepted.
+        # The real executors reject 0 workers, but that is what `cpu_count() - 1` gives in a task.
         self._max_workers = max(max_workers or 1, 1)
         self._has_processes = has_processes
         self._initializer = initializer

@@ -1,7 +1,8 @@
 """
 The two functions through which the stand-ins learn about the code that they serve.
 
-The defaults suit a script. The runner of functions replaces both, so read them as `hooks.name` at each use.
+The defaults suit a script. In a function's task, `_guest.batch` replaces both. So do not import them by name,
+but look them up at each use, as in `hooks.new_seed()`.
 """
 
 from __future__ import annotations
@@ -18,16 +19,19 @@ if TYPE_CHECKING:
     #: The globals of a module.
     Scope = dict[str, Any]
 
+#: Contains the sandbox's Python and its packages.
+_RUNTIME_FOLDER = "/usr/"
+
 
 def _script_scopes() -> list[Scope]:
     """Returns the globals of the script, and of the modules that are not part of a library."""
-    standard_library = os.path.dirname(getattr(os, "__file__", "/usr/"))
-    libraries = ("/usr/", os.path.dirname(__file__), standard_library)
+    standard_library = os.path.dirname(getattr(os, "__file__", _RUNTIME_FOLDER))
+    library_folders = (_RUNTIME_FOLDER, os.path.dirname(__file__), standard_library)
     scopes = [vars(sys.modules["__main__"])]
     for module in list(sys.modules.values()):
         scope = getattr(module, "__dict__", {})
         is_source = type(scope.get("__loader__")).__name__ == "SourceFileLoader"
-        if is_source and not scope.get("__file__", "/usr/").startswith(libraries):
+        if is_source and "__file__" in scope and not scope["__file__"].startswith(library_folders):
             scopes.append(scope)
     return scopes
 

@@ -22,7 +22,7 @@ _RUNTIME_LIBRARY = "/usr/local/lib/python"
 _IMPORT_MACHINERY = ("importlib", "_frozen_importlib", __package__)
 #: The size of an instruction in bytecode. Its first byte is the opcode.
 _INSTRUCTION_BYTES = 2
-#: The constants that packages do not use as numbers. All others are 0.
+#: A stand-in's constants are 0, except for these, which packages use as a string or a tuple.
 _CONSTANTS = {"OPENSSL_VERSION": "", "OPENSSL_VERSION_INFO": (0, 0, 0, 0, 0)}
 
 
@@ -35,8 +35,12 @@ def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> Mod
     package, _, submodule = name.partition(".")
     if package == "numba" and submodule:
         is_provided = _is_numba_submodule(submodule)
+    elif _has_real_module(name, path, is_incomplete):
+        is_provided = False
     else:
-        is_provided = not _has_real_module(name, path, is_incomplete) and not _has_fallback(sys._getframe(2))
+        # Code with a fallback works better if the import fails than with a stand-in that cannot be used.
+        # The search skips two frames: this function's, and that of the finder in `__init__`.
+        is_provided = not _has_fallback(sys._getframe(2))
     if not is_provided:
         return None
     return ModuleSpec(name, _Loader(), is_package=package == "numba")  # type: ignore[arg-type]
@@ -56,23 +60,32 @@ def _has_real_module(name: str, path: Sequence[str] | None, is_incomplete: bool)
 
 
 def _has_fallback(frame: FrameType | None) -> bool:
-    """
-    Whether the code on the stack only probes for the module, or imports it within a `try`.
-
-    That `try` may also surround the import of another module, which imports this one.
-    """
-    # The importer is the innermost frame outside of the import machinery.
-    is_importer = True
-    while frame is not None:
-        module = frame.f_globals.get("__name__", "")
-        if is_importer and module == "importlib.util":
+    """Whether the code on the stack only probes for the module, or imports it within a `try`."""
+    while frame is not None and _is_import_machinery(frame):
+        # `importlib.util.find_spec` only asks whether a module exists.
+        if frame.f_globals.get("__name__") == "importlib.util":
             return True
-        if not module.startswith(_IMPORT_MACHINERY):
-            if (is_importer or _opname(frame, frame.f_lasti) == "IMPORT_NAME") and _is_in_try(frame):
+        frame = frame.f_back
+    if frame is None:
+        return False
+    # This frame is the one that has asked for the module.
+    return _is_in_try(frame) or _has_outer_import_in_try(frame.f_back)
+
+
+def _has_outer_import_in_try(frame: FrameType | None) -> bool:
+    """Whether an outer `import` is in a `try`, as when `try: import a` leads to `import ssl`."""
+    while frame is not None:
+        if not _is_import_machinery(frame):
+            is_importing = _opname(frame, frame.f_lasti) == "IMPORT_NAME"
+            if is_importing and _is_in_try(frame):
                 return True
-            is_importer = False
         frame = frame.f_back
     return False
+
+
+def _is_import_machinery(frame: FrameType) -> bool:
+    module: str = frame.f_globals.get("__name__", "")
+    return module.startswith(_IMPORT_MACHINERY)
 
 
 def _is_in_try(frame: FrameType) -> bool:
@@ -81,7 +94,8 @@ def _is_in_try(frame: FrameType) -> bool:
         if entry.start <= frame.f_lasti < entry.end:
             first = _opname(frame, entry.target)
             second = _opname(frame, entry.target + _INSTRUCTION_BYTES)
-            # Generators and `with` statements have handlers too.
+            # Generators and `with` statements have handlers too. A generator's starts with another
+            # instruction, and that of a `with` differs in its second one.
             return first == "PUSH_EXC_INFO" and second != "WITH_EXCEPT_START"
     return False
 
@@ -104,6 +118,7 @@ class _Loader:
         def add_member(name: str) -> object:
             return vars(module).setdefault(name, _make_member(module.__name__, name))
 
+        # The module starts empty, and creates each member when it is first used.
         vars(module)["__getattr__"] = add_member
 
 

@@ -39,5 +39,5 @@ def patch_http(module: ModuleType) -> None:
             super().__init__(host, port)
 
     vars(module)["HTTPSConnection"] = HTTPSConnection
-    # `urllib.request` calls it for every opener.
+    # `urllib.request` calls this function whenever it builds an opener, even one that never uses HTTPS.
     vars(module)["_create_https_context"] = lambda version: SimpleNamespace()

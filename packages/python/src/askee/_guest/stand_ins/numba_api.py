@@ -1,8 +1,8 @@
 """
 The names of the module `numba`, with which `missing` fills that module.
 
-Its submodules have the same names, because pickles name the place of each definition. Options that only
-concern the compiler are accepted and ignored.
+Each submodule gets all of these names too, because a pickle refers to a definition by the submodule in which
+the real Numba has it. Options that only concern the compiler are accepted and ignored.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ _SUBMODULES = ("core", "cuda", "errors", "experimental", "extending", "typed", "
 def jit(
     signature_or_function: object = None, *args: object, forceobj: bool = False, **options: object
 ) -> object:
+    """Serves both as the decorator `@jit` and as its factory, as in `@jit("int64(int64)")`."""
     if isinstance(signature_or_function, FunctionType):
         return _compile(signature_or_function, None, forceobj)
     return lambda function: _compile(function, signature_or_function, forceobj)
@@ -48,11 +49,12 @@ def guvectorize(*args: Any, **options: object) -> Callable[[FunctionType], Ufunc
 
 def jitclass(cls_or_spec: object = None, spec: object = None) -> object:
     if not isinstance(cls_or_spec, type):
-        # The fields' types are ignored, so this function is also the decorator that it must return.
+        # This is `@jitclass(spec)`. The fields' types in `spec` are ignored, so it equals a bare `@jitclass`.
         return jitclass
     for name, member in list(vars(cls_or_spec).items()):
         if isinstance(member, FunctionType):
             setattr(cls_or_spec, name, Dispatcher(member))
+    # The researcher's code names the class in signatures as `Class.class_type.instance_type`.
     cls_or_spec.class_type = SimpleNamespace(instance_type=Type())  # type: ignore[attr-defined]
     return cls_or_spec
 
@@ -103,6 +105,7 @@ _NAMES: dict[str, object] = {
     "vectorize": vectorize,
     "guvectorize": guvectorize,
     "jitclass": jitclass,
+    # It leaves the function as it is, like object mode.
     "register_jitable": lambda *args, **options: jit(*args, forceobj=True),
     # Typed containers. This `List` takes the place of the one in `TYPES`.
     "List": List,

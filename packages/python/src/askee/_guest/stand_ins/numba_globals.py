@@ -10,7 +10,7 @@ from __future__ import annotations
 import functools
 import random
 from collections.abc import Callable, Mapping
-from types import BuiltinMethodType, FunctionType, MethodType, ModuleType
+from types import BuiltinMethodType, FrameType, FunctionType, MethodType, ModuleType
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -20,12 +20,14 @@ from .functions import names_in
 from .numba_integers import widen, with_wide_integers
 
 #: The name of a global that only frozen functions have.
-FROZEN_MARKER = "__frozen__"
+_FROZEN_MARKER = "__frozen__"
 #: NumPy's functions that create arrays, each with the position of its argument `dtype`.
 _DTYPE_POSITIONS = {"arange": 3, "array": 1, "full": 2, "zeros": 1, "ones": 1, "empty": 1}
 
 
 class _Random(random.Random):
+    """What compiled code sees as the module `random`."""
+
     def seed(self, a: Any = None, version: int = 2) -> None:
         """Seeds as NumPy does, since Numba does so for both of its generators."""
         numpy_state: Any = np.random.RandomState(None if a is None else int(a)).get_state()
@@ -41,10 +43,11 @@ class _Generators:
     def __init__(self) -> None:
         self.python = _Random(0)
         self.numpy = np.random.RandomState(0)
+        #: The value of `hooks.new_seed` at the last seeding.
         self._seeded_by: Callable[[], int] | None = None
 
     def ensure_seeded(self) -> None:
-        """Seeds both generators, unless the present `hooks.new_seed` has done so."""
+        """Seeds both generators once for each item of a batch, which installs its own `hooks.new_seed`."""
         new_seed = hooks.new_seed
         if new_seed is self._seeded_by:
             return
@@ -57,6 +60,7 @@ class _Generators:
         """Returns Numba's version of a function such as `np.random.rand`, or None for any other value."""
         if not isinstance(value, (MethodType, BuiltinMethodType)):
             return None
+        # These functions are methods of a hidden global generator: `_inst` in Python, and `_rand` in NumPy.
         if value.__self__ is vars(random)["_inst"]:
             return getattr(self.python, value.__name__, None)
         if value.__self__ is vars(np.random.mtrand)["_rand"]:
@@ -81,12 +85,17 @@ def freeze(function: FunctionType) -> FrozenFunction:
     scope = {}
     for name, value in function.__globals__.items():
         scope[name] = replacements.get(id(value)) or GENERATORS.counterpart(value) or widen(value)
-    scope[FROZEN_MARKER] = True
+    scope[_FROZEN_MARKER] = True
     frozen = FunctionType(
         function.__code__, scope, function.__name__, function.__defaults__, function.__closure__
     )
     frozen.__kwdefaults__ = function.__kwdefaults__
     return FrozenFunction(frozen, _may_draw(function))
+
+
+def is_compiled_code(frame: FrameType) -> bool:
+    """Whether the frame runs a function from `freeze`, which Numba would have compiled."""
+    return _FROZEN_MARKER in frame.f_globals
 
 
 def _may_draw(function: FunctionType) -> bool:
@@ -114,6 +123,7 @@ class _Module:
         vars(self).update(replaced, _module=module)
 
     def __getattr__(self, name: str) -> object:
+        # Storing the attribute lets later lookups bypass this method.
         return vars(self).setdefault(name, getattr(self._module, name))
 
 

@@ -1,8 +1,9 @@
 """
-Gives the functions that Numba would compile its integers of 64 bits.
+Imitates Numba's 64-bit integer arithmetic in the functions that it would compile.
 
 NumPy computes in the type of an array's elements, and in a task its default integer has 32 bits. Either would
-overflow where compiled code does not. So integers are widened on their way into such a function.
+overflow where compiled code does not. So *narrow* integers, of fewer than 64 bits, are widened on their way
+into such a function.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Callable, Iterator
 
 import numpy as np
 
-from .numba_types import Array, Operand
+from .numba_types import INTEGER_KINDS, Array, Operand
 
 _MIN_INT64 = -(2**63)
 _MAX_UINT64 = 2**64 - 1
@@ -30,6 +31,7 @@ class _NarrowArray(np.ndarray):  # type: ignore[type-arg, misc, unused-ignore]
         """Widens the result of a ufunc or a reduction."""
         result = array.view(np.ndarray)
         if result.ndim == 0:
+            # This index extracts the scalar from an array without dimensions.
             result = result[()]
         return widen(result)
 
@@ -39,7 +41,7 @@ def widen(value: Operand) -> Operand:
     is_array = type(value) is np.ndarray
     if not is_array and not isinstance(value, np.integer):
         return value
-    is_narrow = value.dtype.kind in "iu" and value.itemsize < 8
+    is_narrow = value.dtype.kind in INTEGER_KINDS and value.itemsize < 8
     if not is_narrow:
         return value
     return value.view(_NarrowArray) if is_array else np.int64(value)

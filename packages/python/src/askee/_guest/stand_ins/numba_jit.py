@@ -13,7 +13,7 @@ from types import FunctionType, MethodType
 
 import numpy as np
 
-from .numba_globals import FROZEN_MARKER, GENERATORS, FrozenFunction, freeze
+from .numba_globals import GENERATORS, FrozenFunction, freeze, is_compiled_code
 from .numba_integers import unbox, widen
 from .numba_types import Operand, Scalar, parse_signatures, select_signature
 from .shared import Shared
@@ -32,7 +32,8 @@ class Dispatcher(Shared):
         self.py_func = function
         self._name = function.__name__
         self.signatures = parse_signatures(signatures)
-        #: Numba compiles the function again for each combination of types.
+        #: The "compiled" function for each combination of argument types. Numba compiles each one at its
+        #: first call, with the values that the globals have at that time.
         self._frozen: dict[tuple[_InferredType, ...], FrozenFunction] = {}
 
     def __call__(self, *args: Operand, **kwargs: Operand) -> Operand:
@@ -51,21 +52,33 @@ class Dispatcher(Shared):
 
         if signature is not None:
             result = _convert(result, signature.return_type)
-        # Between compiled functions, a NumPy integer must stay one, so that it wraps. A Python integer
-        # cannot wrap, so `unbox` always checks its range.
-        if type(result) is not int and FROZEN_MARKER in sys._getframe(1).f_globals:
+        if type(result) is int:
+            # It may have grown beyond 64 bits, where Numba's would have overflowed. `unbox` raises if so.
+            return unbox(result, self._name)
+        caller = sys._getframe(1)
+        if is_compiled_code(caller):
+            # Numba converts a result only when it returns to Python. Until then, an `np.int64` must keep its
+            # type, so that the caller's arithmetic overflows as machine code does.
             return result
         return unbox(result, self._name)
 
     def __get__(self, instance: object, owner: type | None = None) -> Dispatcher | MethodType:
+        """Binds the instance as a plain function does, so that a dispatcher can be a method."""
         return self if instance is None else MethodType(self, instance)
 
     def __reduce__(self) -> tuple[object, ...]:
         return Dispatcher, (self.py_func, self.signatures)
 
     def for_worker(self) -> Dispatcher:
-        """Returns a worker's version. Unless it is compiled already, the worker freezes its own globals."""
-        return self if self._frozen else Dispatcher(self.py_func, self.signatures)
+        """
+        Returns the dispatcher that a pool's worker process uses.
+
+        A forked worker inherits code that is already compiled. Otherwise it compiles with its own globals.
+        """
+        is_compiled = bool(self._frozen)
+        return self if is_compiled else Dispatcher(self.py_func, self.signatures)
+
+    # The remaining methods belong to the interface of Numba's dispatcher.
 
     def compile(self, signature: object) -> None:
         self.signatures += parse_signatures(signature)

@@ -15,6 +15,9 @@ DType = Any
 #: An argument or a result of a compiled function: usually a number or an array.
 Operand = Any
 
+#: The values of `dtype.kind` for signed and unsigned integers.
+INTEGER_KINDS = "iu"
+
 
 class Signature(NamedTuple):
     """The declared types of a function. Each is usually a `Type`, but the researcher may write anything."""
@@ -59,7 +62,7 @@ class Scalar(Type):
         """Converts a value as machine code does, so an integer that does not fit wraps around."""
         if np.ndim(value) > 0:
             return np.asarray(value).astype(self.dtype)
-        if self.dtype.kind not in "iu":
+        if self.dtype.kind not in INTEGER_KINDS:
             return self.dtype.type(value)
         bits = 8 * self.dtype.itemsize
         is_signed = self.dtype.kind == "i"
@@ -129,12 +132,18 @@ def _parse_signature(declared: object) -> Signature:
 
 
 def select_signature(signatures: list[Signature], args: Sequence[Operand]) -> Signature | None:
-    """Returns the first signature that matches exactly, else the first that loses nothing, else the last."""
+    """
+    Chooses among the signatures with the right number of arguments, if there are any.
+
+    It prefers the first that needs no conversion, then the first whose conversions are lossless, and
+    otherwise takes the last.
+    """
     candidates = [signature for signature in signatures if len(signature.args) == len(args)]
     if not candidates:
         return None
     if len(candidates) > 1:
         dtypes = [_dtype_of(argument) for argument in args]
+        # These are NumPy's names for "no conversion" and "lossless conversion".
         for casting in ("no", "safe"):
             for signature in candidates:
                 if _accepts(signature, dtypes, casting):

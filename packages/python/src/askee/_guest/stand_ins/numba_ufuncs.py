@@ -31,10 +31,10 @@ class Ufunc(Shared):
         self._kernel = Dispatcher(function)
         self._signatures = parse_signatures(signatures)
         self._layout = layout
-        self._arguments = (function, signatures, layout)
+        self._constructor_args = (function, signatures, layout)
 
     def __reduce__(self) -> tuple[object, ...]:
-        return Ufunc, self._arguments
+        return Ufunc, self._constructor_args
 
     def __call__(self, *args: Operand, out: Array | None = None) -> Operand:
         for argument in args:
@@ -44,6 +44,7 @@ class Ufunc(Shared):
                 return argument._constructor(values, *argument.axes)
         arrays = [_as_array(argument) for argument in args]
         if out is not None:
+            # As with NumPy's ufuncs, `out=` is the same as a further argument after the inputs.
             arrays.append(_as_array(out))
         if self._layout is None:
             return self._map_elements(arrays)
@@ -53,7 +54,8 @@ class Ufunc(Shared):
         """Calls the kernel for each element of the inputs. An array after them receives the result."""
         input_count = self._kernel.py_func.__code__.co_argcount
         *input_dtypes, result_dtype = self._declared_dtypes(arrays[:input_count], input_count)
-        elements = np.broadcast(*map(np.asarray, arrays, input_dtypes))
+        inputs = [np.asarray(array, dtype) for array, dtype in zip(arrays, input_dtypes)]
+        elements = np.broadcast(*inputs)
         values = [self._kernel(*args) for args in elements]
         result = _collect(values, result_dtype).reshape(elements.shape)
         if len(arrays) > input_count:
@@ -69,7 +71,7 @@ class Ufunc(Shared):
         output_dimensions = _parse_dimensions(output_layout)
         input_count = len(input_dimensions)
         dtypes = self._declared_dtypes(arrays[:input_count], input_count + len(output_dimensions))
-        inputs = list(map(np.asarray, arrays[:input_count], dtypes))
+        inputs = [np.asarray(array, dtype) for array, dtype in zip(arrays[:input_count], dtypes)]
 
         loop_shape, core_sizes = _split_shapes(inputs, input_dimensions)
 
@@ -78,10 +80,10 @@ class Ufunc(Shared):
 
         input_shapes = [full_shape(dimensions) for dimensions in input_dimensions]
         output_shapes = [full_shape(dimensions) for dimensions in output_dimensions]
-        inputs = list(map(_broadcast, inputs, input_shapes))
+        inputs = [_broadcast(array, shape) for array, shape in zip(inputs, input_shapes)]
         outputs = arrays[input_count:]
         if not outputs:
-            outputs = list(map(np.zeros, output_shapes, dtypes[input_count:]))
+            outputs = [np.zeros(shape, dtype) for shape, dtype in zip(output_shapes, dtypes[input_count:])]
 
         operands = self._input_views(inputs, input_dimensions) + _output_views(outputs, output_dimensions)
         for index in np.ndindex(*loop_shape):
@@ -99,11 +101,13 @@ class Ufunc(Shared):
         They come from the signature that fits the inputs best. Without one, all are None.
         """
         # The signature of a kernel for blocks also lists the outputs, which play no part in the choice.
-        shortened = [signature._replace(args=signature.args[: len(inputs)]) for signature in self._signatures]
-        best = select_signature(shortened, inputs)
+        input_signatures = [
+            signature._replace(args=signature.args[: len(inputs)]) for signature in self._signatures
+        ]
+        best = select_signature(input_signatures, inputs)
         if best is None:
             return [None] * (argument_count + 1)
-        signature = self._signatures[shortened.index(best)]
+        signature = self._signatures[input_signatures.index(best)]
         return [_element_dtype(declared) for declared in (*signature.args, signature.return_type)]
 
     def _input_views(self, inputs: list[Array], layout: list[_Dimensions]) -> list[Array]:
@@ -145,6 +149,7 @@ def _broadcast(array: Array, shape: _Shape) -> Array:
 
 
 def _as_array(value: Operand) -> Array:
+    # NumPy's default integer has only 32 bits in a task.
     return np.asarray(value, np.int64 if type(value) is int else None)
 
 

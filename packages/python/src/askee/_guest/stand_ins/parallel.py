@@ -22,11 +22,12 @@ _DelayedCall = tuple[Callable[..., object], tuple[object, ...], dict[str, object
 
 def patch_joblib(module: ModuleType) -> None:
     # joblib sets `mp` to None if it cannot use `multiprocessing`.
-    if not hasattr(module, "mp") or module.mp is not None:
+    lacks_processes = hasattr(module, "mp") and module.mp is None
+    if not lacks_processes:
         return
 
     class ProcessBackend(module.ThreadingBackend):  # type: ignore[misc, name-defined]
-        """Falls back to running the calls in sequence, like its base."""
+        """Marks a `Parallel` that asks for processes. Like its base, it runs the calls in sequence here."""
 
         uses_threads = supports_sharedmem = False
 
@@ -39,19 +40,23 @@ def patch_joblib(module: ModuleType) -> None:
     def __init__(self: _Parallel, *args: object, **kwargs: object) -> None:
         original_init(self, *args, **kwargs)
         self._has_processes = isinstance(self._backend, ProcessBackend) and self.n_jobs != 1
-        # A task has one CPU, so `cpu_count() - 1` must be accepted.
+        # joblib rejects 0 jobs, but that is what `cpu_count() - 1` gives in a task.
         self.n_jobs = self.n_jobs or 1
 
     @functools.wraps(original_call)
     def __call__(self: _Parallel, iterable: Iterable[_DelayedCall]) -> object:
-        caller = sys._getframe(1).f_globals
+        caller_globals = sys._getframe(1).f_globals
         # The results of a library's own loops do not depend on n_jobs, so only the researcher's get a worker.
-        if self._has_processes and any(scope is caller for scope in hooks.own_scopes()):
+        if self._has_processes and _is_researchers_code(caller_globals):
             iterable = _in_worker(self, iterable)
         return original_call(self, iterable)
 
     module.Parallel.__init__ = __init__
     module.Parallel.__call__ = __call__
+
+
+def _is_researchers_code(code_globals: dict[str, object]) -> bool:
+    return any(scope is code_globals for scope in hooks.own_scopes())
 
 
 def _in_worker(parallel: _Parallel, calls: Iterable[_DelayedCall]) -> Iterator[_DelayedCall]:
@@ -60,6 +65,8 @@ def _in_worker(parallel: _Parallel, calls: Iterable[_DelayedCall]) -> Iterator[_
     from .worker import Worker
 
     options = getattr(parallel, "_backend_kwargs", {})
+    # joblib passes arrays above `max_nbytes` as memory maps, which are read-only in the mode "r".
     mapped_bytes = options.get("max_nbytes") if options.get("mmap_mode") == "r" else None
     worker = Worker(mapped_bytes)
+    # Each new call is `worker.call(apply, function, args, kwargs)`.
     return ((worker.call, (apply, *call), {}) for call in calls)

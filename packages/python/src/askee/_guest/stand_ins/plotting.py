@@ -21,8 +21,8 @@ def unpack_data(module: ModuleType) -> None:
     try:
         archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")  # type: ignore[union-attr]
     except (OSError, AttributeError, ImportError):
-        # An omitted Matplotlib has no data. Its stub must run, and end the task, before the caller can catch
-        # an error.
+        # There is no archive, as when the job has left Matplotlib out and sent a stub instead. The import
+        # must go on, so that the stub can end the task. The researcher's code could catch an error from here.
         return
     zipfile.ZipFile(io.BytesIO(archive)).extractall(f"{_FOLDER}/mpl-data")
     module.__file__ = f"{_FOLDER}/__init__.py"
@@ -30,6 +30,7 @@ def unpack_data(module: ModuleType) -> None:
 
 def patch_matplotlib(module: ModuleType) -> None:
     """Replaces the backends for screens with Agg. They draw with it too, so saved figures are the same."""
+    # A stub, or the researcher's own module of this name, may have no `use`.
     original_use = getattr(module, "use", None)
     if not original_use:
         return

@@ -58,6 +58,11 @@ def chunks_of(items: Iterable[_T], size: int) -> Iterator[tuple[_T, ...]]:
     return iter(next_chunk, ())
 
 
+def _as_arguments(items: Iterable[_T]) -> Iterator[tuple[_T]]:
+    """Wraps each item in a tuple, as the only argument of its call."""
+    return zip(items)
+
+
 class AsyncResult(Shared):
     """The outcome of a call that has already finished."""
 
@@ -121,6 +126,7 @@ class IMapIterator(Shared):
 
     def next(self, timeout: float | None = None) -> object:
         if not self._values:
+            # After the last chunk, the built-in `next` raises the StopIteration that ends this iterator too.
             chunk = self._finished.popleft() if self._finished else next(self._chunks)
             self._values.extend(_values_of(chunk))
         return self._values.popleft()
@@ -145,7 +151,7 @@ class Pool(Shared):
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
-        # A task has one CPU, so `cpu_count() - 1` must be accepted.
+        # The real pool rejects 0 processes, but that is what `cpu_count() - 1` gives in a task.
         self._processes = max(processes or 1, 1)
         self._worker = Runner(self._has_processes, initializer, initargs, maxtasksperchild)
         self._is_running = True
@@ -184,7 +190,7 @@ class Pool(Shared):
         callback: _Callback | None = None,
         error_callback: _Callback | None = None,
     ) -> AsyncResult:
-        return self.starmap_async(func, zip(iterable), chunksize, callback, error_callback)
+        return self.starmap_async(func, _as_arguments(iterable), chunksize, callback, error_callback)
 
     def starmap(
         self, func: _Function, iterable: Iterable[_Arguments], chunksize: int | None = None
@@ -211,11 +217,12 @@ class Pool(Shared):
         self._check_running()
         if chunksize < 1:
             raise ValueError(f"Chunksize must be 1+, not {chunksize}")
-        # The real pool reads the items at once, so later changes to a list have no effect.
+        # The real pool reads the items at once, so later changes to a list have no effect. Iterators and
+        # ranges are not copied, because they may be endless or huge.
         items = iterable if isinstance(iterable, (Iterator, range)) else list(iterable)
 
         def run_chunks() -> Iterator[AsyncResult]:
-            for chunk in chunks_of(zip(items), chunksize):
+            for chunk in chunks_of(_as_arguments(items), chunksize):
                 yield self._run(run_chunk, func, chunk)
             self._unfinished.pop(iterator, None)
 
@@ -245,7 +252,12 @@ class Pool(Shared):
             raise ValueError("Pool not running")
 
     def _default_chunksize(self, item_count: int) -> int:
-        """Returns the real pool's size, since a chunk's calls share one copy of what they have in common."""
+        """
+        Returns the chunk size that the real pool would choose.
+
+        It can affect results: a chunk is copied as a whole, so its calls share the objects that they have in
+        common.
+        """
         size, remainder = divmod(item_count, _CHUNKS_PER_PROCESS * self._processes)
         return size + 1 if remainder else size
 

@@ -39,12 +39,13 @@ _UNSIGNED_CTYPES = {f"u{name}": code.upper() for name, code in _SIGNED_CTYPES.it
 #: The type code for each type of `ctypes`, by its name without `c_`.
 _CTYPES = {"double": "d", "float": "f", "bool": "b", "size_t": "Q", **_SIGNED_CTYPES, **_UNSIGNED_CTYPES}
 
-# Objects of `threading` are never copied, so they serve as they are.
+# `copying` passes the objects of `threading` by reference, so a worker already shares them with its parent.
 RLock = threading.RLock
 Semaphore = threading.Semaphore
 BoundedSemaphore = threading.BoundedSemaphore
 Event = threading.Event
-# A second `acquire` of a semaphore raises an error, where that of a lock would abort the task.
+# A semaphore with one permit serves as the lock. With a single thread, acquiring a held lock can never
+# succeed: the semaphore then raises an error, whereas a real lock would abort the task.
 Lock = threading.BoundedSemaphore
 
 
@@ -55,6 +56,7 @@ class Queue(queue.Queue, Shared):  # type: ignore[type-arg]
     def close(self) -> None:
         pass
 
+    # There is no feeder thread, so these do nothing either.
     join_thread = cancel_join_thread = close
 
 
@@ -119,6 +121,7 @@ def _call_target(name: str, proxy: _Proxy, /, *args: object, **kwargs: object) -
     method = getattr(proxy._target, name)
     result = method(*copy(args), **copy(kwargs))
     if name in ("keys", "values", "items"):
+        # A view of a dict cannot be copied, and the real manager returns a list too.
         result = list(result)
     return copy(result)
 
@@ -180,7 +183,7 @@ class Manager(Shared):
     Semaphore = Semaphore
     BoundedSemaphore = BoundedSemaphore
     Event = Event
-    # Unlike the others, it is a function.
+    # `RLock` is a function and not a class, so it would otherwise be bound as a method.
     RLock = staticmethod(RLock)
 
     def __enter__(self) -> Self:

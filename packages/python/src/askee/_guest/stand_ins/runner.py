@@ -28,25 +28,27 @@ class Runner:
         self._initializer = initializer
         self._initargs = initargs
         self._max_calls = max_calls
+        #: Runs a function in the present process or thread. `_start` and `stop` replace it.
         self._call: Callable[..., Any] = _stopped
         if sys.platform == "wasi":
             setattr(threading.Condition, "wait", _wait)  # noqa: B010
         self._start()
 
     def call(self, function: Callable[..., _Result], *args: object) -> _Result:
-        if self._calls == self._max_calls:
+        if self._call_count == self._max_calls:
             self._start()
-        self._calls += 1
+        self._call_count += 1
         result: _Result = self._call(function, *args)
         return result
 
     def stop(self) -> None:
         """Frees the worker's copies."""
         self._call = _stopped
+        # Without a limit, `call` never starts another worker.
         self._max_calls = None
 
     def _start(self) -> None:
-        self._calls = 0
+        self._call_count = 0
         if self._has_processes:
             from .worker import Worker
 
@@ -59,7 +61,8 @@ class Runner:
             self._call(_initialize, self._initializer, self._initargs)
 
     def _call_in_thread(self, function: Callable[..., _Result], *args: object) -> _Result:
-        # A call may submit another one, and a context cannot be entered twice.
+        # A call may submit another one, but a context cannot be entered twice. So each call runs in a copy,
+        # which then becomes the thread's context.
         context = self._context.copy()
         try:
             return context.run(function, *args)

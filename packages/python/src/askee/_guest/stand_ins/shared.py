@@ -2,4 +2,4 @@
 
 
 class Shared:
-    """The base of objects that all processes share."""
+    """The base of objects that a pool's imitated worker process shares with its parent, such as queues."""

@@ -3,6 +3,9 @@ Imitates a worker process within the task's only process.
 
 The worker has its own copies of the researcher's variables and of some libraries' settings. They are swapped
 in while it runs a call, so neither side sees the other's changes.
+
+Variables belong to *owners*: the globals of a module (a *scope*), or a class or function (a *definition*).
+Those of definitions are copied at the start. A global is copied only once some function mentions its name.
 """
 
 from __future__ import annotations
@@ -16,7 +19,7 @@ from types import FunctionType
 from typing import Any, NamedTuple, TypeVar
 
 from . import hooks
-from .copying import Clone, Replace, Value, copy
+from .copying import CLONE, NO_REPLACEMENT, Replace, Value, copy
 from .functions import CACHED_FUNCTION, names_in
 from .worker_settings import initial_settings, swap_settings
 from .worker_variables import Owner, find_definitions, is_compiled, read_variables, write_variables
@@ -28,10 +31,14 @@ _REFLECTION = {"globals", "vars", "eval", "exec", "getattr"}
 
 
 class _Slot(NamedTuple):
-    """The place of a value that the worker needs a copy of: `container[key]`."""
+    """
+    The place of a value that the worker needs a copy of: `container[key]`.
+
+    For a global, these are the worker's version of a scope and a name. For a definition, whose variables are
+    copied as one value, they are the list `Worker._variables` and an index.
+    """
 
     container: Any
-    #: The name of a global, or the position of all variables of a class or function.
     key: str | int
 
     def get(self) -> object:
@@ -60,23 +67,27 @@ class Worker:
         definitions = find_definitions(scopes)
         self._scope_ids = set(scopes_by_id)
         self._definition_ids = {id(definition) for definition in definitions}
+        self._scope_count = len(scopes)
         self._owners: list[Owner] = [*scopes, *definitions]
         #: For each owner, the variables that are swapped out: the worker's, or during a call the parent's.
         self._variables = [read_variables(owner) for owner in self._owners]
         #: The globals that were copied. Copying others, such as a growing list of results, would be a waste.
         self._copied_names: set[str] = set()
-        #: By the `id` of the original.
+        #: The worker's cached and compiled functions, by the `id` of the original.
         self._own_versions: dict[int, _OwnVersion] = {}
 
         functions = [definition for definition in definitions if not isinstance(definition, type)]
-        definition_slots = [_Slot(self._variables, index) for index in range(len(scopes), len(self._owners))]
+        definition_indexes = range(self._scope_count, len(self._owners))
+        definition_slots = [_Slot(self._variables, index) for index in definition_indexes]
         self._copy_slots(self._claim_globals(functions) + definition_slots)
         self._settings = initial_settings()
 
     def call(self, function: Callable[..., _Result], *args: object) -> _Result:
         """Calls a copy of the function with copies of the arguments, and returns a copy of the result."""
         new_functions: list[FunctionType] = []
-        function, args = copy((function, args), functools.partial(self._replace_argument, new_functions))
+        replace = functools.partial(self._replace_argument, new_functions)
+        function, args = copy((function, args), replace)
+        # Copying has collected the lambdas and local functions in the call. They may mention more globals.
         self._copy_slots(self._claim_globals(new_functions))
         with self._running():
             return copy(function(*args))
@@ -98,13 +109,15 @@ class Worker:
         self._settings = swap_settings(self._settings)
 
     def _claim_globals(self, functions: Iterable[FunctionType]) -> list[_Slot]:
-        """Returns the uncopied globals that the functions mention. The caller must copy them."""
-        scopes = self._variables[: len(self._scope_ids)]
+        """Returns the uncopied globals that the functions mention, and marks them as copied by the caller."""
+        # The scopes come first among the owners.
+        scopes = self._variables[: self._scope_count]
         mentioned: set[str] = set()
         for function in functions:
             mentioned.update(names_in(function.__code__))
         if not mentioned.isdisjoint(_REFLECTION):
-            mentioned.update(*scopes)
+            for scope in scopes:
+                mentioned.update(scope.keys())
         names = {name for name in mentioned - self._copied_names if not name.startswith("__")}
         if not names:
             return []
@@ -121,6 +134,7 @@ class Worker:
             # Values that are copied together still share their common parts.
             copies = copy([slot.get() for slot in slots], replace)
         except Exception:
+            # Copying them one by one finds the value that has failed, and still copies the others.
             copies = [_copy_or_share(slot, replace) for slot in slots]
         for slot, value in zip(slots, copies):
             slot.set(value)
@@ -128,7 +142,7 @@ class Worker:
             self._copy_slots(self._claim_globals(new_functions))
 
     def _replace_argument(self, new_functions: list[FunctionType], value: Value) -> object:
-        """Is like `_replace`, but passes a large array as a read-only view."""
+        """Works like `_replace`, but passes a large array as a read-only view."""
         is_array = type(value) is getattr(sys.modules.get("numpy"), "ndarray", None)
         is_large = is_array and self._mapped_bytes is not None and value.nbytes > self._mapped_bytes
         if is_large and not value.dtype.hasobject:
@@ -146,15 +160,17 @@ class Worker:
         kind = type(value)
         if kind is FunctionType and self._is_own(value) and id(value) not in self._definition_ids:
             new_functions.append(value)
-            return Clone
-        if issubclass(kind, type) and "<locals>" in value.__qualname__:
+            return CLONE
+        is_local_class = issubclass(kind, type) and "<locals>" in value.__qualname__
+        if is_local_class:
+            # The class itself is shared, but the globals that its methods mention must be copied.
             new_functions += filter(self._is_own, vars(value).values())
         if (kind is CACHED_FUNCTION and self._is_own(value.__wrapped__)) or is_compiled(value):
             return self._own_version(value)
         if str(kind.__module__).startswith("matplotlib"):
             # A copy of a figure would open a second one.
             return value
-        return NotImplemented
+        return NO_REPLACEMENT
 
     def _is_own(self, function: object) -> bool:
         """Whether the value is a function of the researcher's."""

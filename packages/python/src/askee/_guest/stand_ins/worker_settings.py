@@ -91,7 +91,11 @@ _SETTINGS = (
 
 
 def initial_settings() -> Settings:
-    """Returns the settings of a new worker. It omits those that the first `swap_settings` must reset."""
+    """
+    Returns the settings that a new worker inherits from its parent.
+
+    Those with a `reset` are left out, so that the first `swap_settings` resets them.
+    """
     settings = {setting: state for setting, state in _read_settings().items() if setting.reset is None}
     if _CURRENT_PROCESS in settings:
         # This is what `multiprocessing.current_process()` returns in the worker.
@@ -102,7 +106,7 @@ def initial_settings() -> Settings:
 
 
 def swap_settings(saved: Settings) -> Settings:
-    """Puts the saved settings in force, and returns those that were."""
+    """Applies the saved settings, and returns the previous ones. Unsaved ones are reset if possible."""
     previous = _read_settings()
     for setting in previous:
         if setting in saved:

@@ -36,15 +36,15 @@ def write_variables(owner: Owner, variables: Variables) -> None:
         for name in read_variables(owner).keys() - variables.keys():
             delattr(owner, name)
         for name, value in variables.items():
-            # The class itself stands for a missing attribute.
-            if vars(owner).get(name, owner) is not value:
+            is_unchanged = name in vars(owner) and vars(owner)[name] is value
+            if not is_unchanged:
                 setattr(owner, name, value)
     else:
         write_function(owner, variables)
 
 
 def is_compiled(value: object) -> bool:
-    """Whether the value is a Numba `Dispatcher`. Importing that class would import NumPy."""
+    """Recognizes a `numba_jit.Dispatcher` by its method, because importing the class would import NumPy."""
     return hasattr(type(value), "for_worker")
 
 
@@ -64,7 +64,7 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
             visited.add(id(value))
             if id(value.__globals__) in scope_ids:
                 definitions.append(value)
-            # A library's decorator holds the researcher's function in one of these.
+            # A decorator's wrapper holds the researcher's function in its closure or in an attribute.
             pending += filter(callable, read_cells(value).values())
             pending += filter(callable, vars(value).values())
         elif issubclass(kind, type) and value.__module__ in modules and not issubclass(value, enum.Enum):
