@@ -89,6 +89,12 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(outputs).toEqual(['5\n', '14\n', '30\n'])
   })
 
+  it('OPS-7 a local run recognizes the results in that folder as its own', async () => {
+    const command = ['run', 'script.py', '--local', '--each', 'a.txt', '--f', '0', '--output-dir', 'out']
+    const { stderr } = await run(ASKEE_BIN_PATH, process.execPath, ASKEE_BIN_PATH, ...command)
+    expect(stderr).not.toContain('another program')
+  })
+
   it("OPS-7 a function's job continues with its unseeded numbers, and only new items are sent", async () => {
     const repeat = async () => expect(await runFunction(ASKEE_BIN_PATH, 4)).toEqual(firstRun)
     expect(await countSentTasks(repeat)).toBe(0)

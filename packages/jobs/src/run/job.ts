@@ -26,7 +26,7 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
   const exitCode = await runLocally(
-    { ...prepared, nativeCheck, shared: job.shared, signal },
+    { ...prepared, nativeCheck, shared: job.shared, keyedShared: job.keyedShared, signal },
     job.invocation,
     job.definitions,
     job.context,

@@ -54,7 +54,8 @@ const OUT_OF_TIME = 'out-of-time'
 const STOP_GRACE_MS = 60_000
 const POLL_MS = 250
 
-interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options' | 'nativeCheck'> {
+interface LocalPlan
+  extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck'> {
   readonly signal: AbortSignal | undefined
 }
 
