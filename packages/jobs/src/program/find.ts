@@ -8,7 +8,7 @@ import { findScriptAndImports } from '../python/imports.ts'
 import { withPackages } from '../python/installed.ts'
 import { ADDED_MODULES, addStandIns, needsStandIns } from '../python/launcher.ts'
 import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
-import { checkUnsupported } from '../python/unsupported.ts'
+import { checkUnsupported, hidesUnsupported } from '../python/unsupported.ts'
 
 /** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
 export interface ProgramToRun extends InterpreterRuntime {
@@ -46,7 +46,13 @@ export async function findProgram(
   const found = isPython ? await findScriptAndImports(path, available, setting, context) : undefined
   if (found !== undefined && hasStandIns) {
     const checks = found.sources.map((source) => source.checks)
-    const wanted = { mayFail: options.okExit?.includes(1) === true, wantsAdvice: found.wantsAdvice }
+    const isHidden = found.sources
+      .slice(1)
+      .some((source) => hidesUnsupported(relative(dirname(path), source.path)))
+    const wanted = {
+      mayFail: isHidden || options.okExit?.includes(1) === true,
+      wantsAdvice: found.wantsAdvice,
+    }
     checkUnsupported(escapeTerminalText(relative(context.root, path)), checks, wanted, context.emit)
   }
   const files = found?.sources.map((source) => source.path) ?? [path]

@@ -36,7 +36,7 @@ const factsSchema = z.object({
   importsByName: listOf(text),
   /** Null if the file could not be parsed. */
   checks: checksSchema.nullable(),
-  /** Why the file could not be parsed. Its import statements were then parsed one by one. */
+  /** Why the file could not be parsed, or with `checks` the size that kept it from being parsed. Its import statements were then parsed one by one. */
   error: text.nullable(),
 })
 

@@ -108,10 +108,11 @@ export async function findScriptAndImports(
   return { sources, packages: packages.files, wantsAdvice }
 }
 
-function warnIfUnparsed({ label, error }: Source, emit: Emit): void {
+function warnIfUnparsed({ label, error, checks }: Source, emit: Emit): void {
   if (error === null) return
-  const text = `Python cannot parse ${label} (${escapeTerminalText(error)}), so only its imports were checked`
-  emit(warning('unchecked-script', text))
+  const detail = escapeTerminalText(error)
+  const cause = checks === null ? `Python cannot parse ${label} (${detail})` : `${label} has ${detail}`
+  emit(warning('unchecked-script', `${cause}, so only its imports were checked`))
 }
 
 function warnAboutPitfalls({ label, checks }: Source, emit: Emit): void {

@@ -64,6 +64,14 @@ export const UNSUPPORTED: readonly Unsupported[] = [
 
 export const NUMBA_NOTICE = `Note: a task does not compile Numba's functions, so their loops are slow, and Python integers in them do not wrap at 64 bits (${GUIDE})`
 
+/** Whether a module of the researcher, at this path below the script's folder, hides one whose calls fail. */
+export function hidesUnsupported(path: string): boolean {
+  const [top] = path.split(/[\\/.]/)
+  return UNSUPPORTED.some(({ calls, starts }) =>
+    [...calls, ...starts].some((name) => name.startsWith(`${top}.`)),
+  )
+}
+
 /**
  * Warns about a script's calls that fail in a task, and says if it uses Numba.
  * @param checks those of the script, followed by those of the modules that are sent with it

@@ -180,6 +180,30 @@ it.runIf(hasPython).each([900, 100_000])('WSM-8 finds the imports after a sum of
   expect((await plan('l.py')).sent).toEqual(['l.py', 'l1.py'])
 })
 
+it.runIf(hasPython)('WSM-8 finds the imports of a module that is too large for a syntax tree', async () => {
+  const table = `TABLE = [\r\n${'1,\r\n'.repeat(130_000)}]`
+  write({
+    'n.py': 'import n1',
+    'n1.py': `from n2 import (\r\n  x)\r\n${table}\r\nimport n3`,
+    'n2.py': '',
+    'n3.py': '',
+  })
+  expect(await plan('n.py')).toEqual({
+    sent: ['n.py', 'n1.py', 'n2.py', 'n3.py'],
+    messages: [
+      expect.stringContaining('n1.py has more than 500,000 characters, so only its imports were checked'),
+    ],
+  })
+})
+
+it.runIf(hasPython)(
+  "WSM-11 does not refuse a call of the researcher's own module named requests",
+  async () => {
+    write({ 'o/main.py': 'import requests\na, b = requests.get(1)', 'o/requests.py': '' })
+    expect((await plan('o/main.py')).sent).toHaveLength(2)
+  },
+)
+
 it.runIf(hasPython)('WSM-11 the analysis loads no module of the researcher', async () => {
   write({ 'm.py': 'import os', 'own/ast.py': 'raise SystemExit', 'own/json.py': 'raise SystemExit' })
   const before = process.cwd()

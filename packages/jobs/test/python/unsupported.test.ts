@@ -73,6 +73,10 @@ it
     'def main(): os.system("ls")\ndef main(): pass\nmain()',
     'def main():\n  os.system("ls")\n  yield\nmain()',
     '@contextlib.contextmanager\ndef main(): os.system("ls")\nmain()',
+    'if sys.argv:\n  from helper import start\ncode, out = start("ls")',
+    'def main(): os.system("ls")\nif sys.argv: main = dict\na, b = main()',
+    'def main(start): start("ls")\nmain(print)',
+    'from threading import Thread\nThread.start = Thread.run\nThread(target=lambda: 1).start()',
     'def main(): return main()\nif __name__ == "worker": os.system("ls")\nmain()',
   ])('WSM-11 does not refuse a script whose failing call is replaced or never runs: %s', async (code) => {
   expect(await check(IMPORTS + code)).not.toContain('Nothing was sent')

@@ -22,9 +22,11 @@ from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls, need
 #: This searches the text and not the tree, so that it also finds a call in a string for `exec`. What it
 #: finds is sent, so a stricter rule would change the keys of tasks.
 _IMPORT_BY_NAME = re.compile(r"""\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]""", re.ASCII)
-#: A string of one word may name a type, as in `dtype="int"`. Any other string is no code.
+#: `_blank_strings` keeps a string of one word, because it may name a type, as in `dtype="int"`.
 _WORD = re.compile(r"\w+", re.ASCII)
 _ELLIPSIS = "…"
+#: A larger file gets no syntax tree, which can take 500 times the file's size in memory.
+_MAX_PARSED_LENGTH = 500_000
 
 
 class Table(TypedDict):
@@ -82,6 +84,12 @@ def main() -> None:
 def _analyze(file: SourceFile, table: Table) -> Facts:
     text = decode_source(binascii.a2b_base64(file["base64"]))
     by_name = list(dict.fromkeys(_IMPORT_BY_NAME.findall(text)))
+    if len(text) > _MAX_PARSED_LENGTH:
+        imports = _distinct(recover_imports(text))
+        # Unlike None, these checks keep the command from asking another interpreter.
+        nothing = Checks(methods=[], pitfalls=[], mayAvoidCalls=True, needsNumba=False, failingCalls=[])
+        size = f"more than {_MAX_PARSED_LENGTH:,} characters"
+        return Facts(imports=imports, importsByName=by_name, checks=nothing, error=size)
     try:
         tree = ast.parse(text)
         imports = _distinct(list_imports(tree))
@@ -100,6 +108,7 @@ def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
     limits = Limits(table)
     nodes = list(ast.walk(tree))
     called = _called_methods(nodes)
+    # This changes the tree in place, for all of the checks below.
     _blank_strings(nodes)
     return Checks(
         methods=[method for method in limits.methods if method in called],

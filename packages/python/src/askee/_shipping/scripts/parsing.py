@@ -38,9 +38,7 @@ def describe_error(error: Exception) -> str:
 
 def recover_imports(text: str) -> Iterator[Import]:
     """Parses each import statement by itself. One that does not start its line counts as nested."""
-    for tokens in _split_statements(text):
-        if tokens[0].string not in ("import", "from"):
-            continue
+    for tokens in _import_statements(text):
         _, column = tokens[0].start
         with contextlib.suppress(*PARSE_ERRORS):
             module = ast.parse(" ".join(token.string for token in tokens))
@@ -48,14 +46,24 @@ def recover_imports(text: str) -> Iterator[Import]:
                 yield Import(name, is_conditional=column > 0, is_nested=column > 0)
 
 
-def _split_statements(text: str) -> Iterator[list[tokenize.TokenInfo]]:
-    """Yields the tokens between line ends, semicolons and colons, as far as the text can be tokenized."""
+def _import_statements(text: str) -> Iterator[list[tokenize.TokenInfo]]:
+    """Yields the tokens of each statement that starts like an import, as far as the text can be tokenized."""
+    text = text.replace("\r\n", "\n").replace("\r", "\n")
+    # Tokenizing is slow, and in a generated module the data usually follows the last import.
+    last_import_line = text.count("\n", 0, text.rfind("import") + 1) + 1
     statement: list[tokenize.TokenInfo] = []
+    is_at_start = True
     with contextlib.suppress(tokenize.TokenError, *PARSE_ERRORS):
-        for token in tokenize.generate_tokens(io.StringIO(text, newline=None).readline):
+        for token in tokenize.generate_tokens(io.StringIO(text).readline):
+            line, _ = token.start
+            if line > last_import_line and not statement:
+                return
             if token.type == tokenize.NEWLINE or token.string in (";", ":"):
                 if statement:
                     yield statement
                 statement = []
+                is_at_start = True
             elif token.type not in _LAYOUT_TOKENS:
-                statement.append(token)
+                if statement or (is_at_start and token.string in ("import", "from")):
+                    statement.append(token)
+                is_at_start = False

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import collections
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TypedDict
 
@@ -21,13 +22,36 @@ from ..syntax import called_name, imported_names, last_name
 
 #: Code that uses one of these names may end before a call, or may have replaced the function.
 _AVOIDING_NAMES = ("exit", "_exit", "quit", "SystemExit", "setattr", "patch", "exec")
-#: So may code that assigns to an attribute of one of these modules.
-_PATCHED_MODULES = ("os", "subprocess", "socket", "threading", "multiprocessing", "mp")
+#: So may code that assigns to an attribute of one of these modules or classes.
+_PATCHED_OWNERS = (
+    "os",
+    "subprocess",
+    "socket",
+    "requests",
+    "threading",
+    "Thread",
+    "multiprocessing",
+    "mp",
+    "Process",
+)
 #: A context manager with one of these words in its source text may catch the failure.
 _CATCHING_WORDS = ("suppress", "raises")
 
-#: The functions that a script has defined so far, by name.
-_Functions = dict[str, ast.FunctionDef]
+
+class _Functions:
+    """The functions that a script has defined so far, without those whose name may mean something else."""
+
+    def __init__(self, rebound: set[str]) -> None:
+        self._rebound = rebound
+        self._by_name: dict[str, ast.FunctionDef] = {}
+
+    def add(self, function: ast.FunctionDef) -> None:
+        if function.name not in self._rebound:
+            self._by_name[function.name] = function
+
+    def take(self, name: str) -> ast.FunctionDef | None:
+        """Returns each function only once, so that following a recursion ends."""
+        return self._by_name.pop(name, None)
 
 
 class FailingCalls(TypedDict):
@@ -41,19 +65,21 @@ class FailingCalls(TypedDict):
 
 def find_failing_calls(tree: ast.Module, table: Iterable[Unsupported]) -> list[FailingCalls]:
     """Returns an entry for each row of the table."""
-    steps = list(_certain_steps(tree.body, {}))
+    rebound = _rebound_names(tree)
+    steps = list(_certain_steps(tree.body, _Functions(rebound)))
     calls = _named_calls(tree)
     return [
-        FailingCalls(certain=_find_certain(steps, kind), possible=_find_possible(calls, kind))
+        FailingCalls(certain=_find_certain(steps, kind, rebound), possible=_find_possible(calls, kind))
         for kind in table
     ]
 
 
 def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
     """Whether a file, which has these nodes, may end the script early or replace a failing function."""
+    # The `sys.exit` of a final `sys.exit(main())` does not count. It is known before the loop reaches it,
+    # because `nodes` has each call before its callee.
     final_exit = None
     for node in nodes:
-        # A call comes before its callee, since `ast.walk` yields parents first.
         if isinstance(node, ast.Call) and _is_final_exit(node, tree):
             final_exit = node.func
         name = node.name if isinstance(node, ast.alias) else last_name(node)
@@ -63,9 +89,10 @@ def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
 
 
 def needs_numba(nodes: Iterable[ast.AST]) -> bool:
-    """Whether a file imports Numba, other than at the start of a `try`, which shows a fallback."""
+    """Whether a file imports Numba without a fallback. An import that begins a `try` has one."""
     guarded: set[ast.AST] = set()
     for node in nodes:
+        # `nodes` has each `try` before the statements in it.
         if isinstance(node, ast.Try):
             guarded.add(node.body[0])
         for name in imported_names(node):
@@ -74,21 +101,34 @@ def needs_numba(nodes: Iterable[ast.AST]) -> bool:
     return False
 
 
-def _find_certain(steps: Iterable[Step], kind: Unsupported) -> str | None:
+def _rebound_names(tree: ast.Module) -> set[str]:
+    """Returns the names that the script gives several meanings. Which one holds at a call is not known."""
+    meanings: dict[str, set[object]] = collections.defaultdict(set)
+    for node in ast.walk(tree):
+        for name, imported in imported_aliases(node).items():
+            meanings[name].add(imported)
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+            meanings[node.name].add(node)
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            meanings[node.id].add(node)
+        elif isinstance(node, ast.arg):
+            meanings[node.arg].add(node)
+    return {name for name, found in meanings.items() if len(found) > 1}
+
+
+def _find_certain(steps: Iterable[Step], kind: Unsupported, rebound: set[str]) -> str | None:
+    """Returns the text of the first call of this kind among the steps."""
     failing = failing_names(kind)
     aliases: Aliases = {}
     for step in steps:
-        aliases.update(imported_aliases(step))
+        aliases.update({name: full for name, full in imported_aliases(step).items() if name not in rebound})
         for call in outer_calls(step):
             if full_name(call.func, aliases) in failing:
                 return quote(call)
         for variable, value in assigned_aliases(step, aliases).items():
-            # Only threads and processes are tracked. A variable that holds a function may get another one
-            # in a statement that is not certain.
-            if f"{value}.start" in failing:
+            # After `worker = Thread(...)`, the alias lets `worker.start()` be recognized.
+            if f"{value}.start" in failing and variable not in rebound:
                 aliases[variable] = value
-            else:
-                aliases.pop(variable, None)
     return None
 
 
@@ -115,7 +155,7 @@ def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Ite
     """Yields the steps of every successful run, including those of the functions that they call."""
     for statement in statements:
         if isinstance(statement, ast.FunctionDef):
-            functions[statement.name] = statement
+            functions.add(statement)
             continue
         if isinstance(statement, ast.With):
             if not any(map(_may_catch, statement.items)):
@@ -126,6 +166,7 @@ def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Ite
             yield from _certain_steps(statement.body, functions)
         else:
             yield from _with_called_steps(statement, functions)
+        # The function may have returned by now, so no later statement is certain.
         if _contains(statement, ast.Return):
             return
 
@@ -137,8 +178,7 @@ def _with_called_steps(step: Step, functions: _Functions) -> Iterator[Step]:
         callee = call.func
         if called_name(call) == "exit" and call.args and isinstance(call.args[0], ast.Call):
             callee = call.args[0].func
-        # Each function is followed only once, so recursion ends.
-        function = functions.pop(callee.id, None) if isinstance(callee, ast.Name) else None
+        function = functions.take(callee.id) if isinstance(callee, ast.Name) else None
         if function is not None and _runs_when_called(function):
             yield from _certain_steps(function.body, functions)
 
@@ -171,7 +211,8 @@ def _patches_module(node: ast.AST) -> bool:
     """Whether a node is the target of an assignment such as `os.system = print`."""
     if not isinstance(node, ast.Attribute) or not isinstance(node.ctx, ast.Store):
         return False
+    # The module may be anywhere in the chain of attributes, as in `os.path.join` or `tools.os.system`.
     owner = node.value
-    while isinstance(owner, ast.Attribute) and owner.attr not in _PATCHED_MODULES:
+    while isinstance(owner, ast.Attribute) and owner.attr not in _PATCHED_OWNERS:
         owner = owner.value
-    return last_name(owner) in _PATCHED_MODULES
+    return last_name(owner) in _PATCHED_OWNERS
