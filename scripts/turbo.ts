@@ -1,4 +1,4 @@
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -42,9 +42,10 @@ function environment(): NodeJS.ProcessEnv {
     TURBO_TELEMETRY_DISABLED: '1',
     TURBO_TELEMETRY_MESSAGE_DISABLED: '1',
     TURBO_GLOBAL_WARNING_DISABLED: '1',
-    // A result holds only for the Node and the native programs that it was obtained with.
+    // A result holds only for the Node, the Python and the native programs that it was obtained with.
     ASKEE_BUILT: [
       process.version,
+      spawnSync('python3', ['--version'], { encoding: 'utf8' }).stdout?.trim(),
       ...globSync('native-sandbox/target/{,escape/}release/askee-{warden,runner}{,.exe}').sort(),
     ].join(),
   }
