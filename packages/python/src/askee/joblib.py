@@ -45,7 +45,8 @@ _INTERMEDIARIES = ("askee.", "joblib.", "sklearn.utils.")
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     """Runs joblib's loops on an `Executor`, except for those that must stay on this machine."""
 
-    #: Not -1, so that a loop which stays on this machine takes all cores only if it asks for them.
+    #: What a loop gets that sets no `n_jobs`. It differs from -1, so that `_local_jobs` can distinguish such
+    #: a loop from one that asks for all cores.
     default_n_jobs = _ALL_JOBS
     supports_retrieve_callback = True
 
@@ -112,7 +113,8 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
 
 def _local_jobs(n_jobs: int | None) -> int:
     """Returns the number of workers that a loop would have without this backend."""
-    if n_jobs in (None, _ALL_JOBS):
+    is_unset = n_jobs in (None, AskeeBackend.default_n_jobs)
+    if is_unset:
         return 1
     return int(ThreadingBackend().effective_n_jobs(n_jobs))
 
@@ -132,6 +134,7 @@ def _find_caller() -> str:
 
 def _is_refitting() -> bool:
     """Whether a search of scikit-learn is fitting its best model once more."""
+    # There is no public sign of that phase, but `BaseSearchCV.fit` sets this local variable when it begins.
     return any(
         module.startswith("sklearn.") and "refit_start_time" in frame.f_locals
         for module, frame in _walk_stack()

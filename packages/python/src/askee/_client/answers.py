@@ -57,7 +57,10 @@ class _CreatedFiles:
 def has_answers(task: Result) -> bool:
     """Whether a task has run a function's calls to their end."""
     has_ended_normally = task.error is None or task._exit_code == CALL_RAISED
-    return has_ended_normally and ANSWER_FILE in task.files and task.files[ANSWER_FILE] != RUN_SEPARATELY
+    if not has_ended_normally or ANSWER_FILE not in task.files:
+        return False
+    # Instead of answers, the file may hold the request to send each call as a task of its own.
+    return task.files[ANSWER_FILE] != RUN_SEPARATELY
 
 
 def count_answers(made: Mapping[str, bytes]) -> int:
@@ -95,6 +98,7 @@ def read_answers(
 def _decode_answers(content: bytes, indexes: list[int]) -> list[Answer]:
     """Returns an answer for each of the items' indexes."""
     decoded = codec.loads(content)
+    # A single exception in place of the list of answers means that the whole batch has failed.
     if type(decoded) is dict:
         return [_batch_failure(cast(ExceptionDescription, decoded), index) for index in indexes]
     answers = codec.expect(decoded, list)
@@ -148,6 +152,7 @@ def _to_result(
         _streams=frozenset(answer.streams),
         _draws=answer.draws,
     )
+    # The outcome is either the description of an exception, or the encoded return value.
     if type(answer.outcome) is dict:
         description = _add_advice(answer.outcome, advise)
         exception = rebuild_exception(index, description, classes)
@@ -160,6 +165,7 @@ def _to_result(
         return make_result(error=f"its result needs {error.name}, which is not installed here")
     except codec.Malformed as error:
         return make_result(error=_describe_malformed(error))
+    # `Result` holds its value in a tuple, which distinguishes a returned None from no value.
     return make_result(_value=(value,))
 
 

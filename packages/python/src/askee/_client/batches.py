@@ -74,6 +74,7 @@ def _default_batch_size(count: int, options: Options, submitter: Submitter) -> i
     if count == 1:
         return 1
     status: Status = submitter.agent.ask("GET", "/v1/status")
+    # Each task occupies one volunteer for each replica.
     tasks = _TASKS_PER_VOLUNTEER * len(status["peers"]) // submitter.plan["replicas"]
     return math.ceil(count / max(_TASKS_PER_VOLUNTEER, tasks))
 
@@ -81,6 +82,7 @@ def _default_batch_size(count: int, options: Options, submitter: Submitter) -> i
 def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[Batch]:
     """Packs batches of `size` items, and splits those with too much input of their own."""
     if not is_consecutive([item.index for item in items]):
+        # The name of such a task lists the positions of its items, and its length is limited.
         size = min(size, MAX_SCATTERED)
     batches = _pack(shipment, items, size)
     shared = shared_values(shipment, batches)
@@ -95,7 +97,8 @@ def shared_values(shipment: Shipment, batches: Sequence[Batch]) -> set[str]:
     """
     Returns the file names of the large values that several batches use.
 
-    All volunteers get these values, so the `File`s among the items, which are paths here, do not count.
+    All volunteers get these values. A `File` is never among them, because only the volunteers of its item may
+    receive it. In `shipment.values`, it is a path instead of bytes.
     """
     uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
     return {name for name, count in uses.items() if count > 1 and isinstance(shipment.values[name], bytes)}

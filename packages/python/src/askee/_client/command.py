@@ -26,7 +26,7 @@ def run_askee(
 
     :param relays: whether to echo all of its standard error, instead of only the "Preparing ..." notices
     """
-    # The pip of this environment downloads the runtime, with its settings.
+    # The command downloads the runtime with pip. This PATH makes it use this environment's pip and settings.
     env = {
         **os.environ,
         "NO_COLOR": "1",
@@ -34,7 +34,8 @@ def run_askee(
     }
     # Notebooks set it, and Node then warns about NO_COLOR.
     env.pop("FORCE_COLOR", None)
-    # Its value also distinguishes this package from those of 0.5.0 and earlier, which keep their runtime.
+    # This requests messages as JSON, for `_spell_options`. Packages up to 0.5.0 set "1", for which the
+    # command selects their earlier runtime.
     env["ASKEE_PHRASES"] = "2"
     command = [*find_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
@@ -53,7 +54,7 @@ def run_askee(
         messages = []
         try:
             for line in process.stderr or ():
-                messages.append(_worded(line.decode(errors="replace")))
+                messages.append(_spell_options(line.decode(errors="replace")))
                 if relays or line.startswith(b"Preparing "):
                     sys.stderr.write(messages[-1])
         except BaseException:
@@ -64,20 +65,23 @@ def run_askee(
         return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
 
 
-def _worded(line: str) -> str:
+def _spell_options(line: str) -> str:
     """
     Returns a line of the command's messages, with its options spelled as Python's keywords.
 
     With `ASKEE_PHRASES`, the command prints such a message as JSON, after a record separator (RFC 7464).
     """
     before, separator, phrase = line.rpartition("\x1e")
-    with contextlib.suppress(ValueError, TypeError, KeyError):
-        if separator:
-            return f"{before}{with_keywords(json.loads(phrase))}\n"
-    return line
+    if not separator:
+        return line
+    try:
+        return f"{before}{with_keywords(json.loads(phrase))}\n"
+    except (ValueError, TypeError, KeyError):
+        return line
 
 
 def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
+    """Returns the standard output of a command that has succeeded, and otherwise raises its error."""
     if ended.returncode == 0:
         return ended.stdout
     if "unknown command" in ended.stderr:
@@ -90,7 +94,18 @@ def find_command() -> list[str]:
     named = os.environ.get("ASKEE_COMMAND")
     if found := shutil.which(named or "askee"):
         return [os.path.abspath(found)]
-    for origin in [] if named else _origins():
+    if not named and (command := _find_beside_package()):
+        return command
+    raise AskeeError(
+        "askee/command",
+        f"there is no command {named or 'askee'}, which Python functions need. "
+        "Install Askee, or set ASKEE_COMMAND to its path",
+    )
+
+
+def _find_beside_package() -> list[str] | None:
+    """Finds the command in the checkout or installation of Askee that this package came from."""
+    for origin in _origins():
         # A checkout and an installed Askee both have `apps` beside `packages`.
         script = origin.parent.parent / "apps" / "cli" / "bin" / "askee.js"
         if origin.match("packages/python") and script.is_file():
@@ -99,17 +114,16 @@ def find_command() -> list[str]:
                 return [str(script)]
             if node := shutil.which("node"):
                 return [node, str(script)]
-    raise AskeeError(
-        "askee/command",
-        f"there is no command {named or 'askee'}, which Python functions need. "
-        "Install Askee, or set ASKEE_COMMAND to its path",
-    )
+    return None
 
 
 def _origins() -> Iterator[Path]:
     """Yields the project folder of this file, and then the folder whose sources or wheel pip installed."""
+    # This file is src/askee/_client/command.py in the project.
     yield Path(__file__).parents[3]
     with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
-        url = json.loads(importlib.metadata.distribution("askee").read_text("direct_url.json") or "")["url"]
+        # pip records in this file where it has installed a package from (PEP 610).
+        record = importlib.metadata.distribution("askee").read_text("direct_url.json")
+        url = json.loads(record or "")["url"]
         path = Path(urllib.request.url2pathname(urllib.parse.urlparse(url).path))
         yield path.parent if path.suffix == ".whl" else path

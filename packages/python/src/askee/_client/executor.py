@@ -129,14 +129,22 @@ class Executor(concurrent.futures.Executor):
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
-            # A future's callback, as joblib has, runs in a thread that lacks the caller's settings.
+            # joblib submits further calls from a future's callback, which runs in one of this module's
+            # threads. That thread lacks the caller's settings, so the last ones stay in effect.
             is_callback = threading.current_thread().name == _THREAD_NAME
             if not is_callback:
                 self._update_settings()
             starts_group = not self._is_gathering
+            # The comparison runs calls natively in a copy of this process, which has the script's state.
             needs_fork = starts_group and not is_callback and self._job.comparison.is_due(fn)
             fork = fork_process() if needs_fork else None
-            item = Item(self._submitted_count, args, (fn, args, kwargs), self._settings, fork)
+            item = Item(
+                index=self._submitted_count,
+                value=args,
+                call=(fn, args, kwargs),
+                settings=self._settings,
+                fork=fork,
+            )
             self._pending.append(_Pending(item, future))
             self._submitted_count += 1
             if self._progress is None:
@@ -200,7 +208,8 @@ class Executor(concurrent.futures.Executor):
         try:
             gathered = self._gather()
             wanted = [call for call in gathered if call.future.set_running_or_notify_cancel()]
-            progress.update(done=len(gathered) - len(wanted))
+            cancelled_count = len(gathered) - len(wanted)
+            progress.update(done=cancelled_count)
             sent: list[_Sent] = []
             for pending in _group_by_settings(wanted):
                 sent += self._send(pending, progress)
@@ -221,9 +230,12 @@ class Executor(concurrent.futures.Executor):
         """Waits until calls stop arriving, and takes the pending ones."""
         deadline = time.monotonic() + _GATHER_SECONDS
         seen_count = None
+        # Pause again for as long as calls have arrived during the last pause.
         while seen_count != self._submitted_count and time.monotonic() < deadline:
             seen_count = self._submitted_count
-            if self._awaited.wait(_QUIET_SECONDS):
+            # The pause ends early if a caller waits for a result, and a much shorter one follows.
+            is_awaited = self._awaited.wait(_QUIET_SECONDS)
+            if is_awaited:
                 time.sleep(_AWAITED_QUIET_SECONDS)
         with self._changed:
             self._awaited.clear()
@@ -270,6 +282,7 @@ class Executor(concurrent.futures.Executor):
             )
             return
         progress.update(done=1)
+        # The bar must leave the line before the script continues, or a warning is printed.
         if progress.done == progress.total or result._warnings:
             progress.clear()
         try:
@@ -300,7 +313,7 @@ def _next_results_with_retry(calls: Calls) -> list[Result] | None:
             if error.code not in RESTART_ERRORS or time.monotonic() > deadline:
                 raise
             if error.code == "client/cut":
-                # The agent was running until now, so the wait starts anew.
+                # An open connection broke, so the agent was running until now, and the wait starts anew.
                 deadline = time.monotonic() + _RESTART_SECONDS
                 _LOG.warning(
                     "The agent has stopped. The calls continue if you restart it within five minutes"

@@ -21,9 +21,9 @@ from .._guest.codec_base import UserValue, is_a
 _PAUSE_SECONDS = 10.0
 #: The least work for which a further task is started: about half a second.
 _TASK_FUEL = 1e9
-#: Tasks up to this size may consist mostly of their imports. A round with fewer tasks finds out.
+#: A task with less fuel than this may spend most of it on its imports.
 _SHORT_TASK_FUEL = 4e9
-#: Only so many elements of a container count for its scale.
+#: How many elements of a container `_scale` inspects.
 _INSPECTED_ELEMENTS = 100
 
 
@@ -40,7 +40,7 @@ class History:
 
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
-    #: Has True if a result differed from that of the researcher's own Python, and False if one agreed.
+    #: The distinct answers so far to "did a result differ from that of the researcher's own Python?".
     outcomes: frozenset[bool] = frozenset()
     #: The number of rounds that have ended.
     rounds: int = 0
@@ -52,10 +52,19 @@ class History:
     #: The largest scale so far of each value that `exceeds_range` gets.
     _scales: Sequence[float] = ()
 
+    def has_always_agreed(self) -> bool:
+        """Whether results were compared with a native run, and none of them differed."""
+        return bool(self.outcomes) and not any(self.outcomes)
+
     def exceeds_range(self, values: Iterable[object]) -> bool:
-        """Whether a value is larger than all earlier ones in its place, and may be the first to overflow."""
+        """
+        Records the scales of a round's values, and returns whether one is the largest so far at its position.
+
+        Such a value may be the first to overflow.
+        """
         scales = [_scale(value, numbers.Real, depth=3) for value in values]
         is_comparable = len(self._scales) == len(scales)
+        # Without earlier scales, every value counts as the largest, because no scale is negative.
         earlier = list(self._scales) if is_comparable else [-1.0] * len(scales)
         self._scales = [max(old, new) for old, new in zip(earlier, scales)]
         return self._scales != earlier
@@ -72,6 +81,7 @@ class History:
         self._last_cost = latest
         if earlier is None or latest is None or earlier.tasks == latest.tasks:
             return
+        # If a call needs the same fuel in both rounds, only the starts of tasks explain the difference.
         fuel_per_added_task = (earlier.fuel - latest.fuel) / (earlier.tasks - latest.tasks)
         # The start of a task cannot cost more than a whole task of either round.
         self._start_fuel = min(max(0, fuel_per_added_task), earlier.fuel / earlier.tasks, fuel / tasks)
@@ -83,8 +93,10 @@ class History:
         tasks = calls * self._last_cost.tasks
         fuel = calls * self._last_cost.fuel
         start_fuel = self._start_fuel or 0
-        useful = (fuel - tasks * start_fuel) / max(_TASK_FUEL, start_fuel)
+        computing_fuel = fuel - tasks * start_fuel
+        useful = computing_fuel / max(_TASK_FUEL, start_fuel)
         if self._start_fuel is None and fuel / tasks < _SHORT_TASK_FUEL:
+            # A round with half as many tasks lets `record` measure the cost of a start.
             useful = min(useful, tasks / 2)
         return max(1, math.ceil(useful))
 
@@ -105,7 +117,7 @@ def history_of(code: Hashable) -> History:
 
 
 def remember(code: Hashable, history: History) -> None:
-    """Restarts the pause at the end of a round, which may have taken longer than the pause."""
+    """Stores a history again when its round ends, because it may have expired during a long round."""
     with _lock:
         history.used_at = time.monotonic()
         _histories[code] = history
@@ -126,6 +138,7 @@ def largest(calls: Sequence[Sequence[object]], preferred: Sequence[int]) -> int:
         arguments = calls[position]
         return max([len(arguments), *(scales[id(argument)] for argument in arguments)])
 
+    # Of several equal candidates, `max` returns the first.
     return max([*preferred, *range(len(calls))], key=scale_of_call)
 
 

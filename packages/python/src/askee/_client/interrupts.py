@@ -15,7 +15,7 @@ from .api import CampaignSummary
 from .progress import find_ipython_shell
 
 _LOG = logging.getLogger("askee")
-#: Messages show so many characters of a campaign's id.
+#: How many characters of a campaign's id a message shows.
 _SHORT_ID_LENGTH = 12
 
 
@@ -32,7 +32,8 @@ _unfinished: dict[str, _Tracked] = {}
 def track(campaign: str, agent: Agent, runs_function: bool) -> None:
     """Includes a campaign in the reports, until `untrack` is called."""
     _unfinished[campaign] = _Tracked(campaign, agent, runs_function)
-    # Handlers run in reverse order. This one must run first, because it needs the tunnel to a remote agent.
+    # This handler needs the tunnel to a remote agent, which another handler removes. Registering it again
+    # makes it the newest handler, and `atexit` runs that one first.
     atexit.unregister(_leave_unfinished)
     atexit.register(_leave_unfinished)
     # A cell may be interrupted outside this package, as in `concurrent.futures.wait`.
@@ -50,7 +51,8 @@ def cancel(campaign: str, agent: Agent, reason: str) -> None:
     agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
     _, handled_error, _ = sys.exc_info()
-    if isinstance(handled_error, KeyboardInterrupt):
+    is_handling_interrupt = isinstance(handled_error, KeyboardInterrupt)
+    if is_handling_interrupt:
         _LOG.warning("Job %s was cancelled", campaign[:_SHORT_ID_LENGTH])
 
 
@@ -76,7 +78,8 @@ def _after_cell(result: object) -> None:
 
 
 def _report(interrupt: KeyboardInterrupt) -> None:
-    """Reports each interrupt once, however many blocks it leaves."""
+    """Logs the status of each running campaign."""
+    # One interrupt may pass through several `reporting_interrupts` blocks, so the first one marks it.
     if "_askee_reported" in vars(interrupt):
         return
     vars(interrupt)["_askee_reported"] = True
@@ -88,9 +91,10 @@ def _leave_unfinished() -> None:
     """Cancels the function calls of a script that Ctrl-C has ended, and reports all work that goes on."""
     is_interrupted = has_uncaught_interrupt()
     for campaign, status in _list_running():
-        is_cancelled = is_interrupted and campaign.runs_function and _try_to_cancel(campaign)
-        if not is_cancelled:
-            _log_status(campaign, status)
+        should_cancel = is_interrupted and campaign.runs_function
+        if should_cancel and _try_to_cancel(campaign):
+            continue
+        _log_status(campaign, status)
 
 
 def _try_to_cancel(campaign: _Tracked) -> bool:
@@ -120,6 +124,7 @@ def _list_running() -> Iterator[tuple[_Tracked, str]]:
     for campaign in campaigns:
         summary = summaries.get(campaign.id)
         if summary is None:
+            # Its agent has not responded, and may be stopped.
             yield campaign, "goes on whenever its agent runs,"
         elif summary["state"] == "running" and summary["accepted"] + summary["undecided"] < summary["tasks"]:
             yield campaign, "stays held" if summary.get("held") else "goes on"

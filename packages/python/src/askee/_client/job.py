@@ -45,6 +45,7 @@ class Job:
 
     def check_streams(self, result: Result) -> Result:
         """Adds a warning to a result whose call drew the same random numbers as another."""
+        # A stream is the state in which the call found a generator. `setdefault` claims the unused ones.
         first_drawers = [self._first_drawer.setdefault(stream, result.index) for stream in result._streams]
         if all(index == result.index for index in first_drawers):
             return result

@@ -1,8 +1,9 @@
 """
 Task names that say which items a task has, so that the agent alone can give a job's results in order.
 
-`4` has the items from position 4 on. Any other name lists runs of positions, with `x3` for three answers that
-the job no longer uses: `0-2,x3,9`. packages/jobs/src/python/positions.ts reads these names too.
+A task named `4` has consecutive items, from position 4 on. Any other name lists runs of positions: the task
+`0-2,x3,9` has the items 0, 1 and 2, then three items that the job no longer uses, and then item 9.
+packages/jobs/src/python/positions.ts reads these names too.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from typing import Optional
 Positions = Sequence[Optional[int]]
 
 MAX_NAME_LENGTH = 32_768
-#: The name of this many scattered items is never too long.
+#: The maximum number of items in a task whose positions are not consecutive, so that its name fits.
 MAX_SCATTERED = 3000
 _RUN = r"(?:x\d{1,9}|\d{1,9}(?:-\d{1,9})?)"
 _NAME = re.compile(rf"{_RUN}(?:,{_RUN})*", re.ASCII)

@@ -83,8 +83,8 @@ def prepare(
         size = max(spread_size, math.ceil(len(items) / history.useful_tasks(len(items))))
     batches = make_batches(shipment, items, size)
 
-    # A snapshot is part of the work that an idempotency key stands for, so with a key it must not depend on
-    # earlier runs.
+    # A single task is faster without making a snapshot first. Whether one is skipped depends on earlier runs,
+    # however, and a job with an idempotency key must submit the same work in each run.
     may_skip_snapshot = len(batches) == 1 and job.options.idempotency_key is None
     names = {name for batch in batches for name in batch.parcel.names}
     tasks = Tasks(job, runtime, shipment, files, names, may_skip_snapshot)
@@ -95,6 +95,7 @@ def prepare(
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
     shipment.modules.check_integers(names)
 
+    # The first and the last call stand for all, because the items of a sweep are usually in order.
     exceeds_range = history.exceeds_range([*variables, *arguments[0], *arguments[-1]])
     selected = job.comparison.select(items[0].function, history, exceeds_range, arguments, runtime.sampling)
     prepared = Prepared(
@@ -138,6 +139,7 @@ def start_sample(items: Sequence[Item], prepared: Prepared) -> Sample | None:
         return None
     parcel = shipment.pack({item.index: item.call for item in prepared.sampled})
     if job.is_whole_job:
+        # `map` has made no copy yet.
         fork = fork_process()
     files = prepared.tasks.shared_files(parcel.values)
     return Sample(job.comparison, parcel, files, shipment.classes, fork)
@@ -156,7 +158,7 @@ def _may_merge(job: Job, history: History) -> bool:
     """Whether the function's earlier rounds may decide that fewer tasks suffice."""
     if job.options.batch_size is not None or job.options.local:
         return False
-    # The second `map` call is often the real job, after a short trial.
+    # A first `map` call is often a short trial, which says little about the real job that follows it.
     required_rounds = 2 if job.is_whole_job else 1
     return history.rounds >= required_rounds
 

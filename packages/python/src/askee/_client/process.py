@@ -44,7 +44,9 @@ def find_agent(data: Path) -> AgentProcess:
         if sys.platform == "win32" or _is_on_other_host(data):
             return {}
         process = _inspect(int(record["pid"]))
-        if process.state in (_ENDED.state, _ZOMBIE) or process.identity != record["identity"]:
+        has_ended = process.state in (_ENDED.state, _ZOMBIE)
+        # With another identity, the id now belongs to an unrelated process.
+        if has_ended or process.identity != record["identity"]:
             state = "dead"
         elif process.state == _STOPPED:
             state = "suspended"
@@ -134,6 +136,7 @@ def _is_missing(path: Path) -> bool:
 
 
 def _is_on_other_host(data: Path) -> bool:
+    """Whether another computer has locked the data folder, as is possible on a network file system."""
     host_file = data / "lock-host"
     return host_file.exists() and host_file.read_text() not in ("", socket.gethostname())
 

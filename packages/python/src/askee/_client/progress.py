@@ -59,6 +59,7 @@ class Progress:
                 self._display.update(self._bundle(), raw=True)
             else:
                 line = self._text()
+                # The padding overwrites the rest of a longer previous line.
                 self._write(f"\r{line.ljust(len(self._line))}", visible_line=line)
 
     def clear(self) -> None:

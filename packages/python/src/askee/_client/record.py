@@ -45,8 +45,9 @@ def record(
             "askee/option", "job: expected the name or the id of a job that was sent to volunteers"
         )
     selects_agent = data is not None or control is not None or host is not None
-    agent = None if selects_agent else getattr(job, "_agent", None)
-    socket = select_socket(host, data, control) if agent is None else agent.control
+    # What `map` returns has the agent to which it sent the job.
+    job_agent = None if selects_agent else getattr(job, "_agent", None)
+    socket = select_socket(host, data, control) if job_agent is None else job_agent.control
     options = _format({"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb})
     options += [f"--author={author}" for author in listed("authors", authors)]
     saved = _run("record", options, name)
@@ -93,7 +94,7 @@ def _format(options: Mapping[str, object]) -> list[str]:
 
 
 def _run(subcommand: str, options: Sequence[str], argument: str) -> _Report:
-    ended = run_askee([subcommand, "--json", *options, "--", argument], None)
+    ended = run_askee([subcommand, "--json", *options, "--", argument], folder=None)
     if "unknown command" in ended.stderr:
         raise AskeeError("askee/command", f"{ended.args[0]} is too old for records: update Askee")
     try:

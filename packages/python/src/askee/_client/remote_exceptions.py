@@ -92,6 +92,7 @@ def rebuild_exception(
 
 def _set_attribute(error: RemoteError, base: type, name: str, value: object) -> None:
     """Sets an attribute without running a setter. Ignores one that an answer may not set."""
+    # A subclass may have replaced a built-in attribute by a property, whose setter would run its code.
     if name in _BUILTIN_ATTRIBUTES and not isinstance(getattr(base, name, None), property):
         if name == "args":
             codec.expect(value, tuple)
@@ -135,8 +136,12 @@ def _find_in_library(key: str) -> object:
 
 
 def _is_harmless(kind: type[Exception]) -> bool:
-    # `RemoteError` is an `Exception` already, and a finalizer would run on a volunteer's attributes.
-    if kind is Exception or hasattr(kind, "__del__"):
+    """Whether a class can be combined with `RemoteError`, and all of its built-in bases are allowed."""
+    if kind is Exception:
+        # It would add nothing, because `RemoteError` is an `Exception` already.
+        return False
+    if hasattr(kind, "__del__"):
+        # The finalizer would run with attributes that a volunteer has chosen.
         return False
     builtin_bases = [
         base for base in kind.__mro__ if base.__module__ == "builtins" and base not in Exception.__mro__

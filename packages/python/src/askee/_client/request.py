@@ -43,7 +43,8 @@ _POLL_SECONDS = 0.5
 #: How long the rounds of one job reuse the agent's plan. The agent checks each submission anyway.
 _PLAN_SECONDS = 5.0
 _LOG = logging.getLogger("askee")
-#: Shown once in a process, which may run many jobs in a loop.
+#: A note that names this option advises its use. A process logs that note only once, because it may run many
+#: jobs in a loop.
 _ADAPTIVE_ADVICE = {"option": "assurance", "value": "adaptive"}
 _has_advised = threading.Event()
 #: The options for the agent that define a job. With other values, a script starts another job.
@@ -141,7 +142,11 @@ class Options:
         return _in_camel_case({**_without_none(options), **self.limits()})
 
     def for_identity(self) -> tuple[_SortedOptions, _SortedOptions]:
-        """Returns the options that define the job, and the limits, which apply only to unfinished items."""
+        """
+        Returns the options that define the job, and separately its limits.
+
+        A later run of the script with other limits continues the job, and applies them to unfinished items.
+        """
         defining = _in_camel_case(_without_none({name: getattr(self, name) for name in _DEFINING_OPTIONS}))
         limits = {**self.limits(), "deadline_minutes": self.deadline_minutes}
         return sorted(defining.items()), sorted(limits.items())
@@ -230,7 +235,8 @@ class Submitter:
         """
         Submits a campaign once, even if the response is lost. An older agent gets only one attempt.
 
-        :param work: identifies the work, if `fields` differ between two runs of one script
+        :param work: identifies the work in the idempotency key. The default is `fields`, which suffices only
+            if they are the same in each run of the script
         :param job: the id of the job's first campaign, whose priority and hold this one inherits
         :param names: a name for each task. A task replaces the job's earlier task with its name
         :param record: called with the idempotency key, before the request
@@ -297,8 +303,14 @@ class Submitter:
         except AskeeError as error:
             if error.code == "control/not-found":
                 raise _older_agent("the agent is older than this package") from None
-            code = "wasi/input" if error.code == "job/input" else re.sub("^job/", "askee/", error.code)
-            raise AskeeError(code, str(error)) from None
+            raise AskeeError(_documented_code(error.code), str(error)) from None
+
+
+def _documented_code(agent_code: str) -> str:
+    """Translates an error code of the agent, such as `job/limit`, to this package's `askee/limit`."""
+    if agent_code == "job/input":
+        return "wasi/input"
+    return re.sub("^job/", "askee/", agent_code)
 
 
 def _without_none(options: Mapping[str, object]) -> dict[str, object]:

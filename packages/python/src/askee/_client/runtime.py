@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
+from .._guest import startup
 from .._guest.stand_ins import ADDED_MODULES
 from .._shipping.files import Files, lay_out, state_of
 from .api import LimitsTable, OmittablePackages, RuntimeDescription, Sampling, StoredProgram
@@ -29,8 +30,8 @@ _PACKAGE = Path(__file__).parent.parent
 _GUEST_MODULES = [_PACKAGE / "_moved.py", *sorted(_PACKAGE.glob("_guest/**/*.py"))]
 #: What Askee adds to each task of a function.
 GUEST_FILES: Files = {
-    SCRIPT: b"# askee: no-advice\nfrom askee._guest.main import main\n\nmain()\n",
-    f"{CODE_FOLDER}/askee/__init__.py": b"from ._guest.model import Model\n",
+    SCRIPT: startup.MAIN,
+    f"{CODE_FOLDER}/askee/__init__.py": startup.PACKAGE_INIT,
     **{f"{CODE_FOLDER}/askee/{file.relative_to(_PACKAGE).as_posix()}": file for file in _GUEST_MODULES},
 }
 
@@ -73,6 +74,7 @@ class Runtime:
         """Whether a task can import this top-level module."""
         if self.modules is None or module in self.modules:
             return True
+        # Private modules of the standard library, such as `_struct`, may be built in without being listed.
         return module.startswith("_") and module in _standard_modules()
 
     def store(
@@ -99,6 +101,8 @@ class Runtime:
         command = ["run", SCRIPT, "--local", "--no-compare", *self.options, *options]
         command += ["--each", "../input", "--output-dir", "../out"]
         with staged(files) as (folder, names):
+            # The command names its outputs after the input file: `input.out` or `input.failed`, and the
+            # folder `input.files`.
             (folder.parent / "input").write_bytes(stdin)
             ended = run_askee([*command, "--files", *names], folder)
             output = folder.parent / "out"
@@ -120,7 +124,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
 
 def _load_runtime(path: str | None) -> Runtime:
     options = [] if path is None else ["--runtime", path]
-    ended = run_askee(["runtime", "--json", *options], None, relays=True)
+    ended = run_askee(["runtime", "--json", *options], folder=None, relays=True)
     description: RuntimeDescription = json.loads(checked_output(ended))
     modules = description["modules"]
     return Runtime(
@@ -138,10 +142,10 @@ def _load_runtime(path: str | None) -> Runtime:
 
 def compare_values(request: object, doubles: bytearray) -> object:
     """Returns the verdict as parsed JSON. packages/jobs/src/comparison/values.ts defines both messages."""
-    with tempfile.TemporaryDirectory(prefix="askee-") as folder:
-        Path(folder, "request.json").write_text(json.dumps(request, separators=(",", ":")))
-        Path(folder, "doubles").write_bytes(doubles)
-        return json.loads(checked_output(run_askee(["compare-values", folder], None)))
+    with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
+        Path(scratch, "request.json").write_text(json.dumps(request, separators=(",", ":")))
+        Path(scratch, "doubles").write_bytes(doubles)
+        return json.loads(checked_output(run_askee(["compare-values", scratch], folder=None)))
 
 
 @contextlib.contextmanager
@@ -150,6 +154,7 @@ def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
         links = lay_out({**files, **GUEST_FILES}, folder, may_link)
+        # The command follows a symbolic link out of the folder only if the link itself is named.
         yield folder, [".", *(f"./{link}" for link in links)]
 
 

@@ -23,6 +23,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .._errors import AskeeError
+from .._guest.startup import PRELOAD
 from .._shipping.files import Files
 from .runtime import CODE_FOLDER, GUEST_FILES, Runtime
 
@@ -58,15 +59,6 @@ _SKLEARN_SUBPACKAGES = (
     "neural_network",
     "pipeline",
 )
-_PRELOAD = """import os, sys
-os.environ.update({env!r})
-sys.dont_write_bytecode = True
-sys.path.insert(0, "/{folder}")
-from askee._guest.preload import preload
-preload({modules!r})
-sys.path.remove("/{folder}")
-"""
-
 _MAX_CACHED = 12
 #: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
 _RESERVE_SHARE = 0.05
@@ -94,18 +86,21 @@ def snapshot_files(
     if runtime.snapshots is None or any(runtime.has(module) for module in _sent_modules(files)):
         return {}
     modules = [] if _may_configure_imports(names, files) else _select_modules(imports)
-    source = _PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
+    source = PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
     path = Path(runtime.snapshots, _file_name(source))
     with _lock:
-        if _is_usable.get(path) is False:
+        has_failed_before = _is_usable.get(path) is False
+        if has_failed_before:
             return {}
         try:
+            # A single task gets a new snapshot only when that is needed for the second time.
             if may_skip and not path.exists() and _mark_first_use(path):
                 return {}
             if not _is_cached(path):
                 _announce(modules)
                 _store(path, _make(runtime, source))
-            # The access time orders the cache. Another modification time would cause another upload.
+            # Eviction goes by the access time. The modification time must stay, because `Runtime.store` would
+            # otherwise upload the file again.
             os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
             _is_usable[path] = True
         except (OSError, AskeeError) as error:
@@ -122,6 +117,7 @@ def added_memory(files: Files) -> int:
     if not isinstance(path, Path):
         return 0
     with path.open("rb") as file:
+        # This is the header's first number.
         added_pages = int.from_bytes(file.read(4), "little")
     return added_pages * _PAGE_BYTES
 
@@ -144,6 +140,7 @@ def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
     """Whether the job may change environment variables, which a library may read when it is imported."""
     texts = [" ".join(names).encode()]
     for path, file in files.items():
+        # In the code folder, the researcher's modules are bytes, and the files of packages are paths.
         is_installed_package = path.startswith(CODE_FOLDER) and not isinstance(file, bytes)
         if path.endswith(".py") and not is_installed_package:
             texts.append(read_content(file))
@@ -154,6 +151,7 @@ def _select_modules(imports: Iterable[str]) -> list[str]:
     """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
     selected = {module for imported in imports for module in _modules_for(imported)}
     if "sklearn" in selected:
+        # Its subpackages import pandas and most of SciPy anyway.
         selected = {module for module in selected if not module.startswith(("scipy", "pandas"))}
         selected.update(f"sklearn.{name}" for name in _SKLEARN_SUBPACKAGES)
     return sorted(selected)
@@ -170,7 +168,9 @@ def _modules_for(imported: str) -> list[str]:
     if package in _WITH_SUBPACKAGES and parts:
         subpackage = parts[0]
         member = parts[1] if len(parts) > 1 else None
+        # A name with a capital letter is a class, and no module.
         if subpackage[0].islower():
+            # statsmodels has its public names in modules such as `statsmodels.formula.api`.
             modules.append(f"{package}.{subpackage}.api" if member == "api" else f"{package}.{subpackage}")
         elif subpackage.startswith("_") and member is not None:
             # A private module, such as the one with which SciPy's optimizers wrap a function.
@@ -190,7 +190,11 @@ def _announce(modules: Iterable[str]) -> None:
 
 
 def _make(runtime: Runtime, source: bytes) -> bytes:
-    """Runs the source in the local sandbox, which saves its memory before and after that."""
+    """
+    Returns a snapshot of what the source imports.
+
+    A task that finds the file `.askee-preload` runs it, and saves its memory before and after that.
+    """
     files, messages = runtime.run_locally({".askee-preload": source}, b"", [])
     if ".askee-after" not in files:
         raise AskeeError("askee/runtime", messages.strip()[-1000:])
@@ -225,6 +229,7 @@ def _changed_ranges(before: bytes, after: bytes) -> list[_Range]:
         if after[start:end] == old_block:
             continue
         is_adjacent = bool(ranges) and ranges[-1].end == start
+        # Once the header is full, the last range grows to cover all further changes.
         if is_adjacent or len(ranges) == _MAX_RANGES:
             ranges[-1].end = end
         else:
@@ -253,6 +258,7 @@ def _mark_first_use(path: Path) -> bool:
 
 
 def _is_cached(path: Path) -> bool:
+    """Whether an intact snapshot is at the path. A process verifies each checksum only once."""
     is_checked = path in _is_usable
     return path.exists() and (is_checked or _is_intact(path.read_bytes()))
 

@@ -64,8 +64,8 @@ def results(
         for name, task in _read_tasks(agent, campaign):
             positions = _find_positions(name, task, labels)
             if positions is None:
-                is_accepted = task._exit_code in labels.get("okExit", ())
-                by_name[name] = replace(task, input=name, error=None if is_accepted else task.error)
+                is_ok_exit = task._exit_code in labels.get("okExit", ())
+                by_name[name] = replace(task, input=name, error=None if is_ok_exit else task.error)
             else:
                 by_position.update(_read_items(task, positions, known_classes))
     return _put_in_order(by_position, by_name.values())
@@ -111,10 +111,14 @@ def _name_of(campaign: CampaignSummary) -> str:
 def _read_tasks(agent: Agent, summary: CampaignSummary) -> list[tuple[str, Result]]:
     """Waits for a campaign, and returns the name and the result of each task that its job still uses."""
     names = _fetch_task_names(agent, summary)
+    # `Campaign` expects the response to a submission and the tasks' inputs. To read results, these
+    # placeholders suffice.
     submitted = {"id": summary["id"], "kind": _labels_of(summary).get("format", "program"), "advice": {}}
     campaign = Campaign(agent, submitted, inputs=[b""] * summary["tasks"], only=names)
-    # A task's later result corrects its earlier one.
-    tasks = {task.index: task for task in iter(campaign.next_update, None)}
+    tasks: dict[int, Result] = {}
+    while (task := campaign.next_update()) is not None:
+        # A task's later result corrects its earlier one.
+        tasks[task.index] = task
     return [(name, tasks[index]) for index, name in names.items()]
 
 
@@ -131,14 +135,17 @@ def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]
 
 def _find_positions(name: str, task: Result, labels: JobLabels) -> Positions | None:
     """Returns None for a task whose name stands for no positions, as in a job of `askee run`."""
-    if "outputDir" in labels:
+    is_from_command = "outputDir" in labels
+    if is_from_command:
         return None
-    return parse_positions(name, count_answers(task.files) if has_answers(task) else 1)
+    item_count = count_answers(task.files) if has_answers(task) else 1
+    return parse_positions(name, item_count)
 
 
 def _read_items(task: Result, positions: Positions, classes: Mapping[str, type]) -> dict[int, Result]:
     """Returns the results of those items of a task that the job still uses, by position."""
-    indexes = [position or 0 for position in positions]
+    # An unused item has no position. It is decoded with the placeholder 0, and dropped at the end.
+    indexes = [0 if position is None else position for position in positions]
     if has_answers(task):
         decoded = read_answers(task.files, [(index, None) for index in indexes], classes)
     else:
@@ -173,7 +180,7 @@ class _ClassesByName(Mapping[str, type]):
         return self._classes[name]
 
     def get(self, key: str, default: Any = None) -> Any:
-        """Replaces the inherited method, which would let `MissingClass` pass."""
+        """Returns the default for an unknown class. The inherited method would raise `MissingClass`."""
         return self._classes.get(_class_name(key), default)
 
     def __iter__(self) -> Iterator[str]:

@@ -51,7 +51,11 @@ def unreachable_packages(
     def is_mentioned(dotted_name: str) -> bool:
         return words.issuperset(dotted_name.split("."))
 
-    return [package for package, ways in table["possible"].items() if not any(map(is_mentioned, ways))]
+    unreachable = []
+    for package, names_that_import_it in table["possible"].items():
+        if not any(map(is_mentioned, names_that_import_it)):
+            unreachable.append(package)
+    return unreachable
 
 
 def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> list[str]:
@@ -59,8 +63,8 @@ def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> l
     options = []
     if omitted:
         options += ["--omit", *omitted]
-    # Each initial memory makes another module, and a job's first task may have no snapshot yet. Therefore
-    # scikit-learn, whose snapshot is large, gets the larger memory from the start.
+    # The initial memory is part of the WebAssembly module, so volunteers need a second module if it changes.
+    # scikit-learn's snapshot is always large, so its jobs get the larger memory even before they have one.
     if "sklearn" in _top_level_names(imports) or added_memory(files) > _LARGE_SNAPSHOT_BYTES:
         options += ["--initial-memory-mb", str(_LARGE_INITIAL_MEMORY_MB)]
     return options

@@ -22,7 +22,7 @@ from .runtime import CODE_FOLDER, SCRIPT, LocalRun, Runtime
 from .snapshot import snapshot_files
 from .tailoring import store_options, unlikely_packages, unreachable_packages
 
-#: How the codes of the errors begin that occur if the agent has dropped the runtime since it was stored.
+#: The prefixes of the error codes that occur if the agent has dropped the runtime since it was stored.
 _DROPPED_RUNTIME_ERRORS = ("blocks/", "compute/", "control/unknown-block")
 
 
@@ -66,7 +66,8 @@ class Tasks:
         modules = self.shipment.modules
         if self.job.options.idempotency_key is None:
             return unlikely_packages(table, modules.imports, self.names)
-        # This job may have to finish without the process that would send a second attempt.
+        # If a task misses a package, this process sends it again with the whole library. A job with a key may
+        # have to finish without this process, so it omits only what it cannot import.
         files = [*self.files, *map(str, self.shipment.item_files)]
         return unreachable_packages(table, modules.imports | self.names, modules.files, files)
 
@@ -100,6 +101,7 @@ class Tasks:
 
         # `Calls` has the real inputs, so the campaign needs only their number.
         campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
+        # The campaign calls this if the agent reports that blocks of its data were damaged.
         campaign._resend = resend
         return campaign
 
@@ -124,10 +126,10 @@ class Tasks:
 
         def post(record: Callable[[str], None] | None = None) -> Submission:
             return submitter.submit(
-                work,
-                job.id,
-                task_names,
-                record,
+                work=work,
+                job=job.id,
+                names=task_names,
+                record=record,
                 program={"module": stored["module"], "shared": stored["shared"]},
                 label=f"{function_name}()",
                 args=[*self.runtime.args, SCRIPT],
@@ -136,7 +138,11 @@ class Tasks:
             )
 
         with job.submitting:
-            response = post() if group is None else job.continuation.submit(submitter, group, positions, post)
+            if group is None:
+                response = post()
+            else:
+                # The continuation calls `post`, and records the campaign for a later run of the script.
+                response = job.continuation.submit(submitter, group, positions, post)
             job.id = job.id or response["id"]
         return response
 
@@ -150,7 +156,7 @@ class Tasks:
         return {"stdin": submitter.content(parcel.pickled), "files": own_files}
 
     def _identify_program(self, contents: _Contents) -> str:
-        """Returns a digest of what the tasks share. Unlike the stored image, it survives an update."""
+        """Returns a digest of what the tasks share. It stays the same when Askee is updated."""
         files = self.shared_files(shared_values(self.shipment, contents.batches))
         runtime = digest_runtime(self.runtime, with_paths=False)
         return digest_of(runtime, contents.omitted, digest_files(files))

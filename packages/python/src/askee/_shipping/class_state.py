@@ -21,7 +21,10 @@ def data_attributes(kind: type) -> Namespace:
     attributes = {}
     for name, value in vars(kind).items():
         is_internal = name.endswith("__") or name.startswith(_LIBRARY_PREFIXES)
-        if not (is_internal or callable(value) or hasattr(value, "__get__")):
+        if is_internal:
+            continue
+        is_code = callable(value) or hasattr(value, "__get__")
+        if not is_code:
             attributes[name] = value
     return attributes
 
@@ -36,7 +39,8 @@ def method_defaults(kind: type) -> dict[str, Namespace]:
 def _defaults(method: FunctionType) -> Namespace:
     defaults = {}
     for name, parameter in inspect.signature(method, follow_wrapped=False).parameters.items():
-        # A dataclass marks a default that a factory makes with an object which it compares by identity.
+        # For a field with a `default_factory`, a dataclass's `__init__` has a marker as its default. It
+        # recognizes that marker by identity, so a copy must not replace it.
         is_marker = type(parameter.default).__module__ == "dataclasses"
         if parameter.default is not parameter.empty and not is_marker:
             defaults[name] = parameter.default

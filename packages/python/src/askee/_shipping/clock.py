@@ -61,7 +61,7 @@ def _calls_clock(call: ast.Call) -> bool:
 
 
 def _may_be_from_time_module(callee: ast.expr) -> bool:
-    """Rules out only the method of another variable, as in `day.strftime`."""
+    """Whether a callee may be `time.strftime`. Only a method such as `day.strftime` is ruled out."""
     if isinstance(callee, ast.Attribute) and isinstance(callee.value, ast.Name):
         return callee.value.id == "time"
     return True

@@ -76,6 +76,7 @@ def advise_on_dtypes(values: Iterable[object], imports: Iterable[str], limits: L
     """Yields advice if a variable or argument may be the dtype `int`, which the source text does not show."""
     uses_arrays = any(name.startswith(("numpy", "pandas")) for name in imports)
     if uses_arrays and any(map(_holds_int_type, values)):
+        # This sample of code looks up the advice that source text with `dtype=int` gets.
         for _, advice in limits.pitfalls("dtype=int"):
             yield f"the function gets `int`, perhaps as a dtype. {advice}"
 

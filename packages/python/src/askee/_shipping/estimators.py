@@ -34,11 +34,15 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     own_version = sys.modules["sklearn"].__version__
     task_version = modules.version_of("scikit_learn")
     _refuse_64_bit_tree(value)
-    if task_version is None or _release(own_version) == _release(task_version) or isinstance(value, dict):
+    if task_version is None or _release(own_version) == _release(task_version):
+        return None
+    if isinstance(value, dict):
+        # A `Bunch`, such as a data set, is the same in every version.
         return None
     advice = _version_advice(own_version, task_version)
     modules.limits.failure_advice = advice
     warn_without_raising(advice)
+    # Parameters describe only an unfitted estimator. Anything else is pickled as usual, and may work.
     if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
         return None
     modules.remakes_estimators = True
@@ -84,6 +88,7 @@ def _reduce_to_parameters(estimator: _Estimator, stated: frozenset[str]) -> Redu
     changed = {}
     for name, value in parameters.items():
         default = own_defaults.get(name)
+        # `==` would not work for arrays and NaN.
         if type(value) is type(default) and repr(value) == repr(default):
             defaults[name] = value
         else:

@@ -18,6 +18,7 @@ Aliases = dict[str, str]
 
 #: The end of the full name of a thread's or process's method `start`.
 START = "().start"
+#: Begins the full name of an expression whose origin is unknown, so that it matches no row of the table.
 _UNKNOWN = "?"
 _MAX_QUOTE_LENGTH = 120
 
@@ -63,6 +64,7 @@ def assigned_aliases(step: Step, aliases: Mapping[str, str]) -> Aliases:
     """Returns the variables that a step assigns or deletes, each with the full name of its new value."""
     if not isinstance(step, (ast.Assign, ast.Delete)):
         return {}
+    # `del` has no value, so its variables become unknown.
     value = full_name(_value_of(step), aliases)
     return {target.id: value for target in step.targets if isinstance(target, ast.Name)}
 

@@ -23,7 +23,7 @@ from .._inputs import read_file, same_name_error
 
 #: Files by their path in a task: their content, or a file of this machine.
 Files = Mapping[str, Union[bytes, Path]]
-#: The digest of some content, or a file's path, size and time of change. It is digested as a plain tuple.
+#: What `state_of` returns: the digest of some content, or a file's path, size and time of change.
 FileState = Union[str, tuple[str, int, int]]
 
 #: A larger file gets a symbolic link instead of a copy, if it cannot get a hard link.
@@ -120,8 +120,9 @@ def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
         root = Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
         for file in _walk(path, allowed, ancestors=()):
             name = file.relative_to(root).as_posix()
-            if files.setdefault(name, file) != file:
+            if name in files and files[name] != file:
                 raise same_name_error(name)
+            files[name] = file
     return dict(sorted(files.items()))
 
 
@@ -163,7 +164,8 @@ def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
     for path, source in files.items():
         target = folder / path
         target.parent.mkdir(parents=True, exist_ok=True)
-        # Where the file system ignores case, this could be a link to a file of the user's.
+        # Where the file system ignores case, the target may exist already, as a link to one of the user's
+        # files. Writing to it would change that file.
         target.unlink(missing_ok=True)
         if isinstance(source, bytes):
             target.write_bytes(source)

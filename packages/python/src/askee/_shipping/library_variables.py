@@ -42,7 +42,8 @@ _MAX_WORD_LENGTH = 100
 class Reference(NamedTuple):
     """An expression such as `library.options["size"]`."""
 
-    #: The name of a top-level module. Within a `_Scan`'s sites, it is the name that the source text uses.
+    #: The name of a top-level module, such as `numpy`. In a `_Scan`'s sites it is still the variable that the
+    #: source text uses, such as `np`, until `_sites_in_imports` expands it.
     root: str
     steps: tuple[Step, ...]
 
@@ -124,8 +125,10 @@ def _scan_own_modules() -> Iterator[tuple[str, list[_Scan]]]:
         is_main = name == "__main__"
         if is_main and type(cells) is list:
             yield name, [_scan(cell) for cell in cells]
-        elif type(file) is str and (is_main or (file.startswith(folders) and _is_own(name, file))):
-            yield name, [_scan_file(file)]
+        elif type(file) is str:
+            is_in_project = is_main or (file.startswith(folders) and _is_own(name, file))
+            if is_in_project:
+                yield name, [_scan_file(file)]
 
 
 def _project_folders() -> tuple[str, ...]:
@@ -135,6 +138,7 @@ def _project_folders() -> tuple[str, ...]:
     Packages elsewhere may be large, as after an editable installation, and their statements are not the
     researcher's settings.
     """
+    # A notebook has no file. With a made-up name, its folder is the working folder.
     script = os.path.abspath(getattr(sys.modules["__main__"], "__file__", None) or "notebook")
     folders = (os.getcwd(), os.path.dirname(script), os.path.dirname(os.path.realpath(script)))
     return tuple(os.path.join(folder, "") for folder in folders)
@@ -142,6 +146,7 @@ def _project_folders() -> tuple[str, ...]:
 
 @functools.cache
 def _is_own(name: str, file: str) -> bool:
+    # `__mp_main__` is the name under which `multiprocessing` registers the script a second time.
     if not file.endswith(".py") or name.partition(".")[0] in ("askee", "__mp_main__"):
         return False
     return not is_standard(file) and not is_installed(Path(file))
@@ -231,9 +236,10 @@ def _change_made_by(node: ast.AST) -> Change | None:
     return _change_to(function, "call")
 
 
-def _change_to(target: ast.expr, action: Action | None) -> Change | None:
-    """Returns None unless the target is a name that is followed only by attributes and items."""
+def _change_to(target: ast.expr, action: Action) -> Change | None:
+    """Returns the change, or None unless the target is a name followed only by attributes and items."""
     steps: list[Step] = []
+    computed_keys = 0
     # The syntax tree has the last step outermost.
     while isinstance(target, (ast.Attribute, ast.Subscript)):
         if isinstance(target, ast.Attribute):
@@ -241,17 +247,28 @@ def _change_to(target: ast.expr, action: Action | None) -> Change | None:
         elif isinstance(target.slice, ast.Constant):
             steps.append(ItemStep(target.slice.value))
         else:
-            # A computed key is unknown, so a change counts for the whole container, and a call is ignored.
-            action = None if action == "call" else "mutate"
+            # The key is unknown, as in `options[key]`, so the path ends at the container.
+            computed_keys += 1
             steps = []
         target = target.value
-    if action is None or not isinstance(target, ast.Name):
+    if not isinstance(target, ast.Name):
         return None
-    return Change(action, Reference(target.id, tuple(reversed(steps))))
+    reference = Reference(target.id, tuple(reversed(steps)))
+    if computed_keys == 0:
+        return Change(action, reference)
+    if action == "call" and computed_keys == 1:
+        # The callee of `handlers[key]()` is unknown. A call through several computed keys counts as a change
+        # all the same, because sending other variables would change the digests of existing jobs.
+        return None
+    return Change("mutate", reference)
 
 
 def resolve(target: Reference, is_in_place: bool = False) -> Variable:
-    """Returns the live variable, with a path from the last module on the way. Raises if there is none."""
+    """
+    Returns the live variable that a reference leads to, or raises if it does not exist.
+
+    The variable's path starts at the innermost module: `a.b.options.size` becomes `options.size` in `a.b`.
+    """
     module = sys.modules[target.root]
     steps_from_module = target.steps
     value: object = module
@@ -286,6 +303,7 @@ def _changes_to_globals(setter: object) -> list[Change]:
         candidates = [getattr(setter, "__wrapped__", setter)]
 
     actions: dict[Reference, Action] = {}
+    # Each pass searches the functions that those of the previous pass refer to.
     for _ in range(_SETTER_DEPTH):
         functions = [candidate for candidate in candidates if isinstance(candidate, types.FunctionType)]
         candidates = []

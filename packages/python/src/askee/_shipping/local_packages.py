@@ -79,7 +79,7 @@ def _is_wanted(path: Path) -> bool:
 
 
 def _is_extension(file: Path) -> bool:
-    # The shared library of mypyc serves only extensions that have their source beside them.
+    # mypyc's shared library is ignored: only its compiled modules need it, and their sources replace them.
     return file.suffix in COMPILED_SUFFIXES and "__mypyc" not in file.name
 
 
@@ -88,6 +88,7 @@ def _is_optional(extension: Path, files: Collection[Path]) -> bool:
     name = extension.name.partition(".")[0]
     if extension.with_name(f"{name}.py").exists():
         return True
+    # An extension that no source file imports may be loaded in another way, so it counts as required.
     is_imported = False
     for file in files:
         if file.suffix != ".py":
@@ -98,7 +99,8 @@ def _is_optional(extension: Path, files: Collection[Path]) -> bool:
         with contextlib.suppress(SyntaxError):
             tree = ast.parse(source)
             imports = {node for node in ast.walk(tree) if _is_import_of(node, name)}
-            if not imports <= _guarded_statements(tree):
+            unguarded_imports = imports - _guarded_statements(tree)
+            if unguarded_imports:
                 return False
             if imports:
                 is_imported = True

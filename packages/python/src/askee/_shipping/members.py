@@ -32,7 +32,7 @@ def changed_members(
     Returns the methods and other callables of a class that running its statement again may not reproduce.
 
     :param own: the top-level names of the researcher's modules
-    :param can_send: whether a member can be sent. One that the statement may reproduce is left out otherwise
+    :param can_send: whether a member can be sent. A member of uncertain origin is returned only if it can
     """
     nodes_by_name: dict[str, list[_MemberNode]] = {}
     for node in _member_nodes(statement):
@@ -73,18 +73,21 @@ def _origin_of(
     """
     is_decorated = any(node.decorator_list for node in nodes)
     if isinstance(member, type) and nodes:
+        # This is a nested class. A decorator may have replaced it by a class with another name.
         is_original = member.__qualname__ == f"{kind.__qualname__}.{nodes[-1].name}"
         return _Origin.STATEMENT if is_original or is_decorated else _Origin.ASSIGNED
 
     own_modules = {*own, kind.__module__}
     functions = [function for function in _functions_of(member) if _is_own(function, own_modules)]
     if not nodes:
+        # Generated methods, such as a dataclass's `__init__`, have no definition but are not assigned either.
         functions = [function for function in functions if not _is_generated(function)]
     originals = [function for function in functions if _is_defined_by(function, nodes, kind)]
 
     if not functions:
         # The member has none of the researcher's code.
         if nodes and not is_decorated:
+            # A plain `def` would have made such code, so something has replaced it.
             return _Origin.ASSIGNED
         # Metaclasses and class decorators add private helpers.
         return _Origin.STATEMENT if name.startswith("_") else _Origin.UNCERTAIN
@@ -94,12 +97,14 @@ def _origin_of(
         # A wrapper may come from one of the statement's decorators, or from a later assignment.
         return _Origin.UNCERTAIN
     if not originals and name in _assigned_names(statement):
+        # The statement has a line such as `run = helper`, whose value may have been replaced since.
         return _Origin.UNCERTAIN
     return _Origin.ASSIGNED
 
 
 def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
     """Returns the names that the statement defines and the class no longer has."""
+    # Enumerations and named tuples turn the names in their bodies into members and fields of their own kind.
     if issubclass(kind, (enum.Enum, tuple)):
         return []
     methods = [node for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]

@@ -62,7 +62,9 @@ def _reduce_dict(typed_dict: NumbaObject) -> Reduction:
 
 
 def _refuse_jitclass(value: NumbaObject) -> None:
+    # `Box` is the base class of all instances of jitclasses.
     is_instance = _is_a(value, "Box")
+    # A class that `ABCMeta` has created dynamically names `abc` as its module, and cannot be imported either.
     is_class_of_script = _is_a(value, "JitClassType") and value.__module__ in ("__main__", "abc")
     if is_instance or is_class_of_script:
         raise AskeeError(
@@ -78,11 +80,13 @@ def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduct
     dispatcher: NumbaObject = getattr(compiled, "_dispatcher", compiled)
     function: FunctionType = (gufunc_builder or dispatcher).py_func
     module, name = function.__module__, function.__name__
-    if module != "__main__" and getattr(sys.modules.get(module), name, None) is compiled:
+    is_importable = module != "__main__" and getattr(sys.modules.get(module), name, None) is compiled
+    if is_importable:
         modules.require(module, name)
         return rebuild.module_value, (module, name)
 
     # Signatures are sent only if the decorator declared them. Otherwise the arguments of each call decide.
+    # Each class shows a declaration differently: by `is_dynamic`, `_frozen` or `_can_compile`.
     signatures = []
     if gufunc_builder is not None:
         if not compiled.is_dynamic:
@@ -93,6 +97,7 @@ def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduct
         if compiled._frozen:
             signatures = [_format_signature(overload.signature) for overload in dispatcher.overloads.values()]
         return guest_numba.make_ufunc, (function, signatures, None)
+    # What remains is a `Dispatcher`.
     if not compiled._can_compile:
         signatures = [_format_signature(signature) for signature in compiled.nopython_signatures]
     options = {key: compiled.targetoptions[key] for key in _OPTIONS if key in compiled.targetoptions}

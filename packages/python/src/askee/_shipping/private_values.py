@@ -57,7 +57,7 @@ def may_be_private(package: str, steps: tuple[Step, ...], value: object, written
             return True
         unknown_words.update(word for word in words_in(text.content) - written if not _is_short_number(word))
 
-    # A container may still hold the library's defaults.
+    # Words from the package's own source are harmless too: a container may still hold its defaults.
     for file in _loaded_files(package):
         if not unknown_words:
             break

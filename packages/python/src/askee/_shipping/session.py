@@ -107,9 +107,14 @@ def _mentioned_names(codes: Iterable[CodeType]) -> set[str]:
 def _used_values(
     module: ModuleType, text: _ModuleText, names: set[str], own: set[str], can_send: Callable[[object], bool]
 ) -> Iterator[tuple[_AttributePath, object]]:
-    """Yields each variable among `names` that an import may not reproduce, or else such parts of it."""
+    """
+    Yields each variable among `names` that an import may not reproduce.
+
+    Of a variable that is not sent whole, such as a class with settings, it yields the plain attributes.
+    """
     used = {name: value for name, value in vars(module).items() if _is_used(name, names)}
-    # Functions that set globals, such as a connection and its flag, must find all of them or none.
+    # The globals that functions set are sent together or not at all, because they may depend on each other: a
+    # task must not get `is_connected = True` without the connection.
     can_send_all_set = all(can_send(used[name]) for name in text.set_by_functions & used.keys())
     for name, value in used.items():
         if name in text.set_by_functions:
@@ -129,16 +134,21 @@ def _is_used(name: str, names: set[str]) -> bool:
 
 def _should_send(name: str, value: object, text: _ModuleText, can_send: Callable[[object], bool]) -> bool:
     """Whether a task needs the present value of a variable that no function of its module sets."""
+    is_assigned_in_text = name in text.initial_values
     initial = text.initial_values.get(name, _NoLiteral.COMPUTED)
     if initial is _NoLiteral.CONDITIONAL:
+        # The task must take the branch that suits its own platform.
         return False
     if initial is _NoLiteral.COMPUTED:
-        # A computed flag usually describes the platform.
-        is_flag = type(value) is bool and name in text.initial_values
-        if is_portable(value) and not is_flag:
+        # There is no literal to compare with, so plain data is sent in case it has changed. The exception is
+        # a flag such as `IS_WINDOWS = os.name == "nt"`, which usually describes the platform.
+        is_computed_flag = type(value) is bool and is_assigned_in_text
+        if is_portable(value) and not is_computed_flag:
             return True
+        # An import cannot reproduce a function, class or instance from the script.
         return getattr(value, "__module__", None) == "__main__"
-    return repr(initial) != repr(value) and can_send(value)
+    has_changed = repr(initial) != repr(value)
+    return has_changed and can_send(value)
 
 
 def _portable_attributes(value: object, names: set[str], own: set[str]) -> Iterator[tuple[str, object]]:
@@ -166,7 +176,11 @@ def _class_of(value: object) -> type:
 
 
 def _patched_values(module: ModuleType) -> Iterator[tuple[_AttributePath, object]]:
-    """Yields the patched members of all its classes: its code may use one that the sent code never names."""
+    """
+    Yields the members that the script has assigned to any class in a module.
+
+    All classes count, because the module's code may use one that the sent code never names.
+    """
     for name, value in vars(module).items():
         if isinstance(value, type) and value.__module__ != "__main__":
             for attribute, member in patched_members(value).items():
@@ -253,15 +267,21 @@ def is_portable(value: _Value, depth: int = 10) -> bool:
         items = itertools.chain(value.keys(), value.values()) if kind is dict else value
         return depth > 0 and all(is_portable(item, depth - 1) for item in items)
     if kind is str:
+        # An absolute path is valid only on this machine.
         return not os.path.isabs(value)
     package = kind.__module__.partition(".")[0]
     if package in ("numpy", "pandas"):
+        # Arrays, tables and NumPy's scalars have a shape.
         return hasattr(value, "shape") and not callable(value)
     return kind in _SCALAR_TYPES or package in _SCALAR_PACKAGES
 
 
 def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
-    """Returns the names in the formulas and queries that code may evaluate: its constants, and `values`."""
+    """
+    Returns the variables in the formulas and queries that code may evaluate, such as `"y ~ scale(x)"`.
+
+    It searches the strings among the code's constants and in `values`.
+    """
     mentioned = _mentioned_names(codes)
     if mentioned.isdisjoint(_FORMULA_USERS):
         return []
@@ -270,6 +290,7 @@ def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
     texts = dict.fromkeys(_short_texts([constants, values], depth=8))
     names = []
     for text in texts:
+        # Two words with only a space between them are a sentence, and no expression.
         is_prose = re.search(r"\w \w", text) is not None
         is_formula = "~" in text or (has_evaluator and not is_prose)
         names += re.findall(_ANY_VARIABLE if is_formula else _QUERY_VARIABLE, text)

@@ -148,6 +148,7 @@ class TaskState:
                     # Applying the settings imports the package, so the task must have it.
                     self._modules.imports.add(package)
 
+        # Actions such as "raise" and "call" would change what a call does.
         error_actions = selected.get("np.seterr", {}).values()
         if any(action not in ("ignore", "warn") for action in error_actions):
             self._warn_once(
@@ -170,9 +171,11 @@ class TaskState:
 
     def _select_filters(self, names: set[str]) -> list[Filter]:
         """
-        Returns the filters that the code can notice: all if it catches warnings, else up to the last `error`.
+        Returns the warning filters that can affect the code.
 
-        A task needs no others, because its warnings are filtered here when they come back.
+        Code that catches warnings gets all filters. Other code is affected only if a warning becomes an
+        exception, so it gets the filters up to the last one whose action is `error`. The remaining ones apply
+        here, when a task's warnings come back.
         """
         filters = [_LiveFilter._make(entry) for entry in self._settings.filters]
         if "catch_warnings" not in names:
@@ -197,7 +200,7 @@ class TaskState:
     def _select_variables(self, packages: frozenset[str]) -> list[Variable]:
         selected: dict[tuple[str, tuple[Step, ...]], Variable] = {}
         for site in self._relevant_sites(packages):
-            # The statement may never have run.
+            # Looking up a variable can fail in many ways, because the site's statement may never have run.
             with contextlib.suppress(Exception):
                 for variable in self._sendable_variables(site):
                     path = (variable.module, variable.steps)
@@ -233,8 +236,10 @@ class TaskState:
         """
         Returns the variables that a site may have changed and that can be sent.
 
-        Returns none if one assigned value cannot be sent, because a flag may describe another variable.
+        A setter's assignments are sent together or not at all, because they may depend on each other: a task
+        must not get `is_connected = True` without the connection.
         """
+        # A call may change nothing, and a function may never have run. Neither deserves a warning.
         is_certain = site.action != "call" and not site.is_in_function
         variables = []
         for change in self._changes_at(site):
@@ -257,6 +262,7 @@ class TaskState:
                     "If the function needs that, do it in an initializer"
                 )
             elif not variable.is_in_place:
+                # This assignment cannot be sent, so the site's other variables are dropped too.
                 return []
         return variables
 
@@ -334,7 +340,9 @@ def _plain_filters(filters: Iterable[Filter]) -> list[PlainFilter]:
 
 
 def _plain_variables(variables: Sequence[Variable]) -> list[PlainVariable]:
-    # A pickle shows which objects are shared, so a step that several variables share stays one tuple.
+    """Converts variables to the plain tuples that are pickled."""
+    # A step that several variables share must become one shared tuple. Equal copies would change the pickle's
+    # bytes, and with them the keys of the calls.
     item_steps: dict[int, PlainStep] = {}
 
     def plain_step(step: Step) -> PlainStep:

@@ -73,12 +73,13 @@ class Shipment:
         #: The classes whose instances may come back, by their keys.
         self.classes: dict[str, type] = {}
         self._start_time = time.time()
-        #: None until the first calls are packed.
+        #: The lowest index in the first parcel; None until that is packed.
         self._first_index: int | None = None
         #: A cache, by the names that the code uses and the number of loaded modules.
         self._module_values: dict[tuple[frozenset[str], int], _ModuleValues] = {}
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
         self._large_values: dict[int, tuple[object, str]] = {}
+        #: What the researcher's source text shows, such as its assignments to libraries' variables.
         self.script = scan_script()
         self._task_state = TaskState(settings, self.script, modules, self.can_send)
 
@@ -91,7 +92,7 @@ class Shipment:
         indexes = list(calls)
         body, pickler = self._pickle_body(list(calls.values()))
         if self._first_index is None:
-            # An initializer may replace what the function calls.
+            # Only the first call is checked, and only if no initializer can replace what it uses.
             if self.initializer is None:
                 function, _args, _kwargs = calls[indexes[0]]
                 refuse_unsupported(function, self.modules.limits.unsupported)
@@ -173,7 +174,7 @@ class Shipment:
     def can_send(self, value: object) -> bool:
         """Whether a trial succeeds in pickling the value."""
         try:
-            CallPickler(io.BytesIO(), self, None).dump(value)
+            CallPickler(io.BytesIO(), self, calls=None).dump(value)
         except (*_PICKLING_ERRORS, AskeeError):
             return False
         return True

@@ -18,7 +18,7 @@ _CONDITIONAL = ("Try", "If", "IfExp", "BoolOp", "Match", "Lambda", "FunctionDef"
 class Import(NamedTuple):
     """One name of an absolute import statement."""
 
-    #: The full name. That from `from a import b` may be no module.
+    #: The full name, such as `a.b` for `from a import b`. In that form, `b` need not be a module.
     name: str
     #: Whether the code may run without the module, as with an import inside `if`, `try` or a function.
     is_conditional: bool
@@ -27,7 +27,8 @@ class Import(NamedTuple):
 
 
 def list_imports(tree: ast.AST) -> Iterator[Import]:
-    """Yields the imports in the order of the source. The root, such as a function, counts as running."""
+    """Yields the imports in the order of the source. If the root is a function, it is assumed to run."""
+    # Each entry has a node, whether it is conditional, and whether it is nested.
     pending = [(child, False, False) for child in _reversed_children(tree)]
     while pending:
         node, is_conditional, is_nested = pending.pop()

@@ -53,6 +53,7 @@ def refuse_unsupported(function: object, table: Iterable[Mapping[str, object]]) 
         if isinstance(value, ModuleType):
             aliases[variable] = value.__name__
 
+    # Follow the statements in order, because imports and assignments change what a name refers to.
     for step in _certain_steps(_read_body(function)):
         aliases.update(imported_aliases(step))
         for call in outer_calls(step):
@@ -70,6 +71,7 @@ def _used_globals(function: FunctionType) -> dict[str, object]:
 
 def _failing_aliases(variables: Mapping[str, object], failing: Collection[str]) -> Aliases:
     """Returns the variables that hold a failing function or class, as after `from subprocess import run`."""
+    # Without its suffix, `threading.Thread().start` names the class.
     names = [name.removesuffix(START) for name in failing]
     aliases = {}
     for variable, value in variables.items():

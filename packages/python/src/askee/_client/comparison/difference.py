@@ -27,6 +27,8 @@ _Value = Any
 #: The durations that scikit-learn returns with its scores.
 _TIMINGS = ("fit_time", "score_time")
 _DOUBLE_BYTES = 8
+#: NumPy's `dtype.kind` of real and complex floats.
+_FLOAT_KINDS = "fc"
 
 
 @dataclass(frozen=True)
@@ -64,8 +66,9 @@ def judge(task: Outcome, native: Outcome, repetition: Outcome | None = None) -> 
     :param repetition: a native run with other seeds. The parts in which it differs too are ignored
     """
     outcomes = [task, native] if repetition is None else [task, native, repetition]
-    endings, values = zip(*outcomes)
-    place = _Place("", remote=values[0], native=values[1], repeated=values[-1])
+    endings = tuple(outcome.ending for outcome in outcomes)
+    repeated = native if repetition is None else repetition
+    place = _Place("", remote=task.value, native=native.value, repeated=repeated.value)
     unequal = _UnequalParts()
     unequal.search(place)
     if not unequal.parts and endings == ("value", "value"):
@@ -73,6 +76,7 @@ def judge(task: Outcome, native: Outcome, repetition: Outcome | None = None) -> 
     else:
         request = {"endings": endings, "parts": unequal.parts}
         verdict = cast(Verdict, compare_values(request, unequal.doubles))
+    # The verdict may narrow the place down to one part, and further to one element of an array.
     if "part" in verdict:
         place = unequal.places[verdict["part"]]
     if "element" in verdict:
@@ -95,17 +99,19 @@ class _UnequalParts:
         if all(map(_is_numeric_array, place.values)):
             self._search_arrays(place)
             return
+        # Each of these has the children of a container, and is None for a scalar.
         remote, native, repeated = map(_children, place.values)
         if native is None:
             if remote is not None or not _equals(place.remote, place.native):
                 self._add_scalar(place, is_repeated_scalar=repeated is None)
             return
-        # The results of libraries, which have attributes, gain fields from version to version.
+        # A dict with attribute access is a library's result, such as SciPy's `OptimizeResult`. Its fields
+        # depend on the version, so only those that both sides have are compared.
         may_gain_fields = isinstance(place.native, dict) and hasattr(place.native, "__getattr__")
         is_remote_alike = remote is not None and (may_gain_fields or remote.keys() == native.keys())
         is_repeated_alike = repeated is not None and repeated.keys() == native.keys()
         if remote is None or repeated is None or not (is_remote_alike and is_repeated_alike):
-            self._add(place, {"values": [is_remote_alike, True, is_repeated_alike]})
+            self._add_equality(place, is_remote_alike, is_repeated_alike)
             return
         for step in native:
             if step in remote:
@@ -115,28 +121,37 @@ class _UnequalParts:
         remote, native, repeated = place.values
         if not remote.shape == native.shape == repeated.shape:
             shapes = _Place(f"{place.path}.shape", remote.shape, native.shape, repeated.shape)
-            self._add(shapes, {"values": [shape == native.shape for shape in shapes.values]})
-        elif native.dtype.kind not in "fc":
-            # Two unequal integers stand for all: the first that is reproducible, and the first that is not.
+            self._add_equality(shapes, remote.shape == native.shape, repeated.shape == native.shape)
+        elif native.dtype.kind not in _FLOAT_KINDS:
+            # Integers have no tolerance, so two of the unequal elements suffice for a verdict: the first in
+            # which both native runs agree, and the first in which they do not.
             unequal = remote != native
             for mask in (unequal & (repeated == native), unequal & (repeated != native)):
                 if mask.any():
-                    self.search(place.element(mask.argmax()))
+                    first_index = mask.argmax()
+                    self.search(place.element(first_index))
         elif (remote != native).any():
             self._add_float_arrays(place)
 
     def _add_scalar(self, place: _Place, is_repeated_scalar: bool) -> None:
         """Adds a place whose native value is no container."""
         native = place.native
-        if isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational):
+        is_inexact = isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational)
+        if is_inexact:
             self._add_floats(place)
         elif isinstance(native, str):
+            # The command gets the texts, because it compares the numbers in them with a tolerance.
             self._add(place, {"values": [text if isinstance(text, str) else False for text in place.values]})
         else:
             is_reproducible = is_repeated_scalar and _equals(place.repeated, native)
-            self._add(place, {"values": [False, True, is_reproducible]})
+            self._add_equality(place, is_remote_equal=False, is_repeated_equal=is_reproducible)
+
+    def _add_equality(self, place: _Place, is_remote_equal: bool, is_repeated_equal: bool) -> None:
+        """Adds a part that states only whether each run equals the native one, as that itself does."""
+        self._add(place, {"values": [is_remote_equal, True, is_repeated_equal]})
 
     def _add_floats(self, place: _Place) -> None:
+        """Adds single numbers, all as complex ones. A value that is no number is marked as unequal."""
         part: UnequalPart = {"values": [], "width": _float_width(place.native), "isComplex": True}
         for value in place.values:
             if isinstance(value, numbers.Complex):
@@ -181,9 +196,13 @@ def _float_width(value: _Value) -> int:
 
 
 def _children(value: _Value) -> dict[str, _Value] | None:
-    """Returns the contents of a container by the step that leads to each, such as `[3]`, or else None."""
+    """
+    Returns the contents of a container by the step that leads to each, such as `[3]`, or None for a scalar.
+
+    An empty step stands for the same value in a simpler form, and adds nothing to the path.
+    """
     if isinstance(value, Model):
-        # Pickles differ between platforms.
+        # A model's content is not compared, because it is a pickle, and those differ between platforms.
         return {}
     if isinstance(value, dict):
         entries = ((_portable(key), child) for key, child in value.items())
@@ -201,8 +220,10 @@ def _children(value: _Value) -> dict[str, _Value] | None:
         return {"": value.to_numpy()}
     package = type(value).__module__.partition(".")[0]
     if package == "scipy":
+        # Of SciPy's objects, only sparse arrays and matrices get this far.
         sparse = value.tocsr().sorted_indices()
         return {f".{name}": getattr(sparse, name) for name in ("shape", "indptr", "indices", "data")}
+    # Timestamps, paths and the like have attributes, but are compared as a whole.
     if package in ("pandas", "pathlib") or isinstance(value, enum.Enum):
         return None
     if not hasattr(value, "__dict__") and not field_names(type(value)):

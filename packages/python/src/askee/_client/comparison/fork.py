@@ -90,14 +90,15 @@ class Fork:
                 except ChildProcessError:
                     # The script ignores SIGCHLD, or waits for all of its children.
                     pid, status = self.pid, 0
-                if pid:
+                # With `WNOHANG`, the id is 0 while the copy is still running.
+                if pid != 0:
                     self._exit_code = os.waitstatus_to_exitcode(status)
                     os.close(self._pipe)
             return self._exit_code
 
 
 def fork_process() -> Fork | None:
-    """Returns None where a copy would be unsafe, or cannot be made."""
+    """Makes a copy of this process. Returns None where that would be unsafe, or is not possible."""
     if sys.platform != "linux":
         return None
     with contextlib.suppress(OSError, RuntimeError):
@@ -111,7 +112,9 @@ def fork_process() -> Fork | None:
             if _has_busy_thread():
                 return None
             pid, pipe = _fork_with_pipe()
-        if pid == 0:
+        is_copy = pid == 0
+        if is_copy:
+            # The copy must never return into the script, not even with an exception.
             try:
                 _run_copy(pipe, memory_maps)
             finally:
@@ -131,7 +134,7 @@ def _has_busy_thread() -> bool:
 def _is_harmless(frame: FrameType) -> bool:
     """Whether a thread with this innermost frame is waiting, or does the work of Askee itself."""
     while _package_of(frame) not in _WAITING_PACKAGES:
-        # For the rest of the standard library, the caller decides.
+        # Other code of the standard library is as harmless as the code that called it.
         if not is_standard(frame.f_code.co_filename) or frame.f_back is None:
             return False
         frame = frame.f_back
@@ -166,11 +169,12 @@ def _run_copy(pipe: int, memory_maps: str) -> None:
     os.setsid()
     _remove_signal_handlers()
     _detach_files(pipe)
-    # The pipe closes if the script ends first.
+    # If the script ends first, the pipe closes, and the error of parsing an empty line ends the copy.
     folder, path, env, seconds = json.loads(os.fdopen(pipe, "rb").readline())
     sys.path[:] = [*path, *map(os.path.abspath, sys.path)]
     os.chdir(folder)
     os.environ.update(env)
+    # This makes `tempfile` read the new TMPDIR.
     tempfile.tempdir = None
     _detach_libraries(memory_maps)
     main(seed_offset=0, seconds=seconds)
@@ -192,7 +196,7 @@ def _detach_files(pipe: int) -> None:
     null = os.open(os.devnull, os.O_RDWR)
     for descriptor in set(map(int, os.listdir("/proc/self/fd"))) - {pipe, null}:
         link = f"/proc/self/fd/{descriptor}"
-        # The descriptor of the listing is closed by now.
+        # The list includes the descriptor that `listdir` itself used, which is closed by now.
         if not os.path.lexists(link):
             continue
         replacement = null
@@ -213,11 +217,12 @@ def _is_readable_file(descriptor: int, link: str) -> bool:
 
 def _detach_libraries(memory_maps: str) -> None:
     """Keeps libraries from using the script's threads, locks, windows and volunteers."""
+    # This detaches a debugger.
     sys.settrace(None)
     sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
     # The modules of these libraries have no types.
     loaded: dict[str, Any] = sys.modules
-    # A task has no other part of Askee's API either.
+    # In a task, `askee` has only `Model`. A function must not be able to submit a job from here either.
     for name in set(loaded["askee"].__all__) - {"Model"}:
         delattr(loaded["askee"], name)
     for logger in (logging.root, *logging.root.manager.loggerDict.values()):

@@ -40,7 +40,7 @@ def main(seed_offset: int, seconds: float) -> None:
     _exit_after(seconds)
     scratch = _ScratchFolder(os.path.realpath(".."))
     pickled = scratch.read("input")
-    # Worker processes would not have the audit hooks.
+    # joblib and the pools must work in this process, because others would lack the audit hooks below.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     stand_ins.install_pools()
     _protect_files(scratch)
@@ -111,10 +111,18 @@ def _protect_files(scratch: _ScratchFolder) -> None:
 
 
 def _refuse_pickles(scratch: _ScratchFolder) -> None:
-    """Stops a function before a pickle can run code: a volunteer of an earlier round may have made it."""
+    """
+    Stops a function that loads a pickle, before that can run any code.
+
+    The pickle may be a result of an earlier round, and so come from an untrusted volunteer.
+    """
 
     def audit(event: str, _args: tuple[object, ...]) -> None:
-        if event == "pickle.find_class" and sys._getframe(1).f_code not in _TRUSTED_LOADERS:
+        if event != "pickle.find_class":
+            return
+        # The frame below an audit hook is that of the code which caused the event.
+        loader = sys._getframe(1).f_code
+        if loader not in _TRUSTED_LOADERS:
             scratch.stop("the function loads a pickle, which is safe only in the sandbox")
 
     sys.addaudithook(audit)

@@ -12,11 +12,14 @@ import threading
 import time
 from collections.abc import Mapping
 from pathlib import Path
+from typing import Union
 
 from ..._shipping.files import Files
 from ..runtime import CODE_FOLDER, staged
 from .fork import Fork
 from .verdict import NotComparable, Outcome
+
+_Process = Union["subprocess.Popen[bytes]", Fork]
 
 #: The child gets copies of the files, so that it cannot change the originals.
 _MAX_COPIED_BYTES = 2**30
@@ -56,7 +59,7 @@ class NativeRun:
         self.is_cut_short = False
         #: How long the run took, once it has ended.
         self.elapsed_seconds = 0.0
-        #: The outcome of the call that ended the process, by its index.
+        #: The outcome of the call that crashed the process, if any, by its index.
         self.crashes: dict[int, Outcome] = {}
         self._pickled = pickled
         self._files = files
@@ -65,6 +68,7 @@ class NativeRun:
         self._env = env or {}
         self._fork = fork
         self._answers: dict[int, bytes] = {}
+        #: Why a call has no answer. The time limit is the reason, unless the run ends in another way.
         self._why_unanswered = f"it needs more than {seconds:.3g} s here; compare_seconds= allows more"
         self._stopped = threading.Event()
         self._ended = threading.Event()
@@ -111,12 +115,16 @@ class NativeRun:
         with staged({**self._files, **_CHILD_FILES}, may_link=False) as (folder, _):
             process = self._start(folder)
             try:
-                self._collect(process, folder.parent, deadline)
-                self.is_cut_short = True
+                scratch = folder.parent
+                exit_code = self._collect_answers(process, scratch, deadline)
+                if exit_code is None:
+                    self.is_cut_short = True
+                else:
+                    self._record_exit(exit_code, scratch)
             finally:
                 _kill(process)
 
-    def _start(self, folder: Path) -> subprocess.Popen[bytes] | Fork:
+    def _start(self, folder: Path) -> _Process:
         """Starts the child in the task's folder. Its input and its answers lie beside that folder."""
         temporary = folder.with_name("tmp")
         temporary.mkdir()
@@ -139,25 +147,31 @@ class NativeRun:
             creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
         )
 
-    def _collect(self, process: subprocess.Popen[bytes] | Fork, scratch: Path, deadline: float) -> None:
+    def _collect_answers(self, process: _Process, scratch: Path, deadline: float) -> int | None:
         """
-        Reads the child's answers until the run is stopped or the deadline passes.
+        Reads the child's answers until it exits, and returns its exit code.
 
-        :raises NotComparable: once the child has ended, with the reason for any answer that is missing
+        Returns None if the run is stopped or the deadline passes first.
         """
         while not self._stopped.wait(_POLL_SECONDS) and time.monotonic() < deadline:
             exit_code = process.poll()
             self._read_new_answers(scratch)
             # After the deadline the child ends itself, which is no crash.
-            if exit_code is None or time.monotonic() >= deadline:
-                continue
-            if (scratch / "reason").exists():
-                raise NotComparable((scratch / "reason").read_text("utf-8"))
-            signal_name = _signal_name(exit_code)
-            text = f"its process ended with {signal_name or f'code {exit_code}'}"
-            crash = Outcome(signal_name or "failure", text)
-            self.crashes = {int(marker.stem): crash for marker in scratch.glob("*.running")}
-            raise NotComparable(text)
+            if exit_code is not None and time.monotonic() < deadline:
+                return exit_code
+        return None
+
+    def _record_exit(self, exit_code: int, scratch: Path) -> None:
+        """Records why answers are missing, if any are, and which call crashed the child."""
+        reason_file = scratch / "reason"
+        if reason_file.exists():
+            self._why_unanswered = reason_file.read_text("utf-8")
+            return
+        signal_name = _signal_name(exit_code)
+        self._why_unanswered = f"its process ended with {signal_name or f'code {exit_code}'}"
+        crash = Outcome(signal_name or "failure", self._why_unanswered)
+        # The child removes a call's marker when the call returns, so a remaining one shows a crash.
+        self.crashes = {int(marker.stem): crash for marker in scratch.glob("*.running")}
 
     def _read_new_answers(self, scratch: Path) -> None:
         for marker in scratch.glob("*.answer.done"):
@@ -178,14 +192,14 @@ def _interpreter_flags() -> list[str]:
 
 
 def _signal_name(exit_code: int) -> str | None:
-    """Returns None for a process that exited without a signal."""
+    """Returns the signal that a negative exit code stands for, or None for any other code."""
     try:
         return signal.Signals(-exit_code).name
     except ValueError:
         return None
 
 
-def _kill(process: subprocess.Popen[bytes] | Fork) -> None:
+def _kill(process: _Process) -> None:
     process.kill()
     if sys.platform != "win32":
         # The function may have started processes of its own.

@@ -53,14 +53,14 @@ class Comparison:
         self,
         function: object,
         history: History,
-        is_new: bool,
+        has_larger_values: bool,
         arguments: Sequence[Sequence[object]],
         sampling: Sampling | None,
     ) -> list[int]:
         """
         Counts a group of calls, and returns the positions of those to compare.
 
-        :param is_new: whether the group has larger values than the function's earlier rounds
+        :param has_larger_values: whether the group has larger values than the function's earlier rounds
         :param arguments: those of each call
         :param sampling: the rules of the `askee` command, or None if it is too old to have them
         """
@@ -76,13 +76,16 @@ class Comparison:
             self._obstacle = "compare_seconds= is used up"
             return []
         factor = sampling["groupFactor"]
+        # The gaps between sampled groups grow: with a factor of 4, those are the groups 1, 4, 16 and so on.
         self._next_group[key] = self._groups[key] * factor
-        if self._groups[key] == 1:
+        is_first_group = self._groups[key] == 1
+        if is_first_group:
             history.jobs += 1
-            if not is_new and self._may_skip_job(history, factor):
+            if not has_larger_values and self._may_skip_job(history, factor):
                 self._is_repetition = True
                 return []
         last = len(arguments) - 1
+        # Each fraction selects the nearest call: 0 the first one, and 1 the last.
         positions = [int(fraction * last + 0.5) for fraction in sampling["positions"]]
         # The call with the largest value is the most likely to overflow.
         positions.append(largest(arguments, positions))
@@ -109,12 +112,15 @@ class Comparison:
         self._obstacle = _TOO_OLD
 
     def _may_skip_job(self, history: History, factor: int) -> bool:
-        """Whether the job is a round of a loop that has agreed so far. Ever fewer of those are sampled."""
+        """
+        Whether the job needs no sample, because it is a round of a loop whose results have agreed so far.
+
+        Such a loop is still sampled in its first jobs, and in each job whose number is a power of `factor`.
+        """
         is_power = any(history.jobs == factor**exponent for exponent in range(32))
         if history.jobs <= _SAMPLED_JOBS or is_power or self.options.compare == "error":
             return False
-        has_always_agreed = history.outcomes == {False}
-        return has_always_agreed
+        return history.has_always_agreed()
 
     def _summarize(self, total: int, differing: int) -> str:
         summary = (

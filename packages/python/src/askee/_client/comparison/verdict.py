@@ -23,8 +23,10 @@ class Outcome(NamedTuple):
 
 
 class _PartValues(TypedDict):
-    #: One entry each for the task, the native run and its repetition: a text, the index at which floats
-    #: start in the request's doubles, or else whether the value equals the native one.
+    #: One entry each for the task, the native run and its repetition. The entry's type depends on the value:
+    #: - for a string, the string itself
+    #: - for floats, the index at which they start in the request's doubles
+    #: - for anything else, whether it equals the native value
     values: list[str | int | bool]
 
 
@@ -53,9 +55,11 @@ class Verdict(_VerdictType, total=False):
     element: int
     #: Whether both numbers are small enough to be a residual that should be 0.
     isTiny: bool
-    #: If a native run with these environment variables agrees with the task, FMA is the cause.
+    #: The environment variables that switch off fused multiply-add (FMA). If a native run with them agrees
+    #: with the task, FMA is the cause.
     withoutFma: dict[str, str]
     #: Why the verdict is "unknown".
     reason: Literal["too-large", "killed", "both-failed", "nothing", "varies"]
-    #: Whether only the copy of the script's process differs from the task. `Sample` adds this field.
+    #: Whether the cause is state that was not sent: a new process agrees with the task, and only the copy of
+    #: the script's process differs. `Sample` adds this field.
     isUnsent: bool

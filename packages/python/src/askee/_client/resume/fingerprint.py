@@ -35,12 +35,16 @@ _MAX_PRINTED_BITS = 999
 
 
 def digest_of(*parts: object) -> str:
-    """Returns the digest of plain values. It covers their `ascii()`, so a named tuple is not a tuple here."""
+    """Returns the digest of the parts' `ascii()`. A named tuple therefore differs from a plain one."""
     return hashlib.sha256(ascii(parts).encode()).hexdigest()[:32]
 
 
 def digest_files(files: Files, remakes_estimators: bool = False) -> str:
-    """Returns the digest of the files' paths and contents."""
+    """
+    Returns the digest of the files' paths and contents.
+
+    :param remakes_estimators: whether a call has an estimator of another version of scikit-learn
+    """
     digests = {path: _digest_content(source) for path, source in files.items()}
     if remakes_estimators:
         digests.update(identify_remade_estimators())
@@ -154,7 +158,7 @@ class _CanonicalPickler(CallPickler):
         return None
 
     def _locate(self, source: Source) -> tuple[object, ...]:
-        """Replaces a definition's text and position by its syntax tree, which has neither."""
+        """Replaces a definition's text and position by its syntax tree, so that comments do not count."""
         # Generated formulas can be nested too deeply to dump.
         with contextlib.suppress(RecursionError, ValueError):
             return (_dump_tree(source.node),)
@@ -167,7 +171,8 @@ class _ArgumentPickler(_CanonicalPickler):
     def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests) -> None:
         super().__init__(file, shipment, calls)
         self._digests = digests
-        #: Numbers the replaced values by `id`, because a call can distinguish one object from two equal ones.
+        #: A serial number for each replaced object, by `id`. With it, `f(a, a)` and `f(a, copy(a))` get
+        #: different digests, because the function can distinguish them.
         self._object_numbers: dict[int, int] = {}
 
     def persistent_id(self, value: object) -> bytes | None:
@@ -178,6 +183,7 @@ class _ArgumentPickler(_CanonicalPickler):
         if not isinstance(value, _CODE) and not _is_large(value):
             return super().persistent_id(value)
         if kind in _ATOMS:
+            # Text is immutable, so its identity does not matter.
             number = 0
         else:
             number = self._object_numbers.setdefault(id(value), len(self._object_numbers))

@@ -9,7 +9,8 @@ from __future__ import annotations
 #: Raise it if a change to the code in the sandbox can alter a finished result.
 GENERATION = 2
 
-#: Generation 2 began with 0.6.0, whose keys had the digest of that code, and sometimes that of `_remake.py`.
+#: The keys of 0.6.0 covered the digest of its code in the sandbox, and for some calls that of its file
+#: `_remake.py`. Generation 2 repeats both digests, so that its keys equal those of 0.6.0.
 _DIGEST_OF_0_6_0 = "077738bb8b470ddaee1d7957654c7ab7"
 _REMAKE_DIGEST_OF_0_6_0 = "fdfc5f5d9653c6697d35957c96e971c75aac73bdff73bd2644c2b1a261940400"
 

@@ -69,9 +69,9 @@ class When(enum.IntEnum):
 class _Block:
     """The body of a compound statement, or the whole file."""
 
-    #: The indentation of its first line.
+    #: The indentation of its head, such as the line `try:`.
     indent: int
-    #: When it runs, judging by its first line alone.
+    #: When it runs, judging by its head alone.
     when: When
     parent: _Block | None = None
     #: For a `try`, its `except` blocks.
@@ -80,10 +80,13 @@ class _Block:
     raises: bool = False
 
     def when_imports_run(self) -> When:
-        """Takes its handlers and the enclosing blocks into account."""
+        """Returns when an import in this block runs, given its handlers and the enclosing blocks."""
         tolerates_failure = any(not handler.raises for handler in self.handlers)
         when = When.GUARDED if tolerates_failure else self.when
-        return when if self.parent is None else max(when, self.parent.when_imports_run())
+        if self.parent is None:
+            return when
+        # The less certain of the two applies.
+        return max(when, self.parent.when_imports_run())
 
 
 def imports_of(file: Path, name: str) -> dict[str, When]:
@@ -113,6 +116,7 @@ def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When
     most_certain: dict[str, When] = {}
     for name, when in imports:
         absolute = _make_absolute(name, package)
+        # An import that never runs is left out.
         if absolute and when < most_certain.get(absolute, When.NEVER):
             most_certain[absolute] = when
     return most_certain
@@ -120,6 +124,7 @@ def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When
 
 def _scan(source: str) -> list[tuple[str, _Block]]:
     """Returns the name and the innermost block of each import in a statement."""
+    # Each comment and string becomes `""`, and lines that end with a backslash are joined.
     code = _COMMENT_OR_STRING.sub('""', source).replace("\\\n", " ")
     imports = []
     block = _Block(indent=-1, when=When.ALWAYS)
@@ -128,17 +133,20 @@ def _scan(source: str) -> list[tuple[str, _Block]]:
         line = match[0]
         keyword = match["keyword"]
         indent = len(match["indent"])
+        # Leave the blocks that have ended before this line.
         while block.parent is not None and block.indent >= indent:
             block = block.parent
         if keyword == "raise":
             block.raises = True
         elif keyword not in ("import", "from"):
+            # Every other keyword opens a block.
             raises = _RAISE_ON_SAME_LINE.search(line) is not None
             block = _Block(indent, _when_block_runs(keyword, line), parent=block, raises=raises)
             if keyword == "try":
                 last_try_by_indent[indent] = block
             elif keyword == "except" and indent in last_try_by_indent:
                 last_try_by_indent[indent].handlers.append(block)
+        # The head of a block may have an import too, as in `try: import a`.
         if "import" in line:
             imports += [(name, block) for name in _imported_names(line)]
     return imports

@@ -74,6 +74,7 @@ def site_of(name: str, file: Path) -> Path:
     depth = name.count(".")
     if file.name.startswith("__init__."):
         depth += 1
+    # The name may have more parts than the path has folders.
     return file.parents[min(depth, len(file.parents) - 1)]
 
 
