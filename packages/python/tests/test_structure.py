@@ -84,6 +84,10 @@ class OldNames(unittest.TestCase):
         for name in NUMPY_MODULES_OF_0_6_0.split():
             self.assertIsNotNone(importlib.util.find_spec(f"askee.{name}"))
 
+    def test_an_old_module_is_an_attribute_of_the_package(self):
+        self.assertIs(askee._guest_model.Model, askee.Model)
+        self.assertFalse(hasattr(askee, "_absent"))
+
     def test_pickles_of_0_6_0_find_the_public_classes(self):
         places = {
             "_executor": askee.Executor,

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
 /**
- * The generation of the launcher and the stand-ins. Raise it if a change can alter a finished result. It is recorded with each
+ * The generation of the stand-ins. Raise it if a change can alter a finished result, or if the launcher changes. It is recorded with each
  * task, except those of generation 1, which is that of 0.5.0 and earlier.
  */
 export const RUNTIME_GENERATION = 2

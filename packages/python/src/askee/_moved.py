@@ -114,4 +114,12 @@ class _Importer:
         sys.modules[name] = importlib.import_module(_present_name(name) or name)
 
 
+def _find_attribute(name: str) -> ModuleType:
+    """Serves an old name as an attribute of the package, as in `askee._codec.Bunch`."""
+    if name not in MOVED:
+        raise AttributeError(f"module 'askee' has no attribute {name!r}")
+    return importlib.import_module(f"askee.{MOVED[name]}")
+
+
 sys.meta_path.insert(0, _Importer())
+vars(sys.modules["askee"])["__getattr__"] = _find_attribute
