@@ -1,4 +1,10 @@
-"""Changes the names of `multiprocessing` that need no pool: locks and queues work, and processes fail."""
+"""
+Makes the locks, queues and shared values of `multiprocessing` work in a single process.
+
+`multiprocessing.Lock`, `multiprocessing.Queue` and the like are methods of a *context*, the object that
+`multiprocessing.get_context` returns. This module redirects those methods to the stand-ins in `primitives`.
+In the sandbox, it also makes starting a `Process` or creating a `Pipe` raise an error that says why.
+"""
 
 from __future__ import annotations
 
@@ -25,17 +31,23 @@ _PRIMITIVES = (
 
 
 def patch_context(module: ModuleType) -> None:
+    """Changes `multiprocessing.context`, after its import."""
     for name in _PRIMITIVES:
         setattr(module.BaseContext, name, _forward_to_primitive(name))
+    # A raw value differs only in having no lock, and the stand-in needs none.
     module.BaseContext.RawValue = _forward_to_primitive("Value")
-    if sys.platform == "wasi":
-        # `get_context("forkserver")` would raise here. The base class's check accepts every platform.
+    is_sandbox = sys.platform == "wasi"
+    if is_sandbox:
+        # Code may select "forkserver" for its pools. `get_context` refuses it through this private method,
+        # which no public setting affects. The base class's version accepts every platform.
         module.ForkServerContext._check_available = module.BaseContext._check_available
         module.BaseContext.Pipe = _refuse_process
         module.process.BaseProcess.start = _refuse_process
 
 
 def _forward_to_primitive(name: str) -> Callable[..., object]:
+    """Returns a method for contexts that calls `primitives.<name>`."""
+
     def method(context: object, *args: object, **kwargs: object) -> object:
         # This import is deferred, because many packages import `multiprocessing` without using it.
         from . import primitives

@@ -1,8 +1,10 @@
 """
 Copies values as sending them to another process does: by pickling and unpickling them.
 
-Code, and whatever cannot be pickled, is passed by reference. The pickler puts such an object in a table, and
-writes only its index. The unpickler gets the same table.
+The imitated worker processes, queues and managers use this, so that a change on one side does not show on the
+other. Unlike real pickling, it passes some objects *by reference*, so that the copy contains the very same
+object: code, objects that belong to a library, and whatever cannot be pickled. The pickler puts such an
+object in a table, and writes only its index. The unpickler gets the same table.
 """
 
 from __future__ import annotations
@@ -21,13 +23,14 @@ from .functions import CACHED_FUNCTION, empty_clone, read_function, write_functi
 from .shared import Shared
 
 _T = TypeVar("_T")
-#: Any object of the researcher's. It is tested with `type()`, since `isinstance` can run the object's code.
+#: Any object of the researcher's.
 Value = Any
-#: Returns the object that stands for a value in the copy, or `CLONE`, or `NO_REPLACEMENT`.
+#: A callback that overrides how a value is copied. It returns the object to put into the copy in the value's
+#: place, or one of the two markers below.
 Replace = Callable[[Value], object]
-#: Asks for a new function with copies of the original's variables.
+#: The value is a function, and the copy gets a new one with copies of its closure, defaults and attributes.
 CLONE = object()
-#: Asks for the value to be copied in the usual way.
+#: The value is copied as if there were no callback.
 NO_REPLACEMENT = object()
 #: Tells the unpickler how to rebuild an object, in the format of `object.__reduce__`.
 _Reduction = tuple[object, ...]
@@ -43,7 +46,8 @@ _TYPES_BY_REFERENCE = (
     classmethod,
     Shared,
 )
-#: Their objects stand for something outside of the process, or register themselves when they are unpickled.
+#: The objects of these packages are passed by reference. They stand for something outside of the process, or
+#: register themselves when they are unpickled.
 _SHARED_PACKAGES = ("logging", "tempfile", "tqdm", "threading")
 
 
@@ -64,8 +68,9 @@ class _Pickler(pickle.Pickler):
         self._replace = replace
 
     def reducer_override(self, value: Value) -> Any:
+        """Decides how an object is copied. Pickle calls this for all but plain data such as lists."""
         if value is _look_up_reference:
-            # This selects the usual pickling, by name.
+            # Passing it by reference would need the function itself, so it is pickled as usual, by name.
             return NotImplemented
         if self._replace is not None:
             replacement = self._replace(value)
@@ -74,17 +79,20 @@ class _Pickler(pickle.Pickler):
             if replacement is not NO_REPLACEMENT:
                 return self._by_reference(replacement)
         kind = type(value)
+        # A bare `object()` has nothing but its identity.
         is_sentinel = kind is object
         if isinstance(value, _TYPES_BY_REFERENCE) or is_sentinel or _is_library_object(value):
             return self._by_reference(value)
         if kind is types.MethodType:
+            # The same function is bound to a copy of the instance.
             return kind, (value.__func__, value.__self__)
         if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
-            # NumPy copies an array of plain data faster than pickle does.
+            # NumPy copies an array of plain data faster than pickle does, so the table gets a finished copy.
             return self._by_reference(value.copy(order="A"))
         return self._by_value_if_possible(value)
 
     def _by_reference(self, value: object) -> _Reduction:
+        """Adds the value to the table, and returns the reduction that looks it up there."""
         index = len(self.references)
         self.references.append(value)
         return _look_up_reference, (index,)
@@ -97,6 +105,7 @@ class _Pickler(pickle.Pickler):
         return create, arguments, state, list_items, dict_items, write_function
 
     def _by_value_if_possible(self, value: object) -> _Reduction:
+        """Returns the reduction that pickle would use, or a reference if there is none."""
         kind = type(value)
         try:
             if kind in copyreg.dispatch_table:
@@ -131,13 +140,14 @@ def _is_library_object(value: object) -> bool:
     if module.partition(".")[0] in _SHARED_PACKAGES:
         return True
     if module.startswith("numpy"):
+        # `_rand` is NumPy's global generator, of which `np.random.rand` is a bound method.
         return value is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", None)
     return id(value) in _library_objects(module)
 
 
 @functools.cache
 def _library_objects(module: str) -> dict[int, object]:
-    """Returns the globals of a library's module and of its top-level package, by `id`."""
+    """Returns the globals of a module and of its top-level package, by `id`, except the researcher's own."""
     own_scope_ids = {id(scope) for scope in hooks.own_scopes()}
     package = module.partition(".")[0]
     objects = {}

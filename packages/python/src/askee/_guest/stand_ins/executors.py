@@ -1,4 +1,9 @@
-"""The executors of `concurrent.futures` with a single worker, which runs each call when it is submitted."""
+"""
+Stand-ins for `ThreadPoolExecutor` and `ProcessPoolExecutor`, since a task has no threads or processes.
+
+Each has a single worker, a `Runner`. `submit` runs the call at once, and returns a future that has already
+finished. The options that concern waiting or scheduling are accepted and ignored.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +24,13 @@ _future_numbers = itertools.count()
 
 
 def patch_thread(module: ModuleType) -> None:
+    """Installs the stand-in in `concurrent.futures.thread`, after its import."""
     ThreadPoolExecutor._broken_type = module.BrokenThreadPool
     _replace(module, ThreadPoolExecutor)
 
 
 def patch_process(module: ModuleType) -> None:
+    """Installs the stand-in in `concurrent.futures.process`, after its import."""
     ProcessPoolExecutor._broken_type = module.BrokenProcessPool
     _replace(module, ProcessPoolExecutor)
 
@@ -48,7 +55,14 @@ class _Future(Future, Shared):  # type: ignore[type-arg]
 
 
 class _Executor(Executor, Shared):
-    #: The error for a failed initializer.
+    """
+    What both executors have in common.
+
+    :param has_processes: whether the worker imitates a process, with its own variables, or else a thread
+    :param max_calls: the number of calls after which the worker is replaced, or None to keep it
+    """
+
+    #: The error for a failed initializer. `patch_thread` and `patch_process` set the real executor's.
     _broken_type: type[Exception] = BrokenExecutor
 
     def __init__(
@@ -134,6 +148,7 @@ class ProcessPoolExecutor(_Executor):
         if chunksize < 1:
             raise ValueError("chunksize must be >= 1.")
         chunks = chunks_of(zip(*iterables), chunksize)
+        # Each chunk is submitted as one call, `run_chunk(fn, chunk)`, which returns a list of results.
         results = super().map(run_chunk, itertools.repeat(fn), chunks, **options)
         return itertools.chain.from_iterable(results)
 

@@ -1,4 +1,9 @@
-"""Reads and writes the variables that a function holds: its closure, its defaults and its attributes."""
+"""
+Reads and writes the variables that a function holds: its closure, its defaults and its attributes.
+
+A real worker process has its own copy of them. To imitate that, the pools' stand-ins save and restore them
+around each call, or give the worker a clone of the function.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +13,7 @@ from collections.abc import Iterator
 from types import CellType, CodeType, FunctionType
 from typing import Optional
 
-#: The type of a function with `functools.lru_cache`.
+#: The type of a function with `functools.lru_cache`. It has no public name, so an example supplies it.
 CACHED_FUNCTION = type(functools.lru_cache(len))
 
 #: The contents of a closure's cells, by position.
@@ -35,6 +40,7 @@ def write_function(function: FunctionType, state: FunctionState) -> None:
 
 
 def read_cells(function: FunctionType) -> _Cells:
+    """Returns the values in the function's closure, without the variables that have none yet."""
     contents = {}
     for position, cell in enumerate(function.__closure__ or ()):
         # An empty cell raises ValueError.

@@ -1,8 +1,9 @@
 """
-The two functions through which the stand-ins learn about the code that they serve.
+Two replaceable functions that tell the stand-ins about the code which they serve.
 
-The defaults suit a script. In a function's task, `_guest.batch` replaces both. So do not import them by name,
-but look them up at each use, as in `hooks.new_seed()`.
+`own_scopes()` says which code is the researcher's own, and `new_seed()` supplies the seed for Numba's random
+numbers. The defaults suit a script. In a function's task, `_guest.batch` assigns its own versions. So do not
+import them by name, but look them up at each use, as in `hooks.new_seed()`.
 """
 
 from __future__ import annotations
@@ -26,7 +27,8 @@ _RUNTIME_FOLDER = "/usr/"
 def _script_scopes() -> list[Scope]:
     """Returns the globals of the script, and of the modules that are not part of a library."""
     standard_library = os.path.dirname(getattr(os, "__file__", _RUNTIME_FOLDER))
-    library_folders = (_RUNTIME_FOLDER, os.path.dirname(__file__), standard_library)
+    stand_ins_folder = os.path.dirname(__file__)
+    library_folders = (_RUNTIME_FOLDER, stand_ins_folder, standard_library)
     scopes = [vars(sys.modules["__main__"])]
     for module in list(sys.modules.values()):
         scope = getattr(module, "__dict__", {})
@@ -42,5 +44,6 @@ def _random_seed() -> int:
 
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.
 own_scopes: Callable[[], list[Scope]] = _script_scopes
-#: Returns the seed of Numba's generators. Replacing it, as each item of a batch does, seeds them again.
+#: Returns the seed of Numba's generators. They are seeded again whenever they find another function here, so
+#: a batch assigns a new one before each of its calls.
 new_seed: Callable[[], int] = _random_seed

@@ -1,8 +1,17 @@
 """
-Provides the modules that the runtime lacks, such as `ssl` and `fcntl`.
+Provides stand-ins for the modules that the runtime lacks, such as `ssl` and `fcntl`.
 
-Code can import them and mention their names, but calling one raises an error. Only `numba` works: its
-content comes from `numba_api`.
+Many packages import these without needing them for a computation. With a stand-in, code can import the module
+and mention its names, but calling one raises an error. Only `numba` works, with the content of `numba_api`.
+
+Code that is prepared for a failed import gets no stand-in, since its own fallback works better:
+
+    try:
+        import fcntl
+    except ImportError:
+        fcntl = None
+
+`find_spec` recognizes this case from the bytecode on the stack. In other cases, `_Loader` makes the module.
 """
 
 from __future__ import annotations
@@ -14,7 +23,7 @@ from importlib.machinery import BuiltinImporter, ModuleSpec, PathFinder
 from types import FrameType, ModuleType
 from typing import NoReturn
 
-from .network import refuse
+from .network import refuse as refuse_network
 
 _NUMBA_SUBMODULES = ("core", "cuda", "errors", "experimental", "extending", "misc", "np", "typed", "types")
 _RUNTIME_LIBRARY = "/usr/local/lib/python"
@@ -30,23 +39,29 @@ def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> Mod
     """
     Returns the spec of a stand-in, or None to leave the import to the other finders.
 
-    :param is_incomplete: whether the runtime's library has a file for the module, which it cannot import
+    The package's import finder calls this directly, and only for the modules that the runtime lacks.
+
+    :param is_incomplete: whether the runtime has the module's source, but not the compiled part that it
+        needs, as with `ssl` and `_ssl`
     """
     package, _, submodule = name.partition(".")
     if package == "numba" and submodule:
-        is_provided = _is_numba_submodule(submodule)
-    elif _has_real_module(name, path, is_incomplete):
-        is_provided = False
-    else:
-        # Code with a fallback works better if the import fails than with a stand-in that cannot be used.
-        # The search skips two frames: this function's, and that of the finder in `__init__`.
-        is_provided = not _has_fallback(sys._getframe(2))
-    if not is_provided:
+        return _stand_in_spec(name, is_package=True) if _is_numba_submodule(submodule) else None
+    if _has_real_module(name, path, is_incomplete):
         return None
-    return ModuleSpec(name, _Loader(), is_package=package == "numba")  # type: ignore[arg-type]
+    # Frame 0 is this function's, and frame 1 is the finder's.
+    finders_caller = sys._getframe(2)
+    if _has_fallback(finders_caller):
+        return None
+    return _stand_in_spec(name, is_package=package == "numba")
+
+
+def _stand_in_spec(name: str, is_package: bool) -> ModuleSpec:
+    return ModuleSpec(name, _Loader(), is_package=is_package)  # type: ignore[arg-type]
 
 
 def _is_numba_submodule(submodule: str) -> bool:
+    """Whether the imported `numba` is the stand-in, and has a submodule such as `core.errors`."""
     is_stand_in = isinstance(getattr(sys.modules.get("numba"), "__loader__", None), _Loader)
     return is_stand_in and submodule.partition(".")[0] in _NUMBA_SUBMODULES
 
@@ -56,7 +71,8 @@ def _has_real_module(name: str, path: Sequence[str] | None, is_incomplete: bool)
     spec = BuiltinImporter.find_spec(name) or PathFinder.find_spec(name, path)
     if spec is None:
         return False
-    return not (is_incomplete and str(spec.origin).startswith(_RUNTIME_LIBRARY))
+    is_unusable = is_incomplete and str(spec.origin).startswith(_RUNTIME_LIBRARY)
+    return not is_unusable
 
 
 def _has_fallback(frame: FrameType | None) -> bool:
@@ -89,7 +105,13 @@ def _is_import_machinery(frame: FrameType) -> bool:
 
 
 def _is_in_try(frame: FrameType) -> bool:
-    """Whether the handler of the frame's current instruction belongs to a `try` statement."""
+    """
+    Whether the frame's current instruction is within a `try` statement.
+
+    Python has no documented way to ask this. Since 3.11, `dis` lists a code's exception handlers as
+    `exception_entries`: each covers the instructions from `start` to `end`, and begins at `target`. Without
+    that list, the answer is always no.
+    """
     for entry in getattr(dis.Bytecode(frame.f_code), "exception_entries", ()):
         if entry.start <= frame.f_lasti < entry.end:
             first = _opname(frame, entry.target)
@@ -105,6 +127,8 @@ def _opname(frame: FrameType, offset: int) -> str:
 
 
 class _Loader:
+    """Makes a stand-in module."""
+
     def create_module(self, spec: ModuleSpec) -> None:
         return None
 
@@ -123,11 +147,16 @@ class _Loader:
 
 
 def _make_member(module: str, name: str) -> object:
-    """Returns an exception, a constant, a class or a function: whichever the name's spelling suggests."""
+    """
+    Returns the kind of object that the name's spelling suggests.
+
+    `SSLError` becomes an exception, and `LOCK_EX` a constant. `TLSVersion` becomes a class and `flock` a
+    function, which both raise when they are called. Names such as `__path__` raise `AttributeError`.
+    """
 
     def fail(*args: object, **kwargs: object) -> NoReturn:
         if module == "ssl":
-            refuse()
+            refuse_network()
         raise OSError(f"{module}.{name} is not available in a task")
 
     if name.startswith("__"):
@@ -136,6 +165,7 @@ def _make_member(module: str, name: str) -> object:
         return _Context
     if name.lower().endswith("error"):
         return type(name, (OSError,), {"__module__": module})
+    # Only the first word counts, because of constants such as `PROTOCOL_TLSv1`.
     first_word = name.partition("_")[0]
     if first_word.isupper():
         return _CONSTANTS.get(name, 0)
@@ -148,7 +178,7 @@ class _Context:
     """An `ssl.SSLContext`. Packages configure one when they are imported, long before they connect."""
 
     options = verify_flags = 0
-    wrap_socket = wrap_bio = refuse
+    wrap_socket = wrap_bio = refuse_network
 
     def __init__(self, *args: object, **kwargs: object) -> None:
         pass

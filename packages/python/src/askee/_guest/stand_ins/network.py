@@ -1,7 +1,8 @@
 """
-Adds the names of `socket` and `http.client` that packages mention when they are imported.
+Lets code import networking packages in the sandbox, which has no network.
 
-Using them raises an `OSError`, as on a computer that is offline.
+Its `socket` and `http.client` lack some names that such packages mention when they are imported. This module
+adds them. Using them raises an `OSError`, as on a computer that is offline.
 """
 
 from __future__ import annotations
@@ -18,6 +19,8 @@ def refuse(*args: object, **kwargs: object) -> NoReturn:
 
 
 def patch_socket(module: ModuleType) -> None:
+    """Makes `socket` refuse to create sockets and to look up hosts, if its compiled part is incomplete."""
+    # `socket.getaddrinfo` only wraps the function of the compiled module `_socket`, so it exists either way.
     lacks_compiled_part = hasattr(module, "getaddrinfo") and not hasattr(module._socket, "getaddrinfo")
     if not lacks_compiled_part:
         return
@@ -28,6 +31,7 @@ def patch_socket(module: ModuleType) -> None:
 
 
 def patch_http(module: ModuleType) -> None:
+    """Adds `HTTPSConnection` to `http.client`, which defines it only if it can import `ssl`."""
     if hasattr(module, "HTTPSConnection"):
         return
 
@@ -39,5 +43,6 @@ def patch_http(module: ModuleType) -> None:
             super().__init__(host, port)
 
     vars(module)["HTTPSConnection"] = HTTPSConnection
-    # `urllib.request` calls this function whenever it builds an opener, even one that never uses HTTPS.
+    # Once `HTTPSConnection` exists, `urllib.request` calls this private function whenever it builds an
+    # opener, even one that never uses HTTPS.
     vars(module)["_create_https_context"] = lambda version: SimpleNamespace()

@@ -1,8 +1,12 @@
 """
-The names of the module `numba`, with which `missing` fills that module.
+The content of the stand-in for `numba`, which lets code for Numba run in a task without a compiler.
 
-Each submodule gets all of these names too, because a pickle refers to a definition by the submodule in which
-the real Numba has it. Options that only concern the compiler are accepted and ignored.
+Its decorators wrap a function so that the interpreter runs it with the results of compiled code. Options that
+only concern the compiler are accepted and ignored. `_NAMES` lists all that is provided, and `fill` puts it
+into a module that is being imported.
+
+The submodules, except `numba.cuda`, get all of these names too, because a pickle refers to a definition by
+the submodule in which the real Numba has it.
 """
 
 from __future__ import annotations
@@ -31,23 +35,25 @@ def jit(
 
 
 def _compile(function: FunctionType, signatures: object, is_object_mode: bool) -> object:
-    # In object mode, a function behaves as it does in the interpreter.
+    # In Numba's object mode, which `forceobj=True` selects, a function behaves as it does in the interpreter.
     return function if is_object_mode else Dispatcher(function, signatures)
 
 
 def vectorize(ftylist_or_function: object = None, **options: object) -> object:
+    """Serves both as `@vectorize` and as `@vectorize(signatures)`. The parameter's name is Numba's."""
     if isinstance(ftylist_or_function, FunctionType):
         return Ufunc(ftylist_or_function)
     return lambda function: Ufunc(function, ftylist_or_function)
 
 
 def guvectorize(*args: Any, **options: object) -> Callable[[FunctionType], Ufunc]:
-    """Takes the signatures and the layout, or only the layout."""
+    """Serves as `@guvectorize(signatures, "(n)->(n)")` and as `@guvectorize("(n)->(n)")`."""
     signatures = args[0] if len(args) > 1 else None
     return lambda function: Ufunc(function, signatures, layout=args[-1])
 
 
 def jitclass(cls_or_spec: object = None, spec: object = None) -> object:
+    """Changes a class in place, so that each of its methods acts as if it had `@jit`."""
     if not isinstance(cls_or_spec, type):
         # This is `@jitclass(spec)`. The fields' types in `spec` are ignored, so it equals a bare `@jitclass`.
         return jitclass
@@ -105,7 +111,7 @@ _NAMES: dict[str, object] = {
     "vectorize": vectorize,
     "guvectorize": guvectorize,
     "jitclass": jitclass,
-    # It leaves the function as it is, like object mode.
+    # `@register_jitable` leaves a function as it is, which is what `forceobj=True` does.
     "register_jitable": lambda *args, **options: jit(*args, forceobj=True),
     # Typed containers. This `List` takes the place of the one in `TYPES`.
     "List": List,

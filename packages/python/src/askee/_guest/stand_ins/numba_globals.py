@@ -1,8 +1,14 @@
 """
-The globals that a compiled function sees.
+Makes a function see the globals that it would see if Numba had compiled it.
 
-Numba freezes their values when it compiles the function. It also gives compiled code its own random
-generators, and its own versions of NumPy's functions.
+Compiled code differs from interpreted code in three ways, which would change its results:
+
+- Its globals keep the values that they had when it was compiled.
+- It draws from Numba's own random generators, even where it calls `random` or `np.random`.
+- Its integers are *wide*: they have 64 bits, whereas NumPy's default in a task has 32.
+
+`freeze` imitates compiling. It returns a copy of the function with a snapshot of its globals, in which `np`,
+`random` and their functions are replaced. In this module, "compiled code" means such a copy.
 """
 
 from __future__ import annotations
@@ -31,6 +37,7 @@ class _Random(random.Random):
     def seed(self, a: Any = None, version: int = 2) -> None:
         """Seeds as NumPy does, since Numba does so for both of its generators."""
         numpy_state: Any = np.random.RandomState(None if a is None else int(a)).get_state()
+        # Both libraries use the Mersenne Twister, so NumPy's state only needs the layout of `random`.
         _algorithm, words, position, *_ = numpy_state
         twister_state = (*map(int, words), position)
         next_gaussian = None
@@ -47,7 +54,11 @@ class _Generators:
         self._seeded_by: Callable[[], int] | None = None
 
     def ensure_seeded(self) -> None:
-        """Seeds both generators once for each item of a batch, which installs its own `hooks.new_seed`."""
+        """
+        Seeds both generators, unless the present `hooks.new_seed` has already done so.
+
+        A batch assigns a new function to that hook before each call, so each call starts with its own seed.
+        """
         new_seed = hooks.new_seed
         if new_seed is self._seeded_by:
             return
@@ -60,7 +71,8 @@ class _Generators:
         """Returns Numba's version of a function such as `np.random.rand`, or None for any other value."""
         if not isinstance(value, (MethodType, BuiltinMethodType)):
             return None
-        # These functions are methods of a hidden global generator: `_inst` in Python, and `_rand` in NumPy.
+        # These functions are bound methods of a global generator, whose private name is `_inst` in Python
+        # and `_rand` in NumPy. The methods of a generator that the researcher has created must stay.
         if value.__self__ is vars(random)["_inst"]:
             return getattr(self.python, value.__name__, None)
         if value.__self__ is vars(np.random.mtrand)["_rand"]:
@@ -72,7 +84,7 @@ GENERATORS = _Generators()
 
 
 class FrozenFunction(NamedTuple):
-    """What stands for the machine code of a function."""
+    """The result of `freeze`, which takes the place of a function's machine code."""
 
     call: FunctionType
     #: Whether it may draw random numbers, so that the generators must be seeded first.
@@ -84,6 +96,7 @@ def freeze(function: FunctionType) -> FrozenFunction:
     replacements = _replacements()
     scope = {}
     for name, value in function.__globals__.items():
+        # The first two give None for all but a few modules and functions.
         scope[name] = replacements.get(id(value)) or GENERATORS.counterpart(value) or widen(value)
     scope[_FROZEN_MARKER] = True
     frozen = FunctionType(
@@ -153,10 +166,12 @@ def _numpy_draws() -> dict[str, object]:
     """Returns the functions of `np.random`, bound to Numba's generator."""
     generator = GENERATORS.numpy
     draws = {name: getattr(generator, name) for name in dir(generator) if not name.startswith("_")}
+    # These two aliases exist only in the module, and not on a generator.
     draws["ranf"] = draws["sample"] = generator.random_sample
     draws["randint"] = with_wide_integers(generator.randint, dtype_position=3)
     return draws
 
 
 def _by_id_of_original(module: ModuleType, replaced: Mapping[str, object]) -> dict[int, object]:
+    """Turns `{"zeros": replacement}` into `{id(module.zeros): replacement}`."""
     return {id(getattr(module, name)): value for name, value in replaced.items() if hasattr(module, name)}

@@ -1,8 +1,11 @@
 """
-Runs the functions that `numba.jit` would compile, in the interpreter.
+Runs the functions that `numba.jit` would compile, in the interpreter, with the results of compiled code.
 
-They must give the results of compiled code. So they get its frozen globals and random generators, from
-`numba_globals`, and its wide integers, from `numba_integers`.
+A `Dispatcher` wraps such a function. Where Numba would compile it, the dispatcher *freezes* it: it makes a
+copy whose globals keep their present values, and which uses Numba's own random generators.
+
+Values are converted on their way in and out. `widen` gives integers the 64 bits that they have in compiled
+code, and `unbox` turns a result into what Numba would hand back to Python.
 """
 
 from __future__ import annotations
@@ -21,6 +24,7 @@ from .shared import Shared
 #: What Numba infers about an argument: its dtype, or else its class, and its number of dimensions.
 _InferredType = tuple[object, int]
 
+#: The dtype that Numba infers for a Python number.
 _DTYPES = {int: np.dtype(np.int64), float: np.dtype(np.float64), bool: np.dtype(bool)}
 
 
@@ -37,6 +41,7 @@ class Dispatcher(Shared):
         self._frozen: dict[tuple[_InferredType, ...], FrozenFunction] = {}
 
     def __call__(self, *args: Operand, **kwargs: Operand) -> Operand:
+        """Casts the arguments to their declared types, runs the frozen function, and converts its result."""
         signature = select_signature(self.signatures, args) if self.signatures else None
         if signature is not None:
             args = tuple(map(_convert, args, signature.args))
@@ -52,13 +57,10 @@ class Dispatcher(Shared):
 
         if signature is not None:
             result = _convert(result, signature.return_type)
-        if type(result) is int:
-            # It may have grown beyond 64 bits, where Numba's would have overflowed. `unbox` raises if so.
-            return unbox(result, self._name)
-        caller = sys._getframe(1)
-        if is_compiled_code(caller):
-            # Numba converts a result only when it returns to Python. Until then, an `np.int64` must keep its
-            # type, so that the caller's arithmetic overflows as machine code does.
+        # Numba unboxes a result only when it returns to Python. Until then, an `np.int64` must keep its type,
+        # so that the caller's arithmetic overflows as machine code does. A plain `int` is always unboxed,
+        # because `unbox` raises if it has grown beyond 64 bits, where Numba's would have overflowed.
+        if type(result) is not int and is_compiled_code(sys._getframe(1)):
             return result
         return unbox(result, self._name)
 
@@ -74,6 +76,7 @@ class Dispatcher(Shared):
         Returns the dispatcher that a pool's worker process uses.
 
         A forked worker inherits code that is already compiled. Otherwise it compiles with its own globals.
+        `worker_variables.is_compiled` recognizes a dispatcher by this method's name.
         """
         is_compiled = bool(self._frozen)
         return self if is_compiled else Dispatcher(self.py_func, self.signatures)

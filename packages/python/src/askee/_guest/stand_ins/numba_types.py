@@ -1,4 +1,10 @@
-"""Numba's types and signatures. They convert arguments and results, and serve as casts and as dtypes."""
+"""
+Stand-ins for Numba's types, such as `float64`, and for the signatures that are built from them.
+
+The researcher's code uses a type in a signature, `@njit(float64(int32[:]))`, as a cast, `int32(2.5)`, and as
+a dtype. Only the types of numbers affect results, so a `Scalar` converts values, and any other `Type` is a
+placeholder. `parse_signatures` reads what a decorator was given, and `select_signature` chooses for a call.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +49,7 @@ class Type(Shared):
 
 
 class Scalar(Type):
-    """The type of a number. It is its own `element`."""
+    """The type of a number. It is its own `element`, so `float64` and `float64[:]` have the same one."""
 
     def __init__(self, name: str) -> None:
         super().__init__(self)
@@ -123,6 +129,7 @@ def parse_signatures(declared: object) -> list[Signature]:
 def _parse_signature(declared: object) -> Signature:
     """Accepts a `Signature`, a tuple of the arguments' types, a single type, or the text of any of these."""
     if isinstance(declared, str):
+        # The text is an expression of types, such as "float64(int32[:])".
         declared = eval(declared, dict(TYPES))
     if isinstance(declared, Signature):
         return declared

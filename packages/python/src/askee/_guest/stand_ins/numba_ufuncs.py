@@ -23,6 +23,15 @@ _Dimensions = list[str]
 _Shape = tuple[int, ...]
 
 
+class _Layout:
+    """The core dimensions of each input and of each output, parsed from text such as `(m,n),(n)->(m)`."""
+
+    def __init__(self, text: str) -> None:
+        inputs, _, outputs = text.partition("->")
+        self.inputs = _parse_dimensions(inputs)
+        self.outputs = _parse_dimensions(outputs)
+
+
 class Ufunc(Shared):
     """What `numba.vectorize` returns, or with a layout `numba.guvectorize`."""
 
@@ -39,7 +48,8 @@ class Ufunc(Shared):
     def __call__(self, *args: Operand, out: Array | None = None) -> Operand:
         for argument in args:
             if type(argument).__module__.startswith("pandas"):
-                # The result gets the labels of the first series or frame.
+                # The result gets the class and the labels of the first series or frame. `_constructor` is
+                # how pandas lets either of them, or a subclass, name the class of its results.
                 values = self(*map(np.asarray, args), out=out)
                 return argument._constructor(values, *argument.axes)
         arrays = [_as_array(argument) for argument in args]
@@ -48,7 +58,7 @@ class Ufunc(Shared):
             arrays.append(_as_array(out))
         if self._layout is None:
             return self._map_elements(arrays)
-        return self._map_blocks(arrays, self._layout)
+        return self._map_blocks(arrays, _Layout(self._layout))
 
     def _map_elements(self, arrays: list[Array]) -> Operand:
         """Calls the kernel for each element of the inputs. An array after them receives the result."""
@@ -64,35 +74,32 @@ class Ufunc(Shared):
             return out
         return _unwrap_scalar(result)
 
-    def _map_blocks(self, arrays: list[Array], layout: str) -> Operand:
+    def _map_blocks(self, arrays: list[Array], layout: _Layout) -> Operand:
         """Calls the kernel for each block of the inputs. Any arrays after them receive the results."""
-        input_layout, _, output_layout = layout.partition("->")
-        input_dimensions = _parse_dimensions(input_layout)
-        output_dimensions = _parse_dimensions(output_layout)
-        input_count = len(input_dimensions)
-        dtypes = self._declared_dtypes(arrays[:input_count], input_count + len(output_dimensions))
-        inputs = [np.asarray(array, dtype) for array, dtype in zip(arrays[:input_count], dtypes)]
-
-        loop_shape, core_sizes = _split_shapes(inputs, input_dimensions)
-
-        def full_shape(dimensions: _Dimensions) -> _Shape:
-            return loop_shape + tuple(core_sizes[name] for name in dimensions)
-
-        input_shapes = [full_shape(dimensions) for dimensions in input_dimensions]
-        output_shapes = [full_shape(dimensions) for dimensions in output_dimensions]
-        inputs = [_broadcast(array, shape) for array, shape in zip(inputs, input_shapes)]
-        outputs = arrays[input_count:]
-        if not outputs:
-            outputs = [np.zeros(shape, dtype) for shape, dtype in zip(output_shapes, dtypes[input_count:])]
-
-        operands = self._input_views(inputs, input_dimensions) + _output_views(outputs, output_dimensions)
+        loop_shape, inputs, outputs = self._prepare_blocks(arrays, layout)
+        operands = self._input_views(inputs, layout.inputs) + _output_views(outputs, layout.outputs)
         for index in np.ndindex(*loop_shape):
+            # The kernel writes its results into the outputs' blocks.
             self._kernel(*(operand[index] for operand in operands))
 
         results = tuple(map(_unwrap_scalar, outputs))
         if not results:
             return None
         return results[0] if len(results) == 1 else results
+
+    def _prepare_blocks(
+        self, arrays: list[Array], layout: _Layout
+    ) -> tuple[_Shape, list[Array], list[Array]]:
+        """Returns the shape to loop over, the converted and broadcast inputs, and given or new outputs."""
+        input_count = len(layout.inputs)
+        given_inputs, outputs = arrays[:input_count], arrays[input_count:]
+        dtypes = self._declared_dtypes(given_inputs, input_count + len(layout.outputs))
+        converted = [np.asarray(array, dtype) for array, dtype in zip(given_inputs, dtypes)]
+        loop_shape, input_shapes, output_shapes = _find_shapes(converted, layout)
+        inputs = [_broadcast(array, shape) for array, shape in zip(converted, input_shapes)]
+        if not outputs:
+            outputs = [np.zeros(shape, dtype) for shape, dtype in zip(output_shapes, dtypes[input_count:])]
+        return loop_shape, inputs, outputs
 
     def _declared_dtypes(self, inputs: list[Array], argument_count: int) -> list[DType | None]:
         """
@@ -132,15 +139,24 @@ def _parse_dimensions(layout: str) -> list[_Dimensions]:
     return [re.findall(r"\w+", group) for group in groups]
 
 
-def _split_shapes(inputs: list[Array], layout: list[_Dimensions]) -> tuple[_Shape, dict[str, int]]:
-    """Returns the shape to loop over, and the size of each core dimension."""
+def _find_shapes(inputs: list[Array], layout: _Layout) -> tuple[_Shape, list[_Shape], list[_Shape]]:
+    """
+    Returns the shape to loop over, and the full shapes of the inputs and of the outputs.
+
+    With `(m,n),(n)->(m)`, inputs of (5, 2, 3) and (3,) give `(5,), [(5, 2, 3), (5, 3)], [(5, 2)]`.
+    """
     loop_shapes = []
     core_sizes: dict[str, int] = {}
-    for array, dimensions in zip(inputs, layout):
+    for array, dimensions in zip(inputs, layout.inputs):
         first_core_axis = array.ndim - len(dimensions)
         loop_shapes.append(array.shape[:first_core_axis])
         core_sizes.update(zip(dimensions, array.shape[first_core_axis:]))
-    return np.broadcast_shapes(*loop_shapes), core_sizes
+    loop_shape: _Shape = np.broadcast_shapes(*loop_shapes)
+
+    def full_shape(dimensions: _Dimensions) -> _Shape:
+        return loop_shape + tuple(core_sizes[name] for name in dimensions)
+
+    return loop_shape, list(map(full_shape, layout.inputs)), list(map(full_shape, layout.outputs))
 
 
 def _broadcast(array: Array, shape: _Shape) -> Array:

@@ -1,7 +1,13 @@
 """
-Gives the calls of `joblib.Parallel` a `Worker` wherever joblib would start processes.
+Runs the calls of `joblib.Parallel` in an imitated process, a `Worker`, wherever joblib would start real ones.
 
-Without processes, joblib itself runs them in the caller's state, where their side effects would show.
+In a task, joblib finds no processes and runs the calls in sequence, directly on the caller's variables. Their
+side effects would then show, unlike on the researcher's computer. So this module registers a backend that
+marks each `Parallel` that asks for processes, and wraps the calls of those. joblib still runs the loop.
+
+It reads two private attributes of a `Parallel`, `_backend` and `_backend_kwargs`, because they hold what
+joblib has chosen from the arguments and from `parallel_config`. `tests/science/test_science_stand_ins.py`
+compares the choice of a backend with real joblib's.
 """
 
 from __future__ import annotations
@@ -21,10 +27,16 @@ _DelayedCall = tuple[Callable[..., object], tuple[object, ...], dict[str, object
 
 
 def patch_joblib(module: ModuleType) -> None:
+    """Changes `joblib.parallel` after its import, unless it can start real processes."""
     # joblib sets `mp` to None if it cannot use `multiprocessing`.
     lacks_processes = hasattr(module, "mp") and module.mp is None
-    if not lacks_processes:
-        return
+    if lacks_processes:
+        process_backend = _register_process_backend(module)
+        _wrap_parallel(module.Parallel, process_backend)
+
+
+def _register_process_backend(module: ModuleType) -> type:
+    """Returns a new backend, which becomes the default and takes the names of those for processes."""
 
     class ProcessBackend(module.ThreadingBackend):  # type: ignore[misc, name-defined]
         """Marks a `Parallel` that asks for processes. Like its base, it runs the calls in sequence here."""
@@ -33,13 +45,19 @@ def patch_joblib(module: ModuleType) -> None:
 
     module.BACKENDS.update(loky=ProcessBackend, multiprocessing=ProcessBackend)
     vars(module).update(DEFAULT_BACKEND="loky", DEFAULT_PROCESS_BACKEND="loky")
-    original_init = module.Parallel.__init__
-    original_call = module.Parallel.__call__
+    return ProcessBackend
+
+
+def _wrap_parallel(parallel_class: Any, process_backend: type) -> None:
+    """Changes the class `Parallel`, so that an instance with this backend runs its calls in a worker."""
+    original_init = parallel_class.__init__
+    original_call = parallel_class.__call__
 
     @functools.wraps(original_init)
     def __init__(self: _Parallel, *args: object, **kwargs: object) -> None:
         original_init(self, *args, **kwargs)
-        self._has_processes = isinstance(self._backend, ProcessBackend) and self.n_jobs != 1
+        # This attribute is Askee's own. With one job, joblib never starts a process.
+        self._has_processes = isinstance(self._backend, process_backend) and self.n_jobs != 1
         # joblib rejects 0 jobs, but that is what `cpu_count() - 1` gives in a task.
         self.n_jobs = self.n_jobs or 1
 
@@ -51,8 +69,8 @@ def patch_joblib(module: ModuleType) -> None:
             iterable = _in_worker(self, iterable)
         return original_call(self, iterable)
 
-    module.Parallel.__init__ = __init__
-    module.Parallel.__call__ = __call__
+    parallel_class.__init__ = __init__
+    parallel_class.__call__ = __call__
 
 
 def _is_researchers_code(code_globals: dict[str, object]) -> bool:
@@ -68,5 +86,5 @@ def _in_worker(parallel: _Parallel, calls: Iterable[_DelayedCall]) -> Iterator[_
     # joblib passes arrays above `max_nbytes` as memory maps, which are read-only in the mode "r".
     mapped_bytes = options.get("max_nbytes") if options.get("mmap_mode") == "r" else None
     worker = Worker(mapped_bytes)
-    # Each new call is `worker.call(apply, function, args, kwargs)`.
+    # Each `call` is `(function, args, kwargs)`, and becomes `worker.call(apply, function, args, kwargs)`.
     return ((worker.call, (apply, *call), {}) for call in calls)

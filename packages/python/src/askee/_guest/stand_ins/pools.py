@@ -1,7 +1,11 @@
 """
-`multiprocessing.Pool` and `ThreadPool` with a single worker, which runs each call when it is submitted.
+Stand-ins for `multiprocessing.Pool` and `ThreadPool`, since a task has no processes or threads.
 
-The classes and their methods are documented with the real ones. `executors` shares the helper functions.
+Each has a single worker, a `Runner`, and runs a call as soon as it is submitted. So even the `_async` methods
+return a finished result. Only `imap` defers its calls, until their results are read or the pool is joined.
+Like the real pool, the methods for many items hand them to the worker in *chunks*, several calls at a time.
+
+The public methods mean what they mean in the standard library.
 """
 
 from __future__ import annotations
@@ -29,6 +33,7 @@ _CHUNKS_PER_PROCESS = 4
 
 
 def patch_pool(module: ModuleType) -> None:
+    """Installs the stand-ins in `multiprocessing.pool`, after its import."""
     vars(module).update(
         Pool=Pool,
         ThreadPool=ThreadPool,
@@ -41,6 +46,7 @@ def patch_pool(module: ModuleType) -> None:
 
 
 def apply(function: Callable[..., _T], args: _Arguments, kwargs: _Keywords) -> _T:
+    """Lets a call with keywords go through a worker, which takes only positional arguments."""
     return function(*args, **kwargs)
 
 
@@ -71,6 +77,7 @@ class AsyncResult(Shared):
         self._error = error
 
     def __class_getitem__(cls, item: object) -> type[AsyncResult]:
+        """Allows annotations such as `AsyncResult[int]`."""
         return cls
 
     def ready(self) -> bool:
@@ -139,6 +146,7 @@ class IMapIterator(Shared):
 
 
 class Pool(Shared):
+    #: Whether the worker imitates a process, with its own variables, or else a thread.
     _has_processes = True
 
     def __init__(
@@ -224,6 +232,7 @@ class Pool(Shared):
         def run_chunks() -> Iterator[AsyncResult]:
             for chunk in chunks_of(_as_arguments(items), chunksize):
                 yield self._run(run_chunk, func, chunk)
+            # `iterator` is assigned below, before this generator starts.
             self._unfinished.pop(iterator, None)
 
         iterator = IMapIterator(run_chunks())
@@ -262,6 +271,7 @@ class Pool(Shared):
         return size + 1 if remainder else size
 
     def _run(self, function: _Function, *args: object) -> AsyncResult:
+        """Runs a call in the worker, and returns its value or its error. Raises if the call exits."""
         try:
             return AsyncResult(self._worker.call(function, *args))
         except Exception as error:

@@ -1,7 +1,10 @@
 """
-The locks, queues, shared values and managers of `multiprocessing`, for the calls of a pool.
+Stand-ins for the locks, queues, shared values and managers of `multiprocessing`.
 
-Each public name here replaces that of `multiprocessing`: see `context`.
+Each public name here takes the place of the same name in `multiprocessing`. A pool's imitated worker lives in
+its parent's process, and gets copies of most objects. These ones it gets as they are, since they are `Shared`
+or come from `threading`, so no communication is needed. What a real queue or manager would send to another
+process is copied, so that later changes to it do not show on the other side.
 """
 
 from __future__ import annotations
@@ -24,6 +27,7 @@ if TYPE_CHECKING:
 _NUMBER_CODES = ("b", "B", "h", "H", "i", "I", "q", "Q", "f", "d")
 #: A C `long` has 64 bits on the researcher's computer, and 32 in a task.
 _LONG_CODES = {"l": "q", "L": "Q"}
+#: The type code for each signed integer of `ctypes`, by its name without `c_`.
 _SIGNED_CTYPES = {
     "byte": "b",
     "short": "h",
@@ -88,6 +92,7 @@ class _SharedArray(array.array, Shared):  # type: ignore[type-arg]
         return self
 
     def get_lock(self) -> threading.RLock:
+        # Calls run one after another, so there is nothing to exclude, and a new lock serves.
         return RLock()
 
 
@@ -108,7 +113,7 @@ def Value(typecode_or_type: str | type, value: float = 0, *, lock: object = True
 
 
 def _type_code(typecode_or_type: str | type) -> str:
-    """Returns the code of `array` for a type code or a type of `ctypes`."""
+    """Returns the code of `array`, such as "d" for `ctypes.c_double`. Only numbers are accepted."""
     name = typecode_or_type if isinstance(typecode_or_type, str) else typecode_or_type.__name__
     code = _CTYPES.get(name.removeprefix("c_")) or _LONG_CODES.get(name) or name
     if code not in _NUMBER_CODES:
@@ -131,7 +136,7 @@ def _forward_to_target(name: str) -> Callable[..., object]:
 
 
 class _Proxy(Shared):
-    """An object of a manager's process: whatever goes in or comes out is a copy."""
+    """What `manager.dict()` and the like return. Whatever goes into its target or comes out is a copy."""
 
     #: A dict, a list or a namespace.
     _target: Any
@@ -164,6 +169,7 @@ class _Proxy(Shared):
         return self
 
     def _getvalue(self) -> object:
+        """Belongs to the documented interface of a real proxy, despite its underscore."""
         return copy(self._target)
 
     # Python looks up operators on the class, without `__getattr__`.
@@ -177,6 +183,8 @@ class _Proxy(Shared):
 
 
 class Manager(Shared):
+    """What `multiprocessing.Manager()` returns. Its locks and queues are the ones above."""
+
     Queue = Queue
     JoinableQueue = JoinableQueue
     Lock = Lock

@@ -1,4 +1,9 @@
-"""The single worker of a pool or an executor. It runs each call at once, as a process or a thread would."""
+"""
+Runs the calls of a pool or an executor, one after another, in an imitated process or thread.
+
+An imitated process is a `Worker`, which has its own copies of the researcher's variables. An imitated thread
+shares them, and has only its own context variables.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +20,15 @@ Initializer = Callable[..., object]
 
 
 class Runner:
-    """Runs calls in an imitated process or thread, which it replaces after `max_calls` calls."""
+    """
+    The single worker of a pool or an executor. Creating it starts the process or thread.
+
+    In the sandbox, that also replaces `threading.Condition.wait` for the rest of the task: see `_wait`.
+
+    :param has_processes: whether to imitate a process, or else a thread
+    :param initializer: called with `initargs` in each new process or thread
+    :param max_calls: the number of calls after which a new one is started, or None to keep the first
+    """
 
     def __init__(
         self,
@@ -30,7 +43,10 @@ class Runner:
         self._max_calls = max_calls
         #: Runs a function in the present process or thread. `_start` and `stop` replace it.
         self._call: Callable[..., Any] = _stopped
-        if sys.platform == "wasi":
+        #: The number of calls that the present process or thread has run.
+        self._call_count = 0
+        is_sandbox = sys.platform == "wasi"
+        if is_sandbox:
             setattr(threading.Condition, "wait", _wait)  # noqa: B010
         self._start()
 
@@ -42,12 +58,13 @@ class Runner:
         return result
 
     def stop(self) -> None:
-        """Frees the worker's copies."""
+        """Frees the process's copies of variables. Further calls raise `ValueError`."""
         self._call = _stopped
         # Without a limit, `call` never starts another worker.
         self._max_calls = None
 
     def _start(self) -> None:
+        """Starts a new process or thread, and runs the initializer in it."""
         self._call_count = 0
         if self._has_processes:
             from .worker import Worker
@@ -71,7 +88,7 @@ class Runner:
 
 
 def _initialize(initializer: Initializer, args: Iterable[object]) -> None:
-    """Drops the initializer's result, so that it is not copied."""
+    """Calls the initializer and drops its result, which a process would otherwise copy for its parent."""
     initializer(*args)
 
 

@@ -1,11 +1,19 @@
 """
-Imitates a worker process within the task's only process.
+Imitates a pool's worker process within the task's only process.
 
-The worker has its own copies of the researcher's variables and of some libraries' settings. They are swapped
-in while it runs a call, so neither side sees the other's changes.
+A real worker has its own memory, so neither it nor its *parent*, the code that uses the pool, sees the
+other's changes. A `Worker` therefore keeps copies of the researcher's variables and of some libraries'
+settings. It swaps them in before each call, and swaps the parent's back in afterwards.
 
-Variables belong to *owners*: the globals of a module (a *scope*), or a class or function (a *definition*).
-Those of definitions are copied at the start. A global is copied only once some function mentions its name.
+Variables belong to *owners*. An owner is a *scope*, the globals of one of the researcher's modules, or a
+*definition*, a class or function that can be reached from a scope. At the start, the worker notes the
+values of all variables, and replaces them with deep copies in two steps:
+
+1. At once, it copies the variables of the definitions, and the globals that their code mentions by name.
+2. Copying may come across further functions, such as a lambda among a call's arguments. It then copies the
+   globals that those mention too.
+
+The other globals are never copied, since that would be a waste for, say, a growing list of results.
 """
 
 from __future__ import annotations
@@ -26,16 +34,16 @@ from .worker_variables import Owner, find_definitions, is_compiled, read_variabl
 
 _Result = TypeVar("_Result")
 
-#: Code with one of these names may read any variable.
+#: Code that mentions one of these names may read any global, so all are copied.
 _REFLECTION = {"globals", "vars", "eval", "exec", "getattr"}
 
 
 class _Slot(NamedTuple):
     """
-    The place of a value that the worker needs a copy of: `container[key]`.
+    The place of a value that is to be replaced with a copy: `container[key]`.
 
-    For a global, these are the worker's version of a scope and a name. For a definition, whose variables are
-    copied as one value, they are the list `Worker._variables` and an index.
+    For a global, these are the worker's dict of a scope's variables, and a name. A definition's variables are
+    copied as one value, so for them these are the list `Worker._swapped_out` and an index.
     """
 
     container: Any
@@ -48,8 +56,8 @@ class _Slot(NamedTuple):
         self.container[self.key] = value
 
 
-class _OwnVersion(NamedTuple):
-    """The worker's version of a cached or compiled function."""
+class _PrivateVersion(NamedTuple):
+    """The worker's version of a function that has `functools.lru_cache` or `numba.jit`."""
 
     function: object
     #: Held so that its `id` is not reused.
@@ -57,38 +65,39 @@ class _OwnVersion(NamedTuple):
 
 
 class Worker:
-    """Starts with the present variables, like a forked process, but with newly seeded global generators."""
+    """
+    Starts with the present variables, like a forked process, but with newly seeded global generators.
+
+    :param mapped_bytes: the size above which an array among a call's arguments is not copied, but shared
+        read-only, like joblib's memory maps. With None, all arrays are copied.
+    """
 
     def __init__(self, mapped_bytes: int | None = None) -> None:
-        #: The size above which the arguments' arrays are shared read-only, as joblib does.
-        self._mapped_bytes = mapped_bytes
         scopes_by_id = {id(scope): scope for scope in hooks.own_scopes()}
         scopes = list(scopes_by_id.values())
         definitions = find_definitions(scopes)
-        self._scope_ids = set(scopes_by_id)
-        self._definition_ids = {id(definition) for definition in definitions}
-        self._scope_count = len(scopes)
+        self._replacer = _Replacer(set(scopes_by_id), set(map(id, definitions)), mapped_bytes)
+        #: The scopes come first, followed by the definitions.
         self._owners: list[Owner] = [*scopes, *definitions]
-        #: For each owner, the variables that are swapped out: the worker's, or during a call the parent's.
-        self._variables = [read_variables(owner) for owner in self._owners]
-        #: The globals that were copied. Copying others, such as a growing list of results, would be a waste.
+        self._scope_count = len(scopes)
+        #: For each owner, the variables that are not in use: the worker's, or during a call the parent's.
+        self._swapped_out = [read_variables(owner) for owner in self._owners]
+        #: The names of the globals that have been copied, in every scope that has them.
         self._copied_names: set[str] = set()
-        #: The worker's cached and compiled functions, by the `id` of the original.
-        self._own_versions: dict[int, _OwnVersion] = {}
 
         functions = [definition for definition in definitions if not isinstance(definition, type)]
         definition_indexes = range(self._scope_count, len(self._owners))
-        definition_slots = [_Slot(self._variables, index) for index in definition_indexes]
+        definition_slots = [_Slot(self._swapped_out, index) for index in definition_indexes]
         self._copy_slots(self._claim_globals(functions) + definition_slots)
-        self._settings = initial_settings()
+        self._swapped_out_settings = initial_settings()
 
     def call(self, function: Callable[..., _Result], *args: object) -> _Result:
         """Calls a copy of the function with copies of the arguments, and returns a copy of the result."""
-        new_functions: list[FunctionType] = []
-        replace = functools.partial(self._replace_argument, new_functions)
+        found_functions: list[FunctionType] = []
+        replace = functools.partial(self._replacer.replace_argument, found_functions)
         function, args = copy((function, args), replace)
         # Copying has collected the lambdas and local functions in the call. They may mention more globals.
-        self._copy_slots(self._claim_globals(new_functions))
+        self._copy_slots(self._claim_globals(found_functions))
         with self._running():
             return copy(function(*args))
 
@@ -103,22 +112,20 @@ class Worker:
     def _swap(self) -> None:
         """Exchanges the parent's state with the worker's."""
         previous = [read_variables(owner) for owner in self._owners]
-        for owner, variables in zip(self._owners, self._variables):
+        for owner, variables in zip(self._owners, self._swapped_out):
             write_variables(owner, variables)
-        self._variables = previous
-        self._settings = swap_settings(self._settings)
+        self._swapped_out = previous
+        self._swapped_out_settings = swap_settings(self._swapped_out_settings)
 
     def _claim_globals(self, functions: Iterable[FunctionType]) -> list[_Slot]:
-        """Returns the uncopied globals that the functions mention, and marks them as copied by the caller."""
-        # The scopes come first among the owners.
-        scopes = self._variables[: self._scope_count]
-        mentioned: set[str] = set()
-        for function in functions:
-            mentioned.update(names_in(function.__code__))
-        if not mentioned.isdisjoint(_REFLECTION):
-            for scope in scopes:
-                mentioned.update(scope.keys())
-        names = {name for name in mentioned - self._copied_names if not name.startswith("__")}
+        """
+        Returns the slots of the globals that the functions mention, and that have not been copied yet.
+
+        From now on they count as copied, so the caller must pass them to `_copy_slots`.
+        """
+        scopes = self._swapped_out[: self._scope_count]
+        uncopied = _mentioned_names(functions, scopes) - self._copied_names
+        names = {name for name in uncopied if not name.startswith("__")}
         if not names:
             return []
         self._copied_names |= names
@@ -128,8 +135,8 @@ class Worker:
         """Replaces each value with a copy, and then the globals that any functions among them mention."""
         if not slots:
             return
-        new_functions: list[FunctionType] = []
-        replace = functools.partial(self._replace, new_functions)
+        found_functions: list[FunctionType] = []
+        replace = functools.partial(self._replacer.replace, found_functions)
         try:
             # Values that are copied together still share their common parts.
             copies = copy([slot.get() for slot in slots], replace)
@@ -138,56 +145,23 @@ class Worker:
             copies = [_copy_or_share(slot, replace) for slot in slots]
         for slot, value in zip(slots, copies):
             slot.set(value)
-        if new_functions:
-            self._copy_slots(self._claim_globals(new_functions))
+        if found_functions:
+            self._copy_slots(self._claim_globals(found_functions))
 
-    def _replace_argument(self, new_functions: list[FunctionType], value: Value) -> object:
-        """Works like `_replace`, but passes a large array as a read-only view."""
-        is_array = type(value) is getattr(sys.modules.get("numpy"), "ndarray", None)
-        is_large = is_array and self._mapped_bytes is not None and value.nbytes > self._mapped_bytes
-        if is_large and not value.dtype.hasobject:
-            view = value.view()
-            view.flags.writeable = False
-            return view
-        return self._replace(new_functions, value)
 
-    def _replace(self, new_functions: list[FunctionType], value: Value) -> object:
-        """
-        Returns what the worker gets for a value, as a `Replace` does.
-
-        :param new_functions: receives the researcher's functions that no module holds, such as lambdas
-        """
-        kind = type(value)
-        if kind is FunctionType and self._is_own(value) and id(value) not in self._definition_ids:
-            new_functions.append(value)
-            return CLONE
-        is_local_class = issubclass(kind, type) and "<locals>" in value.__qualname__
-        if is_local_class:
-            # The class itself is shared, but the globals that its methods mention must be copied.
-            new_functions += filter(self._is_own, vars(value).values())
-        if (kind is CACHED_FUNCTION and self._is_own(value.__wrapped__)) or is_compiled(value):
-            return self._own_version(value)
-        if str(kind.__module__).startswith("matplotlib"):
-            # A copy of a figure would open a second one.
-            return value
-        return NO_REPLACEMENT
-
-    def _is_own(self, function: object) -> bool:
-        """Whether the value is a function of the researcher's."""
-        return id(getattr(function, "__globals__", None)) in self._scope_ids
-
-    def _own_version(self, original: Value) -> object:
-        """Returns a cached or compiled function that does not share its cache with the parent's."""
-        if id(original) not in self._own_versions:
-            if is_compiled(original):
-                function = original.for_worker()
-            else:
-                function = functools.lru_cache(**original.cache_parameters())(original.__wrapped__)
-            self._own_versions[id(original)] = _OwnVersion(function, original)
-        return self._own_versions[id(original)].function
+def _mentioned_names(functions: Iterable[FunctionType], scopes: list[dict[str, object]]) -> set[str]:
+    """Returns the names by which the functions may read a global of these scopes."""
+    names: set[str] = set()
+    for function in functions:
+        names.update(names_in(function.__code__))
+    if not names.isdisjoint(_REFLECTION):
+        for scope in scopes:
+            names.update(scope.keys())
+    return names
 
 
 def _copy_or_share(slot: _Slot, replace: Replace) -> object:
+    """Returns a copy of the slot's value, or else warns and returns the value itself."""
     value = slot.get()
     try:
         return copy(value, replace)
@@ -198,3 +172,63 @@ def _copy_or_share(slot: _Slot, replace: Replace) -> object:
             stacklevel=2,
         )
         return value
+
+
+class _Replacer:
+    """Decides what one worker gets for the values that `copy` alone would treat wrongly."""
+
+    def __init__(self, scope_ids: set[int], definition_ids: set[int], mapped_bytes: int | None) -> None:
+        self._scope_ids = scope_ids
+        self._definition_ids = definition_ids
+        #: The size above which an array among the arguments is shared read-only, or None to copy all.
+        self._mapped_bytes = mapped_bytes
+        #: The worker's cached and compiled functions, by the `id` of the original.
+        self._private_versions: dict[int, _PrivateVersion] = {}
+
+    def replace_argument(self, found_functions: list[FunctionType], value: Value) -> object:
+        """Works like `replace`, but passes a large array as a read-only view."""
+        # This avoids importing NumPy: unless it is loaded, no value is an array.
+        is_array = type(value) is getattr(sys.modules.get("numpy"), "ndarray", None)
+        is_large = is_array and self._mapped_bytes is not None and value.nbytes > self._mapped_bytes
+        if is_large and not value.dtype.hasobject:
+            view = value.view()
+            view.flags.writeable = False
+            return view
+        return self.replace(found_functions, value)
+
+    def replace(self, found_functions: list[FunctionType], value: Value) -> object:
+        """
+        Returns the object that the worker gets instead, or one of the markers `CLONE` and `NO_REPLACEMENT`.
+
+        :param found_functions: receives the researcher's functions that are not among the definitions, such
+            as lambdas. The caller must copy the globals that they mention.
+        """
+        kind = type(value)
+        if kind is FunctionType and self._is_researchers(value) and id(value) not in self._definition_ids:
+            # Only a definition's variables are swapped, so any other function needs a clone with its own.
+            found_functions.append(value)
+            return CLONE
+        is_local_class = issubclass(kind, type) and "<locals>" in value.__qualname__
+        if is_local_class:
+            # The class itself is shared, but the globals that its methods mention must be copied.
+            found_functions += filter(self._is_researchers, vars(value).values())
+        if (kind is CACHED_FUNCTION and self._is_researchers(value.__wrapped__)) or is_compiled(value):
+            return self._private_version(value)
+        if str(kind.__module__).startswith("matplotlib"):
+            # A copy of a figure would open a second one.
+            return value
+        return NO_REPLACEMENT
+
+    def _is_researchers(self, function: object) -> bool:
+        """Whether the value is a function of the researcher's."""
+        return id(getattr(function, "__globals__", None)) in self._scope_ids
+
+    def _private_version(self, original: Value) -> object:
+        """Returns a cached or compiled function that does not share its cache with the parent's."""
+        if id(original) not in self._private_versions:
+            if is_compiled(original):
+                function = original.for_worker()
+            else:
+                function = functools.lru_cache(**original.cache_parameters())(original.__wrapped__)
+            self._private_versions[id(original)] = _PrivateVersion(function, original)
+        return self._private_versions[id(original)].function

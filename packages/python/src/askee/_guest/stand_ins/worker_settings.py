@@ -1,7 +1,12 @@
 """
-The state of libraries that each process has for itself, such as the working folder and the global generators.
+Gives an imitated worker process its own *settings*: the state that libraries keep for each process.
 
-A `Worker` exchanges it with its parent's before and after each call.
+Examples are the working folder and the global random generators. `_SETTINGS` lists them, each with the
+functions that read and write it. A `Worker` starts with `initial_settings`, and exchanges its settings with
+its parent's through `swap_settings`, before and after each call. Libraries that are not loaded are skipped.
+
+Some entries use a library's private names, which are explained there. `tests/pools.py` checks that a worker
+has its own environment, `random` generator, `decimal` precision and current process.
 """
 
 from __future__ import annotations
@@ -48,6 +53,7 @@ def _write_plot_style(matplotlib: ModuleType, values: dict[str, object]) -> None
     dict.update(matplotlib.rcParams, values)
 
 
+#: What `multiprocessing.current_process()` returns. There is no public way to set it.
 _CURRENT_PROCESS = _Setting(
     "multiprocessing.process",
     read=lambda module: module._current_process,
@@ -61,6 +67,7 @@ _SETTINGS = (
         read=lambda module: {"stdout": module.stdout, "stderr": module.stderr},
         write=lambda module, streams: vars(module).update(streams),
     ),
+    # `_inst` here, and `_rand` in NumPy, is the global generator behind the module's functions.
     _Setting(
         "random",
         read=lambda random: random._inst.getstate(),
@@ -80,6 +87,7 @@ _SETTINGS = (
         write=lambda mpmath, bits: setattr(mpmath.mp, "prec", bits),
     ),
     _Setting("matplotlib", read=lambda matplotlib: dict.copy(matplotlib.rcParams), write=_write_plot_style),
+    # `Gcf.figs` holds pyplot's open figures. A worker starts without any, and must not draw on its parent's.
     _Setting(
         "matplotlib._pylab_helpers",
         read=lambda helpers: helpers.Gcf.figs,
@@ -98,11 +106,16 @@ def initial_settings() -> Settings:
     """
     settings = {setting: state for setting, state in _read_settings().items() if setting.reset is None}
     if _CURRENT_PROCESS in settings:
-        # This is what `multiprocessing.current_process()` returns in the worker.
-        process = sys.modules[_CURRENT_PROCESS.module].BaseProcess(name="PoolWorker-1")
-        process._identity = (1,)
-        settings[_CURRENT_PROCESS] = process
+        settings[_CURRENT_PROCESS] = _worker_process()
     return settings
+
+
+def _worker_process() -> object:
+    """Returns a process object that is never started, but describes the first worker of a pool."""
+    process = sys.modules[_CURRENT_PROCESS.module].BaseProcess(name="PoolWorker-1")
+    # `_identity` holds a worker's number. The constructor would take the next one from a counter.
+    process._identity = (1,)
+    return process
 
 
 def swap_settings(saved: Settings) -> Settings:
@@ -122,5 +135,6 @@ def _read_settings() -> Settings:
 
 
 def _is_loaded(module: str) -> bool:
-    # A pool may be created while one of the modules is being imported.
+    # A pool may be created while one of the modules is being imported, and still lacks its names. The import
+    # system marks such a module only with the private `_initializing`.
     return module in sys.modules and not getattr(sys.modules[module].__spec__, "_initializing", False)

@@ -1,4 +1,10 @@
-"""Finds the places where the researcher's code holds variables, and reads and writes them for a `Worker`."""
+"""
+Finds the places where the researcher's code holds variables, and reads and writes them.
+
+An imitated worker process uses this to swap its own variables with its parent's. Variables are held by the
+globals of a module (a *scope*), by a class as its attributes, and by a function in its closure, defaults and
+attributes.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +18,7 @@ from .functions import CACHED_FUNCTION, read_cells, read_function, write_functio
 if TYPE_CHECKING:
     from .hooks import Scope
 
+#: A class or a function of the researcher's.
 Definition = Union[type, FunctionType]
 #: Whatever holds variables: a module's globals, a class or a function.
 Owner = Union["Scope", Definition]
@@ -20,9 +27,11 @@ Variables = Any
 
 
 def read_variables(owner: Owner) -> Variables:
+    """Returns a shallow snapshot: it has the same values, but later assignments do not change it."""
     if isinstance(owner, dict):
         return dict(owner)
     if isinstance(owner, type):
+        # Names such as `__dict__` and `_abc_impl` are Python's own records about the class.
         return {name: value for name, value in vars(owner).items() if not name.startswith(("__", "_abc_"))}
     return read_function(owner)
 
@@ -44,7 +53,8 @@ def write_variables(owner: Owner, variables: Variables) -> None:
 
 
 def is_compiled(value: object) -> bool:
-    """Recognizes a `numba_jit.Dispatcher` by its method, because importing the class would import NumPy."""
+    """Whether the value is a function with `numba.jit`, which in a task is a `numba_jit.Dispatcher`."""
+    # Importing that class would import NumPy, so it is recognized by one of its methods.
     return hasattr(type(value), "for_worker")
 
 
@@ -59,6 +69,7 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
         value = pending.pop()
         if id(value) in visited:
             continue
+        # The tests use `type`, since `isinstance` can run the researcher's code.
         kind = type(value)
         if kind is FunctionType:
             visited.add(id(value))
@@ -68,6 +79,8 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
             pending += filter(callable, read_cells(value).values())
             pending += filter(callable, vars(value).values())
         elif issubclass(kind, type) and value.__module__ in modules and not issubclass(value, enum.Enum):
+            # The value is one of the researcher's classes. An enum's members cannot be assigned, so its
+            # variables could not be swapped.
             visited.add(id(value))
             definitions.append(value)
             pending += vars(value).values()
