@@ -52,6 +52,8 @@ class Result:
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
     #: `OWN_DRAWS` or `SHARED_DRAWS` if the result depends on unseeded random numbers.
     _draws: int = field(default=0, repr=False, compare=False)
+    #: Whether the task read the date. None if its answer has no report, as with 0.6.0.
+    _read_date: bool | None = field(default=None, repr=False, compare=False)
     _exit_code: int | None = field(default=None, repr=False, compare=False)
     _fuel: int = field(default=0, repr=False, compare=False)
 
