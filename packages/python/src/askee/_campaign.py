@@ -54,6 +54,9 @@ class Result:
     _draws: int = field(default=0, repr=False, compare=False)
     #: Whether the task read the date. None if its answer has no report, as with 0.6.0.
     _read_date: bool | None = field(default=None, repr=False, compare=False)
+    #: The paths that the call looked for in vain, and the folders that it listed. They are untrusted.
+    _missed_paths: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    _listed_folders: tuple[str, ...] = field(default=(), repr=False, compare=False)
     _exit_code: int | None = field(default=None, repr=False, compare=False)
     _fuel: int = field(default=0, repr=False, compare=False)
 
