@@ -6,7 +6,7 @@ A small package stands in for it, and has other parameters in a task.
 
 import unittest
 
-from test_shipping import run
+from support.scripts import run
 
 SKLEARN = {
     "site-packages/sklearn/__init__": "",

@@ -1,24 +1,13 @@
 """
 Tests that askee.map runs calls as a process pool would.
 
-The tests use the stand-in for the sandbox of `test_shipping`.
+The tests use the fake sandbox of `support/plain.py`.
 """
 
 import textwrap
 import unittest
 
-import test_shipping
-
-PRELUDE = """
-import functools, os, pathlib, random, warnings
-warned = []
-warnings.showwarning = lambda message, *_: warned.append(message)
-unchecked = functools.partial(askee.map, local=True, compare="off")
-"""
-
-
-def run(script, **files):
-    return test_shipping.run(PRELUDE + textwrap.dedent(script), **files)
+from support.scripts import run_with_prelude as run
 
 
 class Exit(unittest.TestCase):

@@ -4,135 +4,19 @@ Tests that askee.map continues the job of an earlier run, and reads it by its na
 Each run is a process, and the stand-in for the agent lives in a file.
 """
 
-import os
 import pathlib
-import subprocess
-import sys
 import tempfile
 import textwrap
 import unittest
 
-import test_shipping
+from support.scripts import SOURCE_ROOT, read_support_module, run_python, write_modules
 
-import askee
 from askee._client.positions import format_positions, parse_positions
 
-#: It computes a campaign when its results are read. `agent.sent` has the number of items of each submission.
-AGENT = """
-import base64, copy, logging, os, pathlib, pickle, struct, sys, threading, plain
-import askee
-from askee import _agent
-from askee._client import runtime as _runtime
-
-logging.getLogger("askee.advice").setLevel("ERROR")
-logging.basicConfig(stream=open("notices", "w"), format="%(message)s")
-STATE, lock, sent = pathlib.Path("campaigns"), threading.RLock(), []
-campaigns = pickle.loads(STATE.read_bytes()) if STATE.exists() else {}
-after_submit = lambda: None
-plain.PlainRuntime.store = lambda self, control, memory, files, *_: {
-    "module": "",
-    "shared": pickle.dumps(files).hex(),
-}
-
-def ask(_, method, path, body=None):
-    with lock:
-        answer = route(path.split("?")[0].split("/")[2:], body)
-        STATE.write_bytes(pickle.dumps(campaigns))
-    if path == "/v1/runs":
-        after_submit()
-    return copy.deepcopy(answer)
-
-def route(path, body):
-    if path == ["status"]:
-        return {"features": ["jobs", "idempotency"], "node": "node", "peers": []}
-    if path == ["runs", "plan"]:
-        return dict(
-            purpose="",
-            kind="",
-            memoryMb=1,
-            replicas=1,
-            maxTasks=100,
-            inlineBytes=2**20,
-            inlineTotalBytes=2**30,
-        )
-    if path == ["runs"]:
-        for one in campaigns.values():
-            if one["job"].get("id", one["id"]) == body["job"].get("id"):
-                one["names"] = [None if name in body["taskNames"] else name for name in one["names"]]
-        id, inputs = (
-            f"{len(campaigns):x}".ljust(12, "a"),
-            [base64.b64decode(one["stdin"]["base64"]) for one in body["tasks"]],
-        )
-        job = {**body["job"], "name": body["options"].get("name")}
-        campaigns[id] = dict(
-            id=id,
-            job=job,
-            names=body["taskNames"],
-            idempotencyKey=body["idempotencyKey"],
-            state="running",
-            purpose="",
-        )
-        campaigns[id].update(
-            inputs=inputs,
-            files=body["program"]["shared"],
-            outputs={},
-            tasks=len(inputs),
-            outcomes={},
-            accepted=0,
-            undecided=0,
-        )
-        sent.append(sum(len(pickle.loads(one)[3]) for one in inputs))
-        return {"id": id, "kind": "program", "advice": {}}
-    if path == ["campaigns"]:
-        return list(campaigns.values())[::-1]
-    if path[0] != "campaigns" or path[1] not in campaigns:
-        raise askee.AskeeError("compute/unknown-campaign", "")
-    one = campaigns[path[1]]
-    if path[2] == "annotate":
-        one["names"] = body.get("taskNames", one["names"])
-        one["job"].update(body.get("job", {}))
-    if path[2] == "cancel":
-        one["state"] = "cancelled"
-    tasks = [
-        {"index": at, "state": "", "result": {"trap": None} if at in one["outputs"] else None}
-        for at in range(one["tasks"])
-    ]
-    return {**one, "tasks": tasks}
-
-def lines(_, path):
-    one = campaigns[path.split("/")[3]]
-    for at, stdin in enumerate(one["inputs"]):
-        if at not in one["outputs"] and one["state"] == "running":
-            made, _ = _runtime._runtimes[None].run_locally(
-                pickle.loads(bytes.fromhex(one["files"])), stdin, []
-            )
-            files = [
-                struct.pack("<I", len(name)) + name.encode() + made[name]
-                for name in made
-                if not name.startswith(".askee/")
-            ]
-            one["outputs"][at] = b"".join(
-                struct.pack("<BI", 3, len(file)) + file for file in files
-            ) + struct.pack("<BIi", 0, 4, 70 * (b"traceback" in made[".askee-answer"]))
-        if at in one["outputs"]:
-            yield {
-                "type": "accepted",
-                "index": at,
-                "trap": None,
-                "output": base64.b64encode(one["outputs"][at]),
-            }
-        else:
-            yield {"type": "undecidable", "index": at, "reason": "cancelled"}
-    one["state"] = one["state"].replace("running", "finished")
-    yield {"type": "over"}
-
-_agent.Agent.ask, _agent.Agent.lines = ask, lines
-
-def jobs():
-    return len({one["job"].get("id", one["id"]) for one in campaigns.values()})
-
-def run(function, items, **options):
-    return askee.map(function, items, **{"compare": "off", "batch_size": 100, **options})
+#: The first lines of each script. `support/persistent_agent.py` explains the names.
+IMPORTS = """
+import agent, askee, os, pathlib
+from agent import count_jobs, run, sent
 """
 
 
@@ -141,39 +25,19 @@ class Resuming(unittest.TestCase):
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
         self.folder = pathlib.Path(scratch.name)
-        self.write(plain=test_shipping.SETUP, agent=AGENT)
+        self.write(plain=read_support_module("plain"), agent=read_support_module("persistent_agent"))
 
     def write(self, **modules):
-        for name, text in modules.items():
-            (self.folder / f"{name}.py").write_text(text)
+        write_modules(self.folder, modules)
 
     def script(self, *parts, name="main"):
-        """Runs a script, and returns the values of what it has printed."""
-        self.write(
-            **{
-                name: "\n".join(
-                    [
-                        "import agent, askee, os, pathlib; from agent import run, sent, jobs",
-                        *map(textwrap.dedent, parts),
-                    ]
-                )
-            }
+        """Runs a script, and returns the value that it prints, or a list if it prints several lines."""
+        source = "\n".join([IMPORTS, *map(textwrap.dedent, parts)])
+        self.write(**{name: source})
+        lines = run_python(
+            self.folder, ["-u", f"{name}.py"], PYTHONPATH=str(SOURCE_ROOT), ASKEE_CACHE="cache"
         )
-        env = {
-            **os.environ,
-            "PYTHONPATH": str(pathlib.Path(askee.__file__).parent.parent),
-            "ASKEE_CACHE": "cache",
-        }
-        ended = subprocess.run(
-            [sys.executable, "-uBS", f"{name}.py"],
-            cwd=self.folder,
-            env=env,
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-        self.assertEqual(ended.returncode, 0, ended.stderr)
-        values = [eval(line.replace("] ", "], ")) for line in ended.stdout.splitlines()]
+        values = [eval(line.replace("] ", "], ")) for line in lines]
         return values[0] if len(values) == 1 else values
 
     def notices(self):
@@ -181,7 +45,7 @@ class Resuming(unittest.TestCase):
         return (self.folder / "notices").read_text()
 
     def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
-        show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, jobs())".format
+        show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, count_jobs())".format
         self.script("agent.after_submit = lambda: os._exit(0)", show("[1, 2, 2, 3, 4]"))
         self.assertEqual(
             self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1)
@@ -350,7 +214,7 @@ class Resuming(unittest.TestCase):
         script = """
             with askee.Executor(compare="off", batch_size=100, name="pool") as executor:
                 values = [value for group in GROUPS for value in executor.map(abs, group)]
-            print(values, askee.results("pool").values(), [sum(sent)], jobs())
+            print(values, askee.results("pool").values(), [sum(sent)], count_jobs())
         """
         self.script("GROUPS = [[-1, -2], [-3]]", script)
         self.assertEqual(

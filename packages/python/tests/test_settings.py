@@ -1,14 +1,14 @@
 """
 Tests that askee.map sends the settings of the script (WSM-9).
 
-The tests use the stand-in for the sandbox of `test_shipping`.
+The tests use the fake sandbox of `support/plain.py`.
 """
 
 import ast
 import textwrap
 import unittest
 
-from test_pool import run
+from support.scripts import run_with_prelude as run
 
 LIBRARY = """
 N, OPTIONS, NAMES, API_KEY, HANDLE, _unit = 1, {"a": 1, "b": 1}, [], None, None, "m"

@@ -5,75 +5,10 @@ Each test runs a researcher's script. Its tasks run in a second, isolated Python
 the sandbox.
 """
 
-import os
-import pathlib
-import subprocess
-import sys
-import tempfile
 import textwrap
 import unittest
 
-import askee
-
-SETUP = """
-import pathlib, subprocess, sys, askee
-from askee._client import runtime as _runtime
-
-class PlainRuntime(_runtime.Runtime):
-    def run_locally(self, files, stdin, options):
-        with _runtime.staged(files) as (folder, _):
-            # Compiling the package would take half of a task's time.
-            for package in (".", "_guest", "_guest/stand_ins"):
-                (folder / ".askee/askee" / package / "__pycache__").symlink_to(
-                    pathlib.Path(askee.__file__).parent / package / "__pycache__"
-                )
-            subprocess.run(
-                [sys.executable, "-BSE", _runtime.SCRIPT],
-                cwd=folder,
-                input=stdin,
-                env={"SANDBOX": "1"},
-                check=True,
-            )
-            return {
-                file.relative_to(folder).as_posix(): file.read_bytes()
-                for file in folder.rglob("*")
-                if file.is_file()
-            }, "no answer"
-
-modules = frozenset(
-    "collections copyreg dataclasses enum fractions functools itertools math operator random os sys xml "
-    "datetime decimal pathlib time uuid warnings builtins".split()
-)
-_runtime._runtimes[None] = PlainRuntime(
-    [], [], {}, modules, {}, sampling={"positions": [0, 1, 0.5], "groupFactor": 2}
-)
-"""
-
-
-def run(script, **files):
-    with tempfile.TemporaryDirectory() as folder:
-        for name, text in {
-            "plain": SETUP,
-            "main": "import askee, plain\n" + textwrap.dedent(script),
-            **files,
-        }.items():
-            path = pathlib.Path(folder, f"{name}.py")
-            path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
-        env = {
-            **os.environ,
-            "PYTHONPATH": os.pathsep.join([str(pathlib.Path(askee.__file__).parent.parent), "site-packages"]),
-        }
-        ended = subprocess.run(
-            [sys.executable, "-BS", "main.py"],
-            cwd=folder,
-            env=env,
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-    assert ended.returncode == 0, ended.stderr
-    return ended.stdout.splitlines()
+from support.scripts import run
 
 
 class Shipping(unittest.TestCase):

@@ -11,8 +11,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from askee._client import snapshot as _snapshot
-from askee._client import tailoring as _tailoring
+from askee._client import snapshot, tailoring
 from askee._client.runtime import Runtime
 
 PAGE = 65_536
@@ -33,9 +32,7 @@ class Snapshots(unittest.TestCase):
         self.addCleanup(patch.stop)
 
     def find(self, *imports, names=(), files=None):
-        return _snapshot.snapshot_files(self.runtime, imports, names, files or {}).get(
-            _snapshot.SNAPSHOT_FILE
-        )
+        return snapshot.snapshot_files(self.runtime, imports, names, files or {}).get(snapshot.SNAPSHOT_FILE)
 
     def test_a_snapshot_restores_any_change(self):
         for rng in map(random.Random, range(50)):
@@ -44,9 +41,9 @@ class Snapshots(unittest.TestCase):
             for at in rng.sample(range(len(after) - PAGE), rng.randrange(6)):
                 change = rng.choice([bytes, rng.randbytes])(rng.choice([1, PAGE]))
                 after[at : at + len(change)] = change
-            snapshot = _snapshot.encode_snapshot(bytes(memory), bytes(after))
-            (pages, count), *ranges = struct.iter_unpack("<II", snapshot[:PAGE])
-            memory, rest = memory + bytes(pages * PAGE), snapshot[PAGE:]
+            encoded = snapshot.encode_snapshot(bytes(memory), bytes(after))
+            (pages, count), *ranges = struct.iter_unpack("<II", encoded[:PAGE])
+            memory, rest = memory + bytes(pages * PAGE), encoded[PAGE:]
             for address, size in ranges[:count]:
                 memory[address - 2**24 : address - 2**24 + size], rest = rest[:size], rest[size:]
             self.assertTrue(memory == after)
@@ -60,7 +57,7 @@ class Snapshots(unittest.TestCase):
         self.assertNotEqual(self.find("scipy.fft"), self.find("scipy.stats"))
 
     def test_a_private_module_of_a_library_is_preloaded(self):
-        self.assertIn("scipy._lib._util", _snapshot._select_modules(["scipy._lib._util"]))
+        self.assertIn("scipy._lib._util", snapshot._select_modules(["scipy._lib._util"]))
 
     def test_libraries_that_the_job_may_configure_are_not_preloaded(self):
         for job in ({"names": ["environ"]}, {"files": {".askee/setup.py": b"os.environ['A'] = '1'"}}):
@@ -73,11 +70,11 @@ class Snapshots(unittest.TestCase):
         whole = self.find().read_bytes()
         for content, runs in ((whole, 1), (whole.replace(b"x", b"y", 1), 2), (b"", 3)):
             self.find().write_bytes(content)
-            _snapshot._is_usable.clear()
+            snapshot._is_usable.clear()
             self.assertEqual((self.find().read_bytes() == whole, self.sandbox.call_count), (True, runs))
 
     def test_a_single_task_gets_a_snapshot_only_if_its_imports_were_used_before(self):
-        found = [_snapshot.snapshot_files(self.runtime, ["numpy"], [], {}, may_skip=True) for _ in range(3)]
+        found = [snapshot.snapshot_files(self.runtime, ["numpy"], [], {}, may_skip=True) for _ in range(3)]
         self.assertEqual(([bool(one) for one in found], self.sandbox.call_count), ([False, True, True], 1))
 
     def test_a_failure_is_reported_once(self):
@@ -89,12 +86,12 @@ class Snapshots(unittest.TestCase):
     def test_only_a_large_snapshot_or_scikit_learn_raises_the_initial_memory(self):
         for pages, imports, expected in ((1000, [], False), (1500, [], True), (0, ["sklearn.svm"], True)):
             (self.folder / "one").write_bytes(struct.pack("<I", pages))
-            options = _tailoring.store_options([], imports, {_snapshot.SNAPSHOT_FILE: self.folder / "one"})
+            options = tailoring.store_options([], imports, {snapshot.SNAPSHOT_FILE: self.folder / "one"})
             self.assertEqual("--initial-memory-mb" in options, expected)
 
     def test_packages_that_a_job_names_or_depends_on_are_not_omitted(self):
         table = {"likely": {"scipy": ["sklearn"], "matplotlib": ["plot"], "sympy": ["sympy"]}}
-        self.assertEqual(_tailoring.unlikely_packages(table, ["sklearn.svm"], ["plot"]), ["sympy"])
+        self.assertEqual(tailoring.unlikely_packages(table, ["sklearn.svm"], ["plot"]), ["sympy"])
 
     def test_a_job_without_a_second_attempt_gets_what_its_modules_and_files_may_import(self):
         table = {
@@ -102,11 +99,11 @@ class Snapshots(unittest.TestCase):
             "codeFile": r"\.py$",
         }
         self.assertEqual(
-            _tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]),
+            tailoring.unreachable_packages(table, ["sklearn.svm"], {"a.py": b"eval(path)"}, ["a.csv"]),
             ["sympy"],
         )
-        self.assertEqual(_tailoring.unreachable_packages(table, ["sys", "path"], {}, []), ["scipy", "PIL"])
-        self.assertEqual(_tailoring.unreachable_packages(table, [], {}, ["a.PY"]), [])
+        self.assertEqual(tailoring.unreachable_packages(table, ["sys", "path"], {}, []), ["scipy", "PIL"])
+        self.assertEqual(tailoring.unreachable_packages(table, [], {}, ["a.PY"]), [])
 
     def test_the_cache_is_bounded(self):
         for number in range(14):

@@ -1,13 +1,13 @@
 """
 Tests that askee.map sends files, models and packages (CMP-23).
 
-The tests use the stand-in for the sandbox of `test_shipping`.
+The tests use the fake sandbox of `support/plain.py`.
 """
 
 import textwrap
 import unittest
 
-from test_shipping import run
+from support.scripts import run
 
 
 class Travel(unittest.TestCase):

@@ -4,12 +4,7 @@ Tests that askee.map decodes results as plain data, without running code.
 The cases for NumPy, pandas and SciPy run where those are installed.
 """
 
-import array
-import collections
 import dataclasses
-import datetime
-import decimal
-import fractions
 import importlib.util
 import json
 import pathlib
@@ -17,32 +12,15 @@ import pickle
 import random
 import sys
 import tempfile
-import types
 import unittest
 from unittest import mock
 
+from support.values import HAS_SCIENCE, PLAIN
+
 import askee
 from askee._client.answers import read_answers
-from askee._guest import codec as _codec
+from askee._guest import codec
 from askee._guest.wire import ANSWER_FILE
-
-HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
-PLAIN = [
-    [None, True, -(2**200), 0.1, float("inf"), 1 + 2j, "größe \ud800", b"\0\xff", bytearray(b"a")],
-    {(1, 2): {3}, "k": frozenset("a"), 4: collections.Counter("aab"), 5: collections.deque([range(1, 9, 2)])},
-    (
-        datetime.datetime(2020, 1, 2, 3, tzinfo=datetime.timezone.utc),
-        datetime.date(2020, 1, 2),
-        datetime.timedelta(1, 2),
-    ),
-    (decimal.Decimal("0.10"), fractions.Fraction(1, 3), pathlib.Path("a/b")),
-    (
-        collections.defaultdict(list, a=[1]),
-        collections.deque([1], 3),
-        types.SimpleNamespace(a=1),
-        array.array("d", [1]),
-    ),
-]
 
 
 def message(node, buffers=b""):
@@ -53,18 +31,18 @@ def message(node, buffers=b""):
 def result_of(outcome, classes=None):
     """Returns the result that a researcher gets if a volunteer reports this outcome for one call."""
     (result,) = read_answers(
-        {ANSWER_FILE: _codec.dumps([(outcome, "", "", [], [])])}, [(0, None)], classes or {}
+        {ANSWER_FILE: codec.dumps([(outcome, "", "", [], [])])}, [(0, None)], classes or {}
     )
     return result
 
 
 class RoundTrip(unittest.TestCase):
     def test_plain_values_round_trip_with_their_types(self):
-        self.assertEqual(repr(result_of(_codec.dumps(PLAIN)).value), repr(PLAIN))
+        self.assertEqual(repr(result_of(codec.dumps(PLAIN)).value), repr(PLAIN))
 
     def test_an_unsupported_object_is_rejected_with_its_type_name(self):
         with self.assertRaisesRegex(TypeError, "random.Random is not data"):
-            _codec.dumps([random.Random()])
+            codec.dumps([random.Random()])
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
     def test_arrays_and_data_frames_round_trip(self):
@@ -73,7 +51,7 @@ class RoundTrip(unittest.TestCase):
         import scipy.sparse
 
         def again(value):
-            return _codec.loads(_codec.dumps(value))
+            return codec.loads(codec.dumps(value))
 
         arrays = [
             np.eye(3, dtype=">f4").T[1:],
@@ -181,8 +159,8 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused(message(["instance", "final"]), classes)
 
     def test_a_warning_cannot_name_a_local_file_or_import_a_module(self):
-        answer = _codec.dumps(
-            [(_codec.dumps(1), "", "", [(("this:s", "builtins:SystemExit"), "\x1b", __file__, 1)], [])]
+        answer = codec.dumps(
+            [(codec.dumps(1), "", "", [(("this:s", "builtins:SystemExit"), "\x1b", __file__, 1)], [])]
         )
         ((warning, filename, _),) = read_answers({ANSWER_FILE: answer}, [(0, None)], {})[0]._warnings
         self.assertEqual(
@@ -203,7 +181,7 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused(message(["list", ["bytes", 2], ["bytes", 2]], b"abc"))
 
     def test_a_corrupted_answer_never_crashes_the_decoder(self):
-        whole, generator = _codec.dumps([(_codec.dumps(PLAIN), "", "", [], [])]), random.Random(1)
+        whole, generator = codec.dumps([(codec.dumps(PLAIN), "", "", [], [])]), random.Random(1)
         refused = 0
         for _ in range(500):
             damaged = bytearray(whole)
@@ -247,8 +225,8 @@ class Libraries(unittest.TestCase):
             ("U", "us"),
             ("N", "ns"),
         ):
-            old, new = (_codec.loads(message(["period", 5, name]), {}) for name in names)
-            column = _codec.loads(
+            old, new = (codec.loads(message(["period", 5, name]), {}) for name in names)
+            column = codec.loads(
                 message(
                     ["periods", ["array", "<i8", ["tuple", 1], ["bytearray", 8]], names[0]], b"\5" + bytes(7)
                 ),

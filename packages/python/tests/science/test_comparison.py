@@ -12,18 +12,18 @@ import textwrap
 import unittest
 from unittest import mock
 
-from test_answers import HAS_SCIENCE, PLAIN
-from test_pool import run
+from support.scripts import run_with_prelude as run
+from support.values import HAS_SCIENCE, PLAIN
 
 from askee import Model
 from askee._client.comparison.difference import judge
-from askee._guest import codec as _codec
+from askee._guest import codec
 from askee._guest.settings import apply_state, problems, read_changes
 
 
 def place(remote, native, again=None):
     """Returns the path of the difference, or None."""
-    values = _codec.loads(_codec.dumps((remote, native, native if again is None else again)))
+    values = codec.loads(codec.dumps((remote, native, native if again is None else again)))
     verdict, difference = judge(*(("value", one) for one in values))
     return difference.path if verdict["type"] == "different" else None
 

@@ -10,15 +10,15 @@ import subprocess
 import sys
 import unittest
 
-from test_stand_ins import HERE, imitate
+from support.imitation import TESTS, imitate
 
 
 class StandIns(unittest.TestCase):
     def test_jitted_functions_give_the_results_of_numba(self):
-        self.assertEqual(imitate("jitted.py"), pathlib.Path(HERE, "jitted.txt").read_text().splitlines())
+        self.assertEqual(imitate("jitted.py"), pathlib.Path(TESTS, "jitted.txt").read_text().splitlines())
 
     def test_joblib_isolates_the_calls_for_which_it_would_start_processes(self):
-        real = subprocess.check_output([sys.executable, HERE / "pools.py", "joblib"], text=True)
+        real = subprocess.check_output([sys.executable, TESTS / "pools.py", "joblib"], text=True)
         self.assertEqual(
             imitate("pools.py", "joblib", env={**os.environ, "JOBLIB_MULTIPROCESSING": "0"}),
             real.splitlines(),
