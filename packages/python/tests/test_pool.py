@@ -35,7 +35,9 @@ class Isolation(unittest.TestCase):
         script = """
             import decimal
 
-            SEEN, LARGE, count = {"items": []}, [0] * 10_000, 0
+            SEEN = {"items": []}
+            LARGE = [0] * 10_000
+            count = 0
 
             class Counter:
                 n = 0
@@ -47,21 +49,37 @@ class Isolation(unittest.TestCase):
                 index, state = item
                 for one in (state, SEEN["items"], default, lazy.SEEN):
                     one.append(1)
-                count, Counter.n = count + 1, Counter.n + 1
-                before, LARGE[0] = LARGE[0], index
+                count += 1
+                Counter.n += 1
+                before = LARGE[0]
+                LARGE[0] = index
                 decimal.getcontext().prec += 1
-                return (
-                    *map(len, (state, SEEN["items"], default, lazy.SEEN)),
-                    count,
-                    Counter.n,
-                    before,
-                    decimal.getcontext().prec,
-                )
+                return {
+                    "argument": len(state),
+                    "nested list": len(SEEN["items"]),
+                    "default": len(default),
+                    "module's list": len(lazy.SEEN),
+                    "global": count,
+                    "class attribute": Counter.n,
+                    "large list": before,
+                    "precision": decimal.getcontext().prec,
+                }
 
             decimal.getcontext().prec = 50
-            print(set(unchecked(step, enumerate([[]] * 5)).values()))
+            for seen in unchecked(step, enumerate([[]] * 5)).values():
+                print(seen)
         """
-        self.assertEqual(run(script, lazy="SEEN = []"), ["{(1, 1, 1, 1, 1, 1, 0, 51)}"])
+        after_one_call = {
+            "argument": 1,
+            "nested list": 1,
+            "default": 1,
+            "module's list": 1,
+            "global": 1,
+            "class attribute": 1,
+            "large list": 0,
+            "precision": 51,
+        }
+        self.assertEqual(run(script, lazy="SEEN = []"), [str(after_one_call)] * 5)
 
     def test_slots_and_subclasses_of_containers_are_reset_even_if_an_import_follows_the_change(self):
         script = """
@@ -73,7 +91,9 @@ class Isolation(unittest.TestCase):
                     self.n = getattr(self, "n", 0) + 1
                     return len(self.__seen), self.n
             class Settings(dict): pass
-            SLOTTED, SETTINGS, SEEN = Slotted(), Settings(n=0), []
+            SLOTTED = Slotted()
+            SETTINGS = Settings(n=0)
+            SEEN = []
             def step(index):
                 SEEN.append(1)
                 import lazy
@@ -82,9 +102,9 @@ class Isolation(unittest.TestCase):
                 return len(SEEN), SETTINGS["n"], lazy.ARRAY[0], *SLOTTED.step()
             print(set(unchecked(step, range(3)).values()))
         """
-        self.assertEqual(
-            run(script, lazy="ARRAY = __import__('array').array('i', [0])"), ["{(1, 1, 1, 1, 1)}"]
-        )
+        lazy = "ARRAY = __import__('array').array('i', [0])"
+        # Each of the five counters shows only the call's own step.
+        self.assertEqual(run(script, lazy=lazy), ["{(1, 1, 1, 1, 1)}"])
 
     def test_a_cache_lasts_unless_the_variables_that_were_set_with_it_are_reset(self):
         script = """
@@ -97,9 +117,17 @@ class Isolation(unittest.TestCase):
                 load(table)
                 return RATES.get(0, 0) + LARGE[0]
             for table in ("RATES", "LARGE", "none"):
-                print([(one.value, bool(one.stdout)) for one in unchecked(rate, [table] * 2)])
+                results = list(unchecked(rate, [table] * 2))
+                values = [result.value for result in results]
+                loaded = [bool(result.stdout) for result in results]
+                print(f"{table}: values {values}, loaded {loaded}")
         """
-        self.assertEqual(run(script), ["[(5, True), (5, True)]"] * 2 + ["[(0, True), (0, False)]"])
+        expected = [
+            "RATES: values [5, 5], loaded [True, True]",
+            "LARGE: values [5, 5], loaded [True, True]",
+            "none: values [0, 0], loaded [True, False]",
+        ]
+        self.assertEqual(run(script), expected)
 
     def test_items_that_use_a_global_iterator_get_a_task_each_and_a_warning(self):
         model = textwrap.dedent("""
@@ -109,14 +137,18 @@ class Isolation(unittest.TestCase):
         script = """
             import model
 
-            for at in (None, 0, 1, 2, 3):
-                values, tasks = zip(
-                    *unchecked(lambda _: (at is None or next(model.ALL[at]), os.getpid()), range(2)).values()
+            for index in (None, 0, 1, 2, 3):
+                results = unchecked(
+                    lambda _: (index is None or next(model.ALL[index]), os.getpid()), range(2)
                 )
-                print(len(set(values)), len(set(tasks)), "global iterator" in str(warned))
+                values, tasks = zip(*results.values())
+                has_warned = "global iterator" in str(warned)
+                print(f"distinct values: {len(set(values))}, tasks: {len(set(tasks))}, warned: {has_warned}")
                 warned.clear()
         """
-        self.assertEqual(run(script, model=model), ["1 1 False"] + ["1 2 True"] * 4)
+        without_iterator, *with_iterator = run(script, model=model)
+        self.assertEqual(without_iterator, "distinct values: 1, tasks: 1, warned: False")
+        self.assertEqual(with_iterator, ["distinct values: 1, tasks: 2, warned: True"] * 4)
 
     def test_a_call_sees_the_files_of_imports_and_the_initializer_but_not_of_other_calls(self):
         script = """
@@ -135,16 +167,17 @@ class Isolation(unittest.TestCase):
 
             for initializer in (None, lambda: pathlib.Path("log").write_text("0")):
                 results = list(unchecked(append, ["a", "b"], initializer=initializer))
-                print(
-                    len({one.value for one in results}),
-                    [(one.files["log"], one.files["work/log"], "out/b" in one.files) for one in results],
-                )
+                print("tasks:", len({result.value for result in results}))
+                print("log:", [result.files["log"] for result in results])
+                print("work/log:", [result.files["work/log"] for result in results])
+                print("has out/b:", ["out/b" in result.files for result in results])
         """
-        expected = [
-            "1 [(b'a', b'a', False), (b'b', b'b', True)]",
-            "2 [(b'0a', b'a', False), (b'0b', b'b', True)]",
-        ]
-        self.assertEqual(run(script, lazy="import os\nos.mkdir('out')"), expected)
+        in_both = ["work/log: [b'a', b'b']", "has out/b: [False, True]"]
+        without_initializer = ["tasks: 1", "log: [b'a', b'b']", *in_both]
+        with_initializer = ["tasks: 2", "log: [b'0a', b'0b']", *in_both]
+        self.assertEqual(
+            run(script, lazy="import os\nos.mkdir('out')"), without_initializer + with_initializer
+        )
 
     def test_random_numbers_differ_between_items_and_do_not_depend_on_batches(self):
         script = """
@@ -162,24 +195,25 @@ class Isolation(unittest.TestCase):
                     model.rng.random(),
                 )
 
-            whole, parts = (unchecked(draw, [0] * 4, batch_size=size).values() for size in (4, 2))
-            print(
-                whole == parts,
-                len({one for row in whole for one in row}),
-                "global generator rng" in str(warned),
-            )
+            whole = unchecked(draw, [0] * 4, batch_size=4).values()
+            parts = unchecked(draw, [0] * 4, batch_size=2).values()
+            print("same in smaller batches:", whole == parts)
+            print("distinct numbers:", len({number for row in whole for number in row}))
+            print("warned:", "global generator rng" in str(warned))
         """
-        self.assertEqual(run(script, model="import random\nrng = random.Random()"), ["True 20 True"])
+        expected = ["same in smaller batches: True", "distinct numbers: 20", "warned: True"]
+        self.assertEqual(run(script, model="import random\nrng = random.Random()"), expected)
 
     def test_a_generator_that_several_items_receive_causes_a_warning(self):
         script = """
-            for generators in ([random.Random(1), random.Random(2)], [random.Random(1)] * 2):
-                print(
-                    unchecked(lambda rng: rng.random(), generators).values()[1] == generators[1].random(),
-                    len(warned),
-                )
+            separate = [random.Random(1), random.Random(2)]
+            shared = [random.Random(1)] * 2
+            for generators in (separate, shared):
+                values = unchecked(lambda rng: rng.random(), generators).values()
+                is_first_number = values[1] == generators[1].random()
+                print(f"first number: {is_first_number}, warnings: {len(warned)}")
         """
-        self.assertEqual(run(script), ["True 0", "True 1"])
+        self.assertEqual(run(script), ["first number: True, warnings: 0", "first number: True, warnings: 1"])
 
     def test_each_call_keeps_its_version_of_a_file(self):
         script = """
@@ -201,7 +235,10 @@ class Session(unittest.TestCase):
         """)
         script = """
             import model
-            model.N, model.Settings.n, model.rate, model.KEY = 7, 8, lambda: 9, "private"
+            model.N = 7
+            model.Settings.n = 8
+            model.rate = lambda: 9
+            model.KEY = "private"
             print(unchecked(model.f, [0]).values())
         """
         self.assertEqual(run(script, model=model), ["[(7, 8, 9, None)]"])
@@ -248,22 +285,29 @@ class Session(unittest.TestCase):
                 raise Diverged(3, x)
 
             with askee.Executor(2, initializer=prepare, initargs=[10], local=True, compare=False) as executor:
-                failed, missing = executor.submit(work, "large"), executor.submit(lambda: open("missing"))
-                print([(type(fit) is model.Fit, fit.x) for fit in executor.starmap(work, [(1, 2), (3, 4)])])
+                failed = executor.submit(work, "large")
+                missing = executor.submit(lambda: open("missing"))
+                fits = list(executor.starmap(work, [(1, 2), (3, 4)]))
+            print("own class:", [type(fit) is model.Fit for fit in fits])
+            print("values:", [fit.x for fit in fits])
             error = failed.exception()
-            print(
-                isinstance(error, Diverged),
-                error.step,
-                error.args,
-                missing.exception().filename,
-                {type(one) for one in warned},
-            )
+            print("own exception:", isinstance(error, Diverged))
+            print("its step:", error.step)
+            print("its arguments:", error.args)
+            print("file name of an OSError:", missing.exception().filename)
+            print("warnings:", {type(warning) for warning in warned})
         """
         model = "class Slow(Warning): pass\nclass Fit:\n def __init__(self, x): self.x = x"
-        self.assertEqual(
-            run(script, model=model),
-            ["[(True, 15.0), (True, 19.0)]", "True 3 ('large',) missing {<class 'model.Slow'>}"],
-        )
+        expected = [
+            "own class: [True, True]",
+            "values: [15.0, 19.0]",
+            "own exception: True",
+            "its step: 3",
+            "its arguments: ('large',)",
+            "file name of an OSError: missing",
+            "warnings: {<class 'model.Slow'>}",
+        ]
+        self.assertEqual(run(script, model=model), expected)
 
     def test_local_time_causes_a_warning_outside_utc(self):
         script = """
@@ -295,12 +339,11 @@ class Session(unittest.TestCase):
                 print(error.code)
             os.remove("data/up")
             (result,) = unchecked(abs, [0], files=["data", "named"], modules=["package"])
-            print(
-                sorted(path for path in result.files if not path.startswith(".askee") or "key" in path),
-                len(warned),
-            )
+            # The package's files would be in .askee.
+            paths = [path for path in result.files if not path.startswith(".askee") or "key" in path]
+            print("files:", sorted(paths))
+            print("warnings:", len(warned))
         """
         files = dict.fromkeys(("data/a", "package/__init__", "private", "other"), "")
-        self.assertEqual(
-            run(script, **files), ["askee/outside-link", "['data/a.py', 'data/b.py', 'named'] 1"]
-        )
+        expected = ["askee/outside-link", "files: ['data/a.py', 'data/b.py', 'named']", "warnings: 1"]
+        self.assertEqual(run(script, **files), expected)

@@ -4,6 +4,7 @@ Tests that askee.map continues the job of an earlier run, and reads it by its na
 Each run is a process, and the stand-in for the agent lives in a file.
 """
 
+import ast
 import pathlib
 import tempfile
 import textwrap
@@ -37,7 +38,7 @@ class Resuming(unittest.TestCase):
         lines = run_python(
             self.folder, ["-u", f"{name}.py"], PYTHONPATH=str(SOURCE_ROOT), ASKEE_CACHE="cache"
         )
-        values = [eval(line.replace("] ", "], ")) for line in lines]
+        values = [ast.literal_eval(line) for line in lines]
         return values[0] if len(values) == 1 else values
 
     def notices(self):
@@ -45,18 +46,21 @@ class Resuming(unittest.TestCase):
         return (self.folder / "notices").read_text()
 
     def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
-        show = "print(run(lambda n: n * n, {}, name='squares').values(), sent, count_jobs())".format
-        self.script("agent.after_submit = lambda: os._exit(0)", show("[1, 2, 2, 3, 4]"))
-        self.assertEqual(
-            self.script("# The line has moved.", show("[5, 3, 2, 2, 2, 1]")), ([25, 9, 4, 4, 4, 1], [2], 1)
-        )
+        script = """
+            values = run(lambda n: n * n, ITEMS, name="squares").values()
+            print(dict(values=values, sent=sent, jobs=count_jobs()))
+        """
+        self.script("agent.after_submit = lambda: os._exit(0)", "ITEMS = [1, 2, 2, 3, 4]", script)
+
+        second = self.script("# The function's line", "# has moved.", "ITEMS = [5, 3, 2, 2, 2, 1]", script)
+        self.assertEqual(second, {"values": [25, 9, 4, 4, 4, 1], "sent": [2], "jobs": 1})
         notice = (
             "Continuing job 0aaaaaaaaaaa: 4 of 6 items were sent before. For a new job, pass resume=False\n"
         )
         self.assertEqual(self.notices(), notice)
-        self.assertEqual(
-            self.script("print(askee.results('squares').values())", name="other"), [25, 9, 4, 4, 4, 1]
-        )
+
+        stored = self.script("print(askee.results('squares').values())", name="other")
+        self.assertEqual(stored, [25, 9, 4, 4, 4, 1])
 
     def test_nothing_is_reused_after_a_change_of_anything_that_can_change_a_value(self):
         script = """
@@ -74,13 +78,15 @@ class Resuming(unittest.TestCase):
             def work(item):
                 return len(words), offset, model.value(), item.size()
 
-            for CHANGE in CHANGES:
-                offset, model.N = int(CHANGE == "variable"), 1 + (CHANGE == "setting")
-                pathlib.Path("data").write_text("x" * (1 + (CHANGE == "file")))
-                __import__("decimal").getcontext().prec = 28 + (CHANGE == "precision")
-                options = {"f": {"f": 2}, "name": {"name": "n"}, "fresh": {"resume": False}}.get(CHANGE, {})
-                function = (lambda item: work(item)) if CHANGE == "function" else work
-                CHANGE, change = CHANGE if CHANGE == "class" else "", CHANGE
+            for change in CHANGES:
+                # Only the class reads this variable, so no other change may alter it.
+                CHANGE = "class" if change == "class" else ""
+                offset = 1 if change == "variable" else 0
+                model.N = 2 if change == "setting" else 1
+                pathlib.Path("data").write_text("xx" if change == "file" else "x")
+                __import__("decimal").getcontext().prec = 29 if change == "precision" else 28
+                options = {"f": {"f": 2}, "name": {"name": "n"}, "fresh": {"resume": False}}.get(change, {})
+                function = (lambda item: work(item)) if change == "function" else work
                 run(
                     function,
                     [Item()],
@@ -119,17 +125,28 @@ class Resuming(unittest.TestCase):
         self.assertNotIn("has changed", self.notices())
 
     def test_each_call_of_a_script_keeps_its_own_job_even_if_a_trial_is_added(self):
-        show = "print([run(str, range(count)).id[0] for count in {}], sent)".format
-        self.assertEqual(self.script(show([6, 6, 3])), (["0", "1", "2"], [6, 6, 3]))
-        self.assertEqual(self.script(show([3, 6, 6, 6])), (["2", "1", "0", "3"], [6]))
+        # The first digit of a job's id is its number.
+        script = """
+            jobs = [run(str, range(size)).id[0] for size in SIZES]
+            print(dict(jobs=jobs, sent=sent))
+        """
+        first = self.script("SIZES = [6, 6, 3]", script)
+        self.assertEqual(first, {"jobs": ["0", "1", "2"], "sent": [6, 6, 3]})
+        reordered = self.script("SIZES = [3, 6, 6, 6]", script)
+        self.assertEqual(reordered, {"jobs": ["2", "1", "0", "3"], "sent": [6]})
+
         self.script("run(abs, range(4)).values()")
-        self.assertEqual(
-            self.script("print([run(abs, range(count)).values() for count in (1, 4)], sent)"),
-            ([[0], [0, 1, 2, 3]], []),
-        )
+        with_trial = """
+            values = [run(abs, range(size)).values() for size in (1, 4)]
+            print(dict(values=values, sent=sent))
+        """
+        self.assertEqual(self.script(with_trial), {"values": [[0], [0, 1, 2, 3]], "sent": []})
 
     def test_a_job_is_not_taken_from_a_living_process_nor_continued_after_its_deletion(self):
-        script = "run(abs, [1]); print(sent)"
+        script = """
+            run(abs, [1])
+            print(sent)
+        """
         nested = """
             import subprocess, sys
             if not sys.argv[1:]:
@@ -143,34 +160,41 @@ class Resuming(unittest.TestCase):
             def work(n):
                 pathlib.Path("out").write_text(str(n))
                 return 6 // n
+
+            def show(results):
+                # A failed item has the value False here.
+                items = [(result.error is None and result.value, result.files["out"]) for result in results]
+                print(dict(items=items, sent=sent))
         """
-        show = "print([(one.error is None and one.value, one.files['out']) for one in {}], sent)".format
+        failed = (False, b"0")
+        succeeded = (3, b"2")
         self.script(function, "run(work, [0, 2], name='w').cancel()")
-        self.assertEqual(
-            self.script(function, show("run(work, [0, 2], name='w')")), ([(False, b"0"), (3, b"2")], [2])
+
+        after_cancellation = self.script(function, "show(run(work, [0, 2], name='w'))")
+        self.assertEqual(after_cancellation, {"items": [failed, succeeded], "sent": [2]})
+
+        after_failure, stored = self.script(
+            function, "show(run(work, [2, 0], name='w'))", "show(askee.results('w'))"
         )
-        expected = [(3, b"2"), (False, b"0")]
-        self.assertEqual(
-            self.script(function, show("run(work, [2, 0], name='w')"), show("askee.results('w')")),
-            [(expected, [1])] * 2,
-        )
-        self.assertEqual(
-            self.script("print([one['job'].get('okExit') for one in agent.campaigns.values()])"),
-            [None, [70], None],
-        )
+        self.assertEqual(after_failure, {"items": [succeeded, failed], "sent": [1]})
+        self.assertEqual(stored, after_failure)
+
+        exit_codes = "print([campaign['job'].get('okExit') for campaign in agent.campaigns.values()])"
+        self.assertEqual(self.script(exit_codes), [None, [70], None])
 
     def test_other_limits_replace_only_unfinished_tasks(self):
         self.script("run(abs, [1])")
         script = """
             values = run(abs, [1], time=5).values()
             first_campaign = agent.campaigns["0aaaaaaaaaaa"]
-            print(values, sent, first_campaign["state"] == "cancelled")
+            print(dict(values=values, sent=sent, first_state=first_campaign["state"]))
         """
-        self.assertEqual(self.script(script), ([1], [1], True))
-        self.assertEqual(self.script("print(run(abs, [1], time=9).values(), sent)"), ([1], []))
+        self.assertEqual(self.script(script), {"values": [1], "sent": [1], "first_state": "cancelled"})
+        after_finishing = self.script("print(dict(values=run(abs, [1], time=9).values(), sent=sent))")
+        self.assertEqual(after_finishing, {"values": [1], "sent": []})
 
     def test_unseeded_numbers_are_kept_only_while_items_are_appended(self):
-        function = """
+        script = """
             import random
 
             rng = random.Random(1)
@@ -178,17 +202,26 @@ class Resuming(unittest.TestCase):
             def draw(item):
                 if item == "seeded":
                     random.seed(1)
-                return {"global": rng.random, "new": lambda: random.Random().random()}.get(
-                    item, random.random
-                )()
+                if item == "global":
+                    return rng.random()
+                if item == "new":
+                    return random.Random().random()
+                return random.random()
+
+            print(dict(values=run(draw, ITEMS).values(), sent=sent))
         """
         items = ["seeded", "plain", "global", "new", "plain"]
-        show = "print(run(draw, {}).values(), sent)".format
-        first, _ = self.script(function, show(items))
-        longer, count = self.script(function, show([*items, "plain"]))
-        self.assertEqual((longer[:5], len(set(longer)), count), (first, 6, [1]))
-        changed, count = self.script(function, show([*items[:4], "other"]))
-        self.assertEqual((changed[0], changed[1] == first[1], count), (first[0], False, [1, 3]))
+        first = self.script(f"ITEMS = {items}", script)
+
+        appended = self.script(f"ITEMS = {[*items, 'plain']}", script)
+        self.assertEqual(appended["values"][:5], first["values"])
+        self.assertEqual(len(set(appended["values"])), 6)
+        self.assertEqual(appended["sent"], [1])
+
+        changed = self.script(f"ITEMS = {[*items[:4], 'other']}", script)
+        self.assertEqual(changed["values"][0], first["values"][0], "the seeded number is kept")
+        self.assertNotEqual(changed["values"][1], first["values"][1], "an unseeded number is drawn again")
+        self.assertEqual(changed["sent"], [1, 3])
 
     def test_numbers_that_the_initializer_drew_are_the_same_for_all_items(self):
         script = """
@@ -196,35 +229,49 @@ class Resuming(unittest.TestCase):
             def prepare():
                 global offset
                 offset = random.random()
-            print([len(set(run(lambda _: offset, range(COUNT), initializer=prepare).values()))])
+            offsets = run(lambda _: offset, range(COUNT), initializer=prepare).values()
+            print(len(set(offsets)))
         """
-        self.assertEqual([self.script(f"COUNT = {count}", script) for count in (1, 2)], [[1], [1]])
+        for count in (1, 2):
+            self.assertEqual(self.script(f"COUNT = {count}", script), 1)
 
     def test_a_function_that_reads_the_clock_is_continued_only_until_its_results_were_received(self):
         functions = """
             import time
             from time import time_ns as clock
-            all = [lambda _: time.time(), lambda _: clock(), lambda _: time.sleep(0)]
+            functions = [lambda _: time.time(), lambda _: clock(), lambda _: time.sleep(0)]
         """
-        self.script(functions, "[run(one, [0]) for one in all]")
-        script = "[run(one, [0]).values() for one in all]; print(sent)"
-        self.assertEqual([self.script(functions, script) for _ in range(2)], [[], [1, 1]])
+        submit = "[run(function, [0]) for function in functions]"
+        receive = "[run(function, [0]).values() for function in functions]"
+        self.script(functions, submit)
+        self.assertEqual(self.script(functions, receive, "print(sent)"), [])
+        # Sleeping does not read the clock, so the third function is not sent again.
+        self.assertEqual(self.script(functions, receive, "print(sent)"), [1, 1])
 
     def test_an_executor_continues_its_job_whatever_its_groups_are(self):
         script = """
             with askee.Executor(compare="off", batch_size=100, name="pool") as executor:
                 values = [value for group in GROUPS for value in executor.map(abs, group)]
-            print(values, askee.results("pool").values(), [sum(sent)], count_jobs())
+            stored = askee.results("pool").values()
+            print(dict(values=values, stored=stored, sent=sum(sent), jobs=count_jobs()))
         """
         self.script("GROUPS = [[-1, -2], [-3]]", script)
-        self.assertEqual(
-            self.script("GROUPS = [[-1], [-4, -3, -2]]", script), ([1, 4, 3, 2], [1, 4, 3, 2], [1], 1)
-        )
+        regrouped = self.script("GROUPS = [[-1], [-4, -3, -2]]", script)
+        self.assertEqual(regrouped, {"values": [1, 4, 3, 2], "stored": [1, 4, 3, 2], "sent": 1, "jobs": 1})
 
     def test_a_stored_job_yields_only_the_classes_that_the_reader_names(self):
-        point = "import dataclasses\n@dataclasses.dataclass\nclass Point:\n    x: int"
+        point = """
+            import dataclasses
+
+            @dataclasses.dataclass
+            class Point:
+                x: int
+        """
         self.script(
-            point, "run(Point, [7], name='points'); run(abs, [1], name='twice'); run(abs, [2], name='twice')"
+            point,
+            "run(Point, [7], name='points')",
+            "run(abs, [1], name='twice')",
+            "run(abs, [2], name='twice')",
         )
         script = """
             print([askee.results("points", classes=[Point])[0].value.x, askee.results("0aaa")[0].error])
@@ -264,6 +311,5 @@ class Resuming(unittest.TestCase):
             ([4, None, None], "4,x2"),
             ([None, 3, 2, 1, 7, 8, 0], "x1,3-1,7-8,0"),
         ):
-            self.assertEqual(
-                (format_positions(positions), list(parse_positions(name, len(positions)))), (name, positions)
-            )
+            self.assertEqual(format_positions(positions), name)
+            self.assertEqual(list(parse_positions(name, len(positions))), positions)

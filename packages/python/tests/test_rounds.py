@@ -84,14 +84,13 @@ class Rounds(unittest.TestCase):
 
             def next_update(self, real=Campaign.next_update):
                 task = real(self)
-                is_missing = task is not None and task.index == 1 and state.omits
-                return (
-                    dataclasses.replace(task, files={}, error="exit code 121", _exit_code=121)
-                    if is_missing
-                    else task
-                )
+                misses_package = task is not None and task.index == 1 and state.omits
+                if misses_package:
+                    return dataclasses.replace(task, files={}, error="exit code 121", _exit_code=121)
+                return task
 
-            plain.PlainRuntime.store, Campaign.next_update = store, next_update
+            plain.PlainRuntime.store = store
+            Campaign.next_update = next_update
             run_round(batch_size=3)
             run_round(batch_size=4)
             run_round(batch_size=2, idempotency_key="key")
@@ -104,7 +103,8 @@ class Rounds(unittest.TestCase):
                 task = real(campaign)
                 if task is None:
                     results.cancel()
-                return task and Result(task.index, None, error="trap")
+                    return None
+                return Result(task.index, None, error="trap")
             Campaign.next_update = crash_and_cancel
             results = askee.map(double, range(8), compare="off", batch_size=8)
             assert [result.error for result in results] == ["cancelled"] * 8
@@ -116,11 +116,14 @@ class Rounds(unittest.TestCase):
             outcomes = [{"files": {".askee-answer": b"run separately"}}, {"error": "trap"}]
             def fail_first_round(campaign, real=Campaign.next_update):
                 task = real(campaign)
-                return Result(task.index, None, **outcomes.pop()) if task and outcomes else task
+                if task and outcomes:
+                    return Result(task.index, None, **outcomes.pop())
+                return task
             def interrupt_once(*arguments, real=calls.pack_separately):
                 calls.pack_separately = real
                 raise KeyboardInterrupt
-            Campaign.next_update, calls.pack_separately = fail_first_round, interrupt_once
+            Campaign.next_update = fail_first_round
+            calls.pack_separately = interrupt_once
             results = askee.map(double, range(8), compare="off", batch_size=5)
             try:
                 results.values()
@@ -136,15 +139,25 @@ class Rounds(unittest.TestCase):
                 results.values()
                 return results.comparison["compared"]
 
-            logged = lambda function: lambda x: function(x)
+            # All functions that it returns have the same code, as with any decorator.
+            def logged(function):
+                return lambda x: function(x)
+
             same = logged(lambda x: x)
-            print(
-                [compared(same) for _ in range(5)],
-                compared(same, compare="error"),
-                compared(same, 9),
-                compared(same, 9),
-                compared(same, 3),
-            )
-            print([compared(logged(lambda x: "SANDBOX" in os.environ)) for _ in range(5)])
+            print("five rounds:", [compared(same) for _ in range(5)])
+            print("with compare='error':", compared(same, compare="error"))
+            print("a larger item:", compared(same, 9))
+            print("that item again:", compared(same, 9))
+            print("a smaller item:", compared(same, 3))
+            differing = logged(lambda x: "SANDBOX" in os.environ)
+            print("five rounds that differ:", [compared(differing) for _ in range(5)])
         """
-        self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1 1 1 0", "[1, 1, 1, 1, 1]"])
+        expected = [
+            "five rounds: [1, 1, 1, 1, 0]",
+            "with compare='error': 1",
+            "a larger item: 1",
+            "that item again: 1",
+            "a smaller item: 0",
+            "five rounds that differ: [1, 1, 1, 1, 1]",
+        ]
+        self.assertEqual(run(script), expected)

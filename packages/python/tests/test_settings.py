@@ -76,7 +76,10 @@ class Settings(unittest.TestCase):
         script = """
             import library as lib, prepare
             from library import OPTIONS, config
-            lib.N, lib.API_KEY, lib.HANDLE, lib.rate = 2, "private", open(__file__), lambda: 9
+            lib.N = 2
+            lib.API_KEY = "private"
+            lib.HANDLE = open(__file__)
+            lib.rate = lambda: 9
             OPTIONS["a"], config.size = 3, 4
             lib.set_unit("km")
             print(unchecked(lib.report, [0], modules=["library"]).values(), *warned, sep="\\n")
@@ -94,22 +97,25 @@ class Settings(unittest.TestCase):
         script = """
             import library as lib
 
-            lib.SOURCE, lib.DATABASE, lib.accessToken = "terces"[::-1], "postgres://me:word@localhost", "word"
-            lib.CREDENTIALS["site"], lib.SITES, lib.LABEL = (
-                "word",
-                [{"password": "word"}],
-                f"Run {3 + 4}".upper(),
-            )
+            # The code does not state the text of SOURCE, and the next four look like credentials.
+            lib.SOURCE = "terces"[::-1]
+            lib.DATABASE = "postgres://me:word@localhost"
+            lib.accessToken = "word"
+            lib.CREDENTIALS["site"] = "word"
+            lib.SITES = [{"password": "word"}]
+            lib.LABEL = f"Run {3 + 4}".upper()
             lib.LOADED.update(size=1)
             lib.DEFAULTS.update(size=1)
             sent = unchecked(lib.f, [0], modules=["library"])._calls._shipment.settings[1]
-            print([path[0] for _, path, _, _ in sent], sum("may be private" in str(one) for one in warned))
+            print("sent:", [path[0] for _, path, _, _ in sent])
+            print("withheld:", sum("may be private" in str(warning) for warning in warned))
         """
         library = textwrap.dedent("""
             CREDENTIALS, DEFAULTS, LOADED = {}, {'method': 'exact'}, {'id': 'olleh'[::-1]}
             def f(x): return x
         """)
-        self.assertEqual(run(script, **{"site-packages/library": library}), ["['LABEL', 'DEFAULTS'] 6"])
+        lines = run(script, **{"site-packages/library": library})
+        self.assertEqual(lines, ["sent: ['LABEL', 'DEFAULTS']", "withheld: 6"])
 
     def test_a_seed_of_the_script_causes_a_warning_only_for_a_call_that_relies_on_it(self):
         script = """

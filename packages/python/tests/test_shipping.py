@@ -88,20 +88,18 @@ class Shipping(unittest.TestCase):
             def rate(self, by=5):
                 return by
 
-            Model.rate, Model.alias, Model.wrapped, Model.twice = (
-                rate,
-                Model.other,
-                doubled(Model.wrapped),
-                doubled(Model.twice),
-            )
-            Model.__call__, Model.static, Model.value = (
-                lambda self: 6,
-                staticmethod(math.sqrt),
-                property(lambda self: 7),
-            )
-            Model.inherited = Pair.total = helper.Imported.rate = helper.Hidden.rate = (
-                fractions.Fraction.conjugate
-            ) = rate
+            Model.rate = rate
+            Model.alias = Model.other
+            Model.wrapped = doubled(Model.wrapped)
+            Model.twice = doubled(Model.twice)
+            Model.__call__ = lambda self: 6
+            Model.static = staticmethod(math.sqrt)
+            Model.value = property(lambda self: 7)
+            Model.inherited = rate
+            Pair.total = rate
+            helper.Imported.rate = rate
+            helper.Hidden.rate = rate
+            fractions.Fraction.conjugate = rate
             del Model.gone, Model.flag
             Fraction = fractions.Fraction
 
@@ -177,11 +175,11 @@ class Shipping(unittest.TestCase):
             calls += [lambda: (lambda: helper.f())()]
             calls += [lambda: xml.dom.minidom.parseString("<a/>").firstChild.tagName, lambda: 1, lambda: 2]
             values = askee.map(lambda call: call(), calls, local=True).values()
-            print(values == [call() for call in calls], type(values[1]) is Pair)
+            print("same values:", values == [call() for call in calls])
+            print("own class:", type(values[1]) is Pair)
         """
-        self.assertEqual(
-            run(script, helper="import other\nf = other.f", other="def f(): return 7"), ["True True"]
-        )
+        lines = run(script, helper="import other\nf = other.f", other="def f(): return 7")
+        self.assertEqual(lines, ["same values: True", "own class: True"])
 
     def test_tasks_get_current_class_attributes_but_not_the_global_random_state(self):
         script = """
@@ -196,13 +194,25 @@ class Shipping(unittest.TestCase):
                 b: list = dataclasses.field(default_factory=list)
                 n = 1
 
-            K, Config.n = 2, 5
-            first, second = askee.map(
-                lambda _: (random(), gauss(0, 1), Config(), Config.n), [0, 0], local=True, batch_size=1
-            ).values()
-            print(first[0] != second[0], first[1] != second[1], first[2:])
+            K = 2
+            Config.n = 5
+
+            def observe(_):
+                return {"random": random(), "gauss": gauss(0, 1), "instance": Config(), "attribute": Config.n}
+
+            first, second = askee.map(observe, [0, 0], local=True, batch_size=1).values()
+            print("random differs:", first["random"] != second["random"])
+            print("gauss differs:", first["gauss"] != second["gauss"])
+            print("instance:", first["instance"])
+            print("attribute:", first["attribute"])
         """
-        self.assertEqual(run(script), ["True True (Config(a=1, b=[]), 5)"])
+        expected = [
+            "random differs: True",
+            "gauss differs: True",
+            "instance: Config(a=1, b=[])",
+            "attribute: 5",
+        ]
+        self.assertEqual(run(script), expected)
 
     def test_an_exception_fails_only_its_own_item_with_a_traceback(self):
         script = """
@@ -240,11 +250,10 @@ class Shipping(unittest.TestCase):
             import threading
 
             with askee.Executor(local=True) as executor:
-                good, bad = executor.submit(pow, 2, exp=3), executor.submit(id, threading.Lock())
-                print(
-                    list(executor.map(lambda a, b: a * b, [1, 2], [3, 4])),
-                    good.result(),
-                    bad.exception().code,
-                )
+                good = executor.submit(pow, 2, exp=3)
+                bad = executor.submit(id, threading.Lock())
+                print("later calls:", list(executor.map(lambda a, b: a * b, [1, 2], [3, 4])))
+                print("good:", good.result())
+                print("bad:", bad.exception().code)
         """
-        self.assertEqual(run(script), ["[3, 8] 8 askee/cannot-send"])
+        self.assertEqual(run(script), ["later calls: [3, 8]", "good: 8", "bad: askee/cannot-send"])

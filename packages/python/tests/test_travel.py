@@ -20,25 +20,23 @@ class Travel(unittest.TestCase):
 
             a, b = askee.File("a/data.py"), askee.File("b/data.py")
             results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
-            print(
-                askee._client.batches.shared_values(
-                    results._calls._shipment, results._calls._rounds[0].batches
-                ),
-                results.values(),
-            )
-            print(
-                "askee.File(path)"
-                in next(askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")).error
-            )
+            calls = results._calls
+            print("shared:", askee._client.batches.shared_values(calls._shipment, calls._rounds[0].batches))
+            print("values:", results.values())
+
+            (with_plain_path,) = askee.map(read, [pathlib.Path("a/data.py")], local=True, compare="off")
+            print("advises File:", "askee.File(path)" in with_plain_path.error)
+
             try:
                 askee.map(read, [askee.File("a")], local=True)
             except askee.AskeeError as error:
-                print(error.code)
+                print("a folder:", error.code)
         """
         expected = [
-            "set() [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]",
-            "True",
-            "askee/cannot-read",
+            "shared: set()",
+            "values: [('data.py', '1', 1), ('data.py', '2', 1), ('data.py', '1', 1)]",
+            "advises File: True",
+            "a folder: askee/cannot-read",
         ]
         self.assertEqual(run(script, **{"a/data": "1", "b/data": "2"}), expected)
 
@@ -46,32 +44,38 @@ class Travel(unittest.TestCase):
         script = """
             import os, pathlib
 
-            def look(paths):
-                return [
-                    (path.parent.name, sorted(os.listdir(path.parent)), path.read_text()) for path in paths
-                ], str(paths)
+            NAMES = "one/cats/x.py", "two/../one/cats/index.py", "two/cats/x.py"
 
-            names = "one/cats/x.py", "two/../one/cats/index.py", "two/cats/x.py"
+            def describe(path):
+                return path.parent.name, sorted(os.listdir(path.parent)), path.read_text()
+
+            def describe_all(paths):
+                return [describe(path) for path in paths], str(paths)
 
             def send():
-                return askee.map(look, [list(map(askee.File, names))], local=True, compare="off")
+                files = [askee.File(name) for name in NAMES]
+                return askee.map(describe_all, [files], local=True, compare="off")
+
+            def digest_of(results):
+                return results._calls._rounds[0].batches[0].parcel.digest
 
             first = send()
-            digest = first._calls._rounds[0].batches[0].parcel.digest
+            digest = digest_of(first)
             [(seen, paths)] = first.values()
-            print(seen, [name for name in ("one", "two", pathlib.Path.cwd().name) if name in paths])
-            pathlib.Path(names[2]).write_text("changed")
-            print(send()._calls._rounds[0].batches[0].parcel.digest == digest)
+            print("seen:", seen)
+            outer_folders = ("one", "two", pathlib.Path.cwd().name)
+            print("revealed folders:", [name for name in outer_folders if name in paths])
+            pathlib.Path(NAMES[2]).write_text("changed")
+            print("same digest after a change:", digest_of(send()) == digest)
         """
+        files = {"one/cats/x": "1", "one/cats/index": "2", "two/cats/x": "3"}
         seen = [
             ("cats", ["index.py", "x.py"], "1"),
             ("cats", ["index.py", "x.py"], "2"),
             ("cats", ["x.py"], "3"),
         ]
-        self.assertEqual(
-            run(script, **{"one/cats/x": "1", "one/cats/index": "2", "two/cats/x": "3"}),
-            [f"{seen} []", "False"],
-        )
+        expected = [f"seen: {seen}", "revealed folders: []", "same digest after a change: False"]
+        self.assertEqual(run(script, **files), expected)
 
     def test_large_files_among_small_ones_get_a_task_each(self):
         script = """
@@ -95,13 +99,12 @@ class Travel(unittest.TestCase):
             results = askee.map(
                 lambda content: __import__("pickle").loads(content), [bytes(model)], local=True
             )
-            print(
-                results.values(),
-                results.comparison["compared"],
-                "loads a pickle" in results.comparison["summary"],
-            )
+            print("values:", results.values())
+            print("compared:", results.comparison["compared"])
+            print("names the reason:", "loads a pickle" in results.comparison["summary"])
         """
-        self.assertEqual(run(script), ["refused", "[Fraction(2, 1)] 0 True"])
+        expected = ["refused", "values: [Fraction(2, 1)]", "compared: 0", "names the reason: True"]
+        self.assertEqual(run(script), expected)
 
     def test_the_item_with_the_largest_integer_is_compared(self):
         script = """
@@ -120,7 +123,9 @@ class Travel(unittest.TestCase):
     def test_an_argument_of_many_calls_is_searched_once_for_large_integers(self):
         script = """
             class Table(list):
-                def __iter__(self): return print("searched") or super().__iter__()
+                def __iter__(self):
+                    print("searched")
+                    return super().__iter__()
             table = Table([[1, 2]])
             print(askee._client.history.largest([[table, n] for n in (1, 9, 3)], [0]))
         """

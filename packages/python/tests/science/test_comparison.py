@@ -194,27 +194,44 @@ class ScriptState(unittest.TestCase):
         script = """
             import model
             results = askee.map(model.f, [4], local=True, files=["table.py"])
-            print(results.values(), results.comparison["summary"], model.data.tell(), os.path.getsize("log"))
+            print("values:", results.values())
+            print(results.comparison["summary"])
+            print("position in the file:", model.data.tell())
+            print("size of the log:", os.path.getsize("log"))
             with askee.Executor(local=True) as executor:
                 executor.submit(lambda: __import__("missing"), (n for n in ()))
-            try: os.waitpid(-1, os.WNOHANG)
-            except ChildProcessError: print("no child")
+            try:
+                os.waitpid(-1, os.WNOHANG)
+            except ChildProcessError:
+                print("no child")
         """
-        self.assertEqual(
-            run(script, model=model, table="data"),
-            ["[(b'data', 4)] Compared 1 of 1 items with your own Python: none differed. 0 0", "no child"],
-        )
+        expected = [
+            "values: [(b'data', 4)]",
+            "Compared 1 of 1 items with your own Python: none differed.",
+            "position in the file: 0",
+            "size of the log: 0",
+            "no child",
+        ]
+        self.assertEqual(run(script, model=model, table="data"), expected)
 
     def test_the_comparison_leaves_the_shared_memory_of_the_script_alone(self):
-        model = "import mmap\nshared = mmap.mmap(-1, 1)\ndef f(n): shared[0] = n; return n"
+        model = textwrap.dedent("""
+            import mmap
+            shared = mmap.mmap(-1, 1)
+            def f(n):
+                shared[0] = n
+                return n
+        """)
         script = """
             import model
             runtime = askee._client.runtime._runtimes[None]
             object.__setattr__(runtime, "modules", runtime.modules | {"mmap"})
             results = askee.map(model.f, [4], local=True)
-            print(results.values(), results.comparison["compared"], model.shared[0])
+            print("values:", results.values())
+            print("compared:", results.comparison["compared"])
+            print("shared byte:", model.shared[0])
         """
-        self.assertEqual(run(script, model=model), ["[4] 1 0"])
+        self.assertEqual(run(script, model=model), ["values: [4]", "compared: 1", "shared byte: 0"])
 
 
 class NativeRun(unittest.TestCase):
@@ -322,9 +339,11 @@ class NativeRun(unittest.TestCase):
             results = askee.map(
                 lambda _: [random.Random().random() < 0.5 for _ in range(50)], range(3), local=True
             )
-            print(len(results.values()), results.comparison["compared"], warned)
+            print("values:", len(results.values()))
+            print("compared:", results.comparison["compared"])
+            print("warnings:", warned)
         """
-        self.assertEqual(run(script), ["3 3 []"])
+        self.assertEqual(run(script), ["values: 3", "compared: 3", "warnings: []"])
 
     def test_the_native_run_changes_no_database_and_leaves_no_process(self):
         script = """
@@ -337,9 +356,11 @@ class NativeRun(unittest.TestCase):
                     __import__("sqlite3").connect(f"{folder}/data.db").execute("create table t (x)")
             askee.map(work, [os.getcwd()], local=True).values()
             select.select([pipe], [], [], 10)
-            print(os.path.exists("data.db"), os.read(pipe, 1))
+            print("has a database:", os.path.exists("data.db"))
+            # Reading returns nothing, instead of raising, only if no process has the pipe open.
+            print("read from the pipe:", os.read(pipe, 1))
         """
-        self.assertEqual(run(script), ["False b''"])
+        self.assertEqual(run(script), ["has a database: False", "read from the pipe: b''"])
 
     def test_the_native_run_has_a_time_limit_and_changes_no_file_of_the_researcher(self):
         script = """
