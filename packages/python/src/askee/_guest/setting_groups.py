@@ -17,6 +17,20 @@ SettingValue = Any
 #: The values of a group's settings, by their keys.
 Values = Mapping[str, SettingValue]
 
+#: The module of each optional engine that a setting of pandas or scikit-learn can name.
+_ENGINE_MODULES = {
+    "calamine": "python_calamine",
+    "fastparquet": "fastparquet",
+    "odf": "odf",
+    "openpyxl": "openpyxl",
+    "polars": "polars",
+    "pyarrow": "pyarrow",
+    "pyxlsb": "pyxlsb",
+    "sqlalchemy": "sqlalchemy",
+    "xlrd": "xlrd",
+    "xlsxwriter": "xlsxwriter",
+}
+
 
 class Group(abc.ABC):
     """Some settings of one module. Each method gets that module, which the caller has imported."""
@@ -171,6 +185,8 @@ class _ScipyErrors(Group):
 
 class _PandasOptions(Group):
     _CONFIG_MODULE = "pandas._config.config"
+    #: The prefixes of the options that name an engine, which pandas imports only when it needs it.
+    _ENGINE_OPTIONS = ("io.excel.", "io.parquet.engine", "io.sql.engine", "mode.string_storage")
 
     def read(self, pd: ModuleType) -> Values:
         return dict(_flattened(sys.modules[self._CONFIG_MODULE]._global_config))
@@ -180,7 +196,22 @@ class _PandasOptions(Group):
         return {key: option.defval for key, option in options.items()}
 
     def write(self, pd: ModuleType, key: str, value: SettingValue) -> None:
+        if key.startswith(self._ENGINE_OPTIONS):
+            _require_engine(value)
         pd.set_option(key, value)
+
+
+def _require_engine(engine: str) -> None:
+    """
+    Raises if an engine's module is missing, so that the setting is skipped with a warning.
+
+    The library itself would accept the setting, and fail only when the function uses the engine.
+    """
+    from importlib.util import find_spec
+
+    module = _ENGINE_MODULES.get(engine)
+    if module is not None and find_spec(module) is None:
+        raise ModuleNotFoundError(f"a task has no module {module}, and uses the default instead")
 
 
 def _flattened(options: Values, prefix: str = "") -> Iterator[tuple[str, SettingValue]]:
@@ -200,6 +231,8 @@ class _SklearnConfig(Group):
         return dict(sklearn._config._global_config)
 
     def write(self, sklearn: ModuleType, key: str, value: SettingValue) -> None:
+        if key == "transform_output":
+            _require_engine(value)
         sklearn.set_config(**{key: value})
 
 
