@@ -309,6 +309,34 @@ describe('a run with parameters', () => {
     expect(await sendsTable('--input-dir out --files out')).toEqual([false])
     expect(await sendsTable('--files out/results.csv')).toEqual([true])
   })
+
+  it.each([
+    ['--sweep task=1 -- {task}', true],
+    ['--sweep item=1 -- {item}', true],
+    ['--sweep input=1 -- {input}', true],
+    ['--params t.csv -- {task}', true],
+    ['--each input=1', false],
+  ])('CMP-9 sends the table of %s with its folder: %s, also if 0.6.0 wrote it', async (line, isSent) => {
+    const { run, inputs, write, at } = await inFolder({ 't.csv': 'task\na\n', 'input=1': '' })
+    await run(`--output-dir out ${line}`)
+    const written = readFileSync(at('out/.askee-tables'), 'utf8')
+    for (const text of [written, written.replaceAll(/ .*/g, '')]) {
+      write('out/.askee-tables', text)
+      await run('--files out')
+      expect(inputs().map((input) => input.includes('cpu_seconds'))).toEqual([isSent])
+    }
+  })
+
+  it('CMP-9 takes generated tables as inputs only if --each names them', async () => {
+    const { run, inputs, at } = await inFolder()
+    for (const n of [1, 2]) await run(`--sweep n=${n} --output-dir t${n} -- {n}`)
+    await run('--each t*/results.csv --output-dir t3')
+    expect(inputs().map((input) => input.includes('cpu_seconds'))).toEqual([true, true])
+    await run('--each t*/results.csv --output-dir t3')
+    expect(readFileSync(at('t3/results.csv'), 'utf8').match(/,ok,/g)).toHaveLength(2)
+    await expect(run('--each t1/*.csv')).rejects.toThrow('as in --each FOLDER/results.csv')
+    await expect(run('--each t1/results.csv --output-dir t1')).rejects.toThrow('another --output-dir')
+  })
 })
 
 describe('a table or sweep', () => {

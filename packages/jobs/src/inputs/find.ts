@@ -7,7 +7,7 @@ import { type Emit, note, warning } from '../events.ts'
 import type { PlanningContext } from '../results/copy-record.ts'
 import { RESULT_SUFFIXES } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
-import { isResultsTable } from '../results/table.ts'
+import { hasTableName, isResultsTable } from '../results/table.ts'
 import { listFolder, tryStat } from './files.ts'
 import { expandInputs } from './patterns.ts'
 
@@ -37,7 +37,7 @@ export interface InputOptions {
 
 /**
  * Returns the inputs that the options name, deduplicated and sorted by path. If `--each` names only folders, each
- * folder is an input; otherwise folders are skipped with a warning.
+ * folder is an input; otherwise folders are skipped with a warning. Generated tables are skipped unless it names only those.
  * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
  */
 export async function findInputs(
@@ -62,10 +62,30 @@ export async function findInputs(
   const others = folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path)))
   if (found.length === 0) return folderInputs(others, emit)
   reportFolders(others, emit)
-  return [...named]
-    .filter((path) => !isResult(path) && !isResultsTable(path))
+  const files = [...named].filter((path) => !isResult(path))
+  const ordinary = files.filter((path) => !isResultsTable(path))
+  return (ordinary.length > 0 ? ordinary : selectNamedTables(files, each, output))
     .sort()
     .map((path) => ({ path, read: createInputReader(path) }))
+}
+
+/**
+ * Returns the generated tables that are inputs because `--each` asks for them by name, and has found nothing else.
+ * @param output the real path of the output folder, whose own table is never an input
+ */
+function selectNamedTables(
+  tables: readonly string[],
+  each: readonly string[] | undefined,
+  output: string | undefined,
+): string[] {
+  if (!each?.every(hasTableName))
+    throw usageError(
+      'the only files found are tables that Askee wrote. To use them as inputs, name them, as in --each FOLDER/results.csv',
+    )
+  const others = tables.filter((path) => realFolder(dirname(path)) !== output)
+  if (others.length === 0)
+    throw usageError('--each names only the table of the output folder: name another --output-dir')
+  return others
 }
 
 function folderInputs(folders: readonly string[], emit: Emit): InputFile[] {

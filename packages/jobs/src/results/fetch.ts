@@ -176,7 +176,8 @@ async function writeFetchedTable(
       rows.push({ job: { input: { path: null }, cells: [{ text: name }] }, name, entry, abortReason })
     }
   }
-  writeResultsTable(outputDir, ['task'], rows, parts.at(-1)?.campaign.job?.okExit, { root: outputDir, emit })
+  const okExit = parts.at(-1)?.campaign.job?.okExit
+  writeResultsTable(outputDir, ['task'], rows, okExit, { root: outputDir, emit }, 'plain')
 }
 
 /** The folder of an earlier version's `askee run` has the names that the agent lacks. */

@@ -1,17 +1,23 @@
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import { digestOf, renameWithRetrySync } from '@askee/core'
+import { digestOf, orUndefined, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type Emit, type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
 import { ignoreAcceptedExitCode, PART_FILE, writeResultFile } from './outputs.ts'
-import type { RunRecordEntry } from './record.ts'
+import { RunRecord, type RunRecordEntry } from './record.ts'
 
 const TABLE = /^results(?:-\d+)?\.csv$/
-/** The file with the digest of each `results.csv` that a run wrote. Any other such table is the user's, and is not replaced. */
+/**
+ * The file with a line `DIGEST KIND` for each `results.csv` that a run wrote. Any other such table is the user's, and is not
+ * replaced. 0.6.0 and earlier wrote only the digest.
+ */
 const WRITTEN = '.askee-tables'
 /** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
 const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
+
+/** `parameters` for the table of a run with `--sweep` or `--params`, and `plain` for any other. */
+type TableKind = 'parameters' | 'plain'
 
 export interface ResultsTableRow {
   readonly job: { input: { path: string | null }; cells: readonly { text: string }[] }
@@ -23,22 +29,43 @@ export interface ResultsTableRow {
   readonly abortReason?: string | undefined
 }
 
+/** Whether a path or a pattern ends with a name that generated tables have. */
+export function hasTableName(path: string): boolean {
+  return TABLE.test(basename(path))
+}
+
+/** Returns the latest line of {@link WRITTEN} for this file, if it is an unmodified table that a run generated. */
+function findWrittenLine(path: string): string | undefined {
+  if (!hasTableName(path)) return undefined
+  return orUndefined(() => {
+    const lines = readFileSync(join(dirname(path), WRITTEN), 'utf8').split('\n')
+    const digest = digestOf(readFileSync(path))
+    return lines.findLast((line) => line.includes(digest))
+  })
+}
+
 /** Whether the file is an unmodified `results.csv` that a run generated. */
 export function isResultsTable(path: string): boolean {
-  if (!TABLE.test(basename(path))) return false
-  try {
-    return readFileSync(join(dirname(path), WRITTEN), 'utf8').includes(digestOf(readFileSync(path)))
-  } catch {
-    return false
-  }
+  return findWrittenLine(path) !== undefined
 }
 
 /** Whether the file is a generated table without parameters. A program that reads a whole folder of results does not expect one. */
 export function isPlainResultsTable(path: string): boolean {
-  return (
-    isResultsTable(path) &&
-    /^\ufeff?(?:(?:input|task|item),)?status,(?!askee_)/.test(readFileSync(path, 'utf8'))
-  )
+  const line = findWrittenLine(path)
+  if (line === undefined) return false
+  const [, kind = kindOfEarlierTable(path)] = line.trim().split(' ')
+  return kind === 'plain'
+}
+
+/** A plain table's first column may have the name of a parameter. The folder's run record then shows which it is. */
+function kindOfEarlierTable(path: string): TableKind {
+  const header = /^\ufeff?(?:(input|task|item),)?status,(?!askee_)/.exec(readFileSync(path, 'utf8'))
+  if (header === null) return 'parameters'
+  const [, column] = header
+  if (column === undefined) return 'plain'
+  const entries = RunRecord.read(dirname(path)).values()
+  const isParameter = entries.some(({ row, source }) => row !== undefined || source?.startsWith(`${column}=`))
+  return isParameter ? 'parameters' : 'plain'
 }
 
 /** Whether the folder has a table that a run generated, under any name. */
@@ -96,12 +123,18 @@ export function writeResultsTable(
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
   { root, emit }: Pick<JobContext, 'root' | 'emit'>,
+  kind: TableKind = parameters.length > 0 ? 'parameters' : 'plain',
 ): void {
-  writeTable(directory, listCells(parameters, rows, okExit, root), emit)
+  writeTable(directory, listCells(parameters, rows, okExit, root), emit, kind)
 }
 
 /** Writes a header and rows to `results.csv`, or to `results-2.csv` and so on if that file is the user's. */
-export function writeTable(directory: string, lines: readonly (readonly string[])[], emit: Emit): void {
+export function writeTable(
+  directory: string,
+  lines: readonly (readonly string[])[],
+  emit: Emit,
+  kind: TableKind = 'plain',
+): void {
   const bytes = formatCsv(lines)
   const defaultPath = join(directory, 'results.csv')
   let path = defaultPath
@@ -115,7 +148,7 @@ export function writeTable(directory: string, lines: readonly (readonly string[]
       ),
     )
   const part = join(directory, PART_FILE)
-  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`, { flush: true })
+  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)} ${kind}\n`, { flush: true })
   writeResultFile(part, bytes, { flush: true })
   renameWithRetrySync(part, path)
 }
