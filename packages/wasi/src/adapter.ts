@@ -10,6 +10,8 @@ import {
 } from '@askee/wasm'
 
 export const WASI_IMPORT_MODULE_NAME = 'wasi_snapshot_preview1'
+/** The imports that a program gets as functions that always fail. The default Python runtime would call its host's tools. */
+export const STUBBED_IMPORTS: readonly string[] = ['host.call']
 const PAGE_BYTES = 65_536
 /** 8 MiB, the default stack size on Linux. Must match assembly/memory.ts. */
 const STACK_PAGES = 128
@@ -57,8 +59,7 @@ export async function linkAdapter(
     start: '_start',
     run: `run_${input}`,
     exit: 'proc_exit',
-    // The default Python runtime imports this to call tools of its host. A task has none.
-    stubs: ['host.call'],
+    stubs: STUBBED_IMPORTS,
     ended: 'ended',
     memory,
     maxPages,

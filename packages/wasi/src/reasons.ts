@@ -1,5 +1,5 @@
 import type { ModuleSurvey } from '@askee/wasm'
-import { WASI_IMPORT_MODULE_NAME } from './adapter.ts'
+import { STUBBED_IMPORTS, WASI_IMPORT_MODULE_NAME } from './adapter.ts'
 
 /** Maximum number of names listed for each problem. */
 const MAX_LISTED_NAMES = 5
@@ -54,7 +54,12 @@ export function reasonsToRefuse({ form, imports, exports, sharedMemory }: Module
   if (form === 'component') {
     return [`It is a component (WASI 0.2). Build a module for WASI 0.1 (preview 1) instead: ${HOW}.`]
   }
-  const foreign = imports.filter(({ module }) => module !== 'askee' && module !== WASI_IMPORT_MODULE_NAME)
+  // Only a WASI program is linked with the adapter, which has the stubs.
+  const stubs = imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME) ? STUBBED_IMPORTS : []
+  const foreign = imports.filter(
+    ({ module, name }) =>
+      module !== 'askee' && module !== WASI_IMPORT_MODULE_NAME && !stubs.includes(`${module}.${name}`),
+  )
   const byReason = Map.groupBy(
     foreign.filter(({ name }) => name !== 'memory'),
     ({ module, name }) => TOOLCHAINS.find(({ matches }) => matches(module, name))?.advice ?? OTHERS,

@@ -106,6 +106,18 @@ describe('prepareTask', () => {
     expect(await warningsOf(9 * MIB, 1024, 32 * MIB), 'large static variables').toEqual(warned)
   })
 
+  it('WSM-2 does not blame a refused program for an import that the adapter supplies', async () => {
+    const importing = (...modules: string[]) =>
+      program((builder) => {
+        for (const module of modules)
+          builder.importFunction(module, module === WASI ? 'fd_teleport' : 'call', [], [type.i32])
+        return []
+      })
+    expect((await refusal(importing(WASI, 'host'))).message).not.toContain('host.call')
+    expect((await refusal(importing(WASI, 'host', 'other'))).message).toContain('(it imports other.call)')
+    expect((await refusal(importing('host'))).message).toContain('(it imports host.call)')
+  })
+
   it('WSM-2 rejects an unknown WASI function by name', async () => {
     const unknown = program((builder) => {
       builder.importFunction(WASI, 'fd_teleport', [type.i32], [type.i32])
