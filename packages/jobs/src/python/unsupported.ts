@@ -60,6 +60,13 @@ export const UNSUPPORTED: readonly Unsupported[] = [
     error: 'a task has no GPU',
     advice: 'A task has no GPU. Use numba.njit or NumPy',
   },
+  {
+    // NumPy fails to open a sent file for writing, before the stand-in for `mmap` can give its advice.
+    calls: [],
+    starts: [],
+    error: raw`memmap\.py", line \d+, in __new__\s+OSError: \[Errno \d+\] Read-only`,
+    advice: 'A task cannot write through a memory map. Use mmap_mode="r" or "c" (for np.memmap, mode=)',
+  },
 ]
 
 export const NUMBA_NOTICE = `Note: a task does not compile Numba's functions, so their loops are slow, and Python integers in them do not wrap at 64 bits (${GUIDE})`

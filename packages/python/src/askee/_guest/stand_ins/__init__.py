@@ -39,6 +39,7 @@ _POOL_PATCHES = {
 }
 _PLOTTING_PATCHES = {"matplotlib": "plotting.patch_matplotlib"}
 _NETWORK_PATCHES = {"http.client": "network.patch_http", "socket": "network.patch_socket"}
+_FILE_PATCHES = {"mmap": "mapped_files.patch_mmap"}
 
 _is_installed = False
 
@@ -53,7 +54,7 @@ def install() -> None:
     if not is_sandbox:
         _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES)
         return
-    _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES)
+    _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES | _FILE_PATCHES)
     sys.meta_path.insert(0, _MissingModules())
     vars(os).setdefault("sched_getaffinity", lambda pid: {0})
     # platformdirs, and so Pint, imports it on every system but Windows.

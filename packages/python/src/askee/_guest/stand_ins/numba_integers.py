@@ -36,7 +36,7 @@ class _NarrowArray(np.ndarray):  # type: ignore[type-arg, misc, unused-ignore]
 
 def widen(value: Operand) -> Operand:
     """Returns a narrow integer as an `int64`, an array of them as a `_NarrowArray`, and all else as it is."""
-    is_array = type(value) is np.ndarray
+    is_array = type(value) in (np.ndarray, np.memmap)
     if not is_array and not isinstance(value, np.integer):
         return value
     is_narrow = value.dtype.kind in "iu" and value.itemsize < 8
