@@ -231,7 +231,7 @@ def _change_made_by(node: ast.AST) -> Change | None:
     return _change_to(function, "call")
 
 
-def _change_to(target: ast.expr, action: Action | None) -> Change | None:
+def _change_to(target: ast.expr, action: Action) -> Change | None:
     """Returns None unless the target is a name that is followed only by attributes and items."""
     steps: list[Step] = []
     # The syntax tree has the last step outermost.
@@ -240,12 +240,15 @@ def _change_to(target: ast.expr, action: Action | None) -> Change | None:
             steps.append(target.attr)
         elif isinstance(target.slice, ast.Constant):
             steps.append(ItemStep(target.slice.value))
+        elif action == "call":
+            # The text does not show which function `lib.handlers[name]()` calls.
+            return None
         else:
-            # A computed key is unknown, so a change counts for the whole container, and a call is ignored.
-            action = None if action == "call" else "mutate"
+            # The key is computed, so `lib.table[i].size = 1` counts as a change of all of `lib.table`.
+            action = "mutate"
             steps = []
         target = target.value
-    if action is None or not isinstance(target, ast.Name):
+    if not isinstance(target, ast.Name):
         return None
     return Change(action, Reference(target.id, tuple(reversed(steps))))
 
