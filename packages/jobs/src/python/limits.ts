@@ -32,6 +32,8 @@ const MAKES_INTEGERS = [
 ].join('|')
 
 export interface PythonLimits {
+  /** The interpreter's major and minor version; null if it is not known. */
+  readonly pythonVersion: string | null
   /** Code that causes a warning if it matches all `patterns`. The warning quotes the line that the first one matches. */
   readonly pitfalls: readonly { readonly patterns: readonly string[]; readonly advice: string }[]
   /** Code cannot truncate an integer if it imports only these `modules`, and does not match the pattern `unless`. */
@@ -57,6 +59,7 @@ const forEach = (names: string, value: string): Record<string, string> =>
   Object.fromEntries(names.split(' ').map((name) => [name, value]))
 
 const LIMITS: PythonLimits = {
+  pythonVersion: '3.15',
   pitfalls: [
     {
       patterns: [
@@ -133,7 +136,7 @@ const LIMITS: PythonLimits = {
 
 /** @param isDefault whether the runtime is the default one. Which formats another can read is unknown */
 export function pythonLimits(isDefault: boolean): PythonLimits {
-  return isDefault ? LIMITS : { ...LIMITS, formats: [] }
+  return isDefault ? LIMITS : { ...LIMITS, pythonVersion: null, formats: [] }
 }
 
 /** Returns advice if the end of a failed task's standard error shows that it met a format which the runtime cannot read. */
