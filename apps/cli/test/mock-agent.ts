@@ -135,6 +135,7 @@ export class MockAgent {
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
     if (action === 'schedule') return this.#schedule(Number(id?.[0]), JSON.parse(body.toString()))
     if (action === 'annotate') return ''
+    if (action === 'names') return { names: this.requests[Number(id?.[0])]?.taskNames }
     if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))

@@ -4,53 +4,18 @@ Tests that askee.map continues the job of an earlier run, and reads it by its na
 Each run is a process, and the stand-in for the agent lives in a file.
 """
 
-import ast
-import pathlib
-import tempfile
-import textwrap
-import unittest
-
-from support.scripts import SOURCE_ROOT, read_support_module, run_python, write_modules
+from support.runs import ScriptRuns
 
 from askee._client.positions import format_positions, parse_positions
 
-#: The first lines of each script. `support/persistent_agent.py` explains the names.
-IMPORTS = """
-import agent, askee, os, pathlib
-from agent import count_jobs, run, sent
-"""
 
-
-class Resuming(unittest.TestCase):
-    def setUp(self):
-        scratch = tempfile.TemporaryDirectory()
-        self.addCleanup(scratch.cleanup)
-        self.folder = pathlib.Path(scratch.name)
-        self.write(plain=read_support_module("plain"), agent=read_support_module("persistent_agent"))
-
-    def write(self, **modules):
-        write_modules(self.folder, modules)
-
-    def script(self, *parts, name="main"):
-        """Runs a script, and returns the value that it prints, or a list if it prints several lines."""
-        source = "\n".join([IMPORTS, *map(textwrap.dedent, parts)])
-        self.write(**{name: source})
-        lines = run_python(
-            self.folder, ["-u", f"{name}.py"], PYTHONPATH=str(SOURCE_ROOT), ASKEE_CACHE="cache"
-        )
-        values = [ast.literal_eval(line) for line in lines]
-        return values[0] if len(values) == 1 else values
-
-    def notices(self):
-        """Returns what the last script has logged."""
-        return (self.folder / "notices").read_text()
-
+class Resuming(ScriptRuns):
     def test_a_killed_script_continues_and_sends_only_new_items_which_another_process_reads_in_order(self):
         script = """
             values = run(lambda n: n * n, ITEMS, name="squares").values()
             print(dict(values=values, sent=sent, jobs=count_jobs()))
         """
-        self.script("agent.after_submit = lambda: os._exit(0)", "ITEMS = [1, 2, 2, 3, 4]", script)
+        self.script("agent.after_submit = lambda: os._exit(0)", "ITEMS = [1, 2, 2, 3]", script)
 
         second = self.script("# The function's line", "# has moved.", "ITEMS = [5, 3, 2, 2, 2, 1]", script)
         self.assertEqual(second, {"values": [25, 9, 4, 4, 4, 1], "sent": [2], "jobs": 1})
@@ -140,7 +105,7 @@ class Resuming(unittest.TestCase):
             values = [run(abs, range(size)).values() for size in (1, 4)]
             print(dict(values=values, sent=sent))
         """
-        self.assertEqual(self.script(with_trial), {"values": [[0], [0, 1, 2, 3]], "sent": []})
+        self.assertEqual(self.script(with_trial), {"values": [[0], [0, 1, 2, 3]], "sent": [1]})
 
     def test_a_job_is_not_taken_from_a_living_process_nor_continued_after_its_deletion(self):
         script = """
@@ -218,10 +183,10 @@ class Resuming(unittest.TestCase):
         self.assertEqual(len(set(appended["values"])), 6)
         self.assertEqual(appended["sent"], [1])
 
-        changed = self.script(f"ITEMS = {[*items[:4], 'other']}", script)
+        changed = self.script(f"ITEMS = {[*items[:4], 'other', 'plain', 'plain']}", script)
         self.assertEqual(changed["values"][0], first["values"][0], "the seeded number is kept")
         self.assertNotEqual(changed["values"][1], first["values"][1], "an unseeded number is drawn again")
-        self.assertEqual(changed["sent"], [1, 3])
+        self.assertEqual(changed["sent"], [1, 5])
 
     def test_numbers_that_the_initializer_drew_are_the_same_for_all_items(self):
         script = """

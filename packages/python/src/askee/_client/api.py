@@ -111,16 +111,50 @@ class TaskResult(TypedDict):
     trap: str | None
 
 
-class TaskOverview(TypedDict):
+class _TaskOverviewRequired(TypedDict):
     index: int
     state: Literal["pending", "running", "accepted", "undecidable"]
     result: TaskResult | None
 
 
-class CampaignOverview(_Campaign):
+class TaskOverview(_TaskOverviewRequired, total=False):
+    #: Why volunteers could not compute the task.
+    failure: dict[str, object]
+
+
+class _ConfidenceRequired(TypedDict):
+    #: The number of accepted tasks, which the other numbers count too.
+    results: int
+    audited: int
+    lies: int
+    recomputed: int
+    #: The indexes of the tasks whose result was replaced or withdrawn.
+    corrected: list[int]
+    #: The upper bound on wrong results, at 95 % confidence.
+    wrongAtMost: int
+    #: How many tasks the agent has computed itself.
+    refereed: int
+    refereeBudget: int
+    summary: str
+
+
+class Confidence(_ConfidenceRequired, total=False):
+    """How thoroughly a campaign's results were verified."""
+
+    #: How many results rest on one of the researcher's own machines alone.
+    own: int
+    faultyHosts: list[str]
+
+
+class _CampaignOverviewRequired(_Campaign):
+    tasks: list[TaskOverview]
+
+
+class CampaignOverview(_CampaignOverviewRequired, total=False):
     """The response to `GET /v1/campaigns/ID/overview`."""
 
-    tasks: list[TaskOverview]
+    #: A campaign without a referee has none.
+    confidence: Confidence
 
 
 class Sampling(TypedDict):

@@ -28,7 +28,7 @@ from .positions import Positions
 from .preparation import create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
 from .request import Submitter
-from .resume.continuation import Group, Reused, notify_rejected
+from .resume.continuation import Group, Rejection, Reused
 from .runtime import find_runtime
 from .tailoring import missed_package
 
@@ -77,8 +77,8 @@ class Calls:
         #: The campaigns so far. Batches that fail add more.
         self.campaigns: list[Campaign] = []
         self.progress = progress
-        #: Whether the second campaign has replaced the first, whose merged calls took long.
-        self.is_respread = False
+        #: By campaign, the indexes of the tasks whose results were returned.
+        self.suppliers: dict[Campaign, set[int]] = {}
         self._job = job
         self._items = {item.index: item for item in items}
         #: The positions of the items that have no result yet.
@@ -91,8 +91,8 @@ class Calls:
         self._group: Group | None = None
         #: The campaigns of earlier runs that are still to be read.
         self._reused: collections.deque[Reused] = collections.deque()
-        #: The positions of their items that must be sent again.
-        self._rejected: set[int] = set()
+        #: Their items that must be sent again, by position.
+        self._rejected: dict[int, Rejection] = {}
 
         #: The rounds that are still to be read, oldest first.
         self._rounds: collections.deque[_Round] = collections.deque()
@@ -134,6 +134,8 @@ class Calls:
         results = [self._check(result) for result in self._unchecked]
         self._unchecked = None
         self._open.difference_update(result.index for result in results)
+        if self._group is not None:
+            self._job.continuation.note_results(self._group, results)
         has_all_results = bool(results) and not self._open
         if has_all_results and self._group is not None and not self._is_cancelled:
             with self._job.submitting:
@@ -171,7 +173,8 @@ class Calls:
             job.id = job.continuation.id
         self._reused += self._group.reused
         self.campaigns += [reused.campaign for reused in self._reused]
-        if job.continuation.is_continued and job.options.priority is not None:
+        self.suppliers.update({reused.campaign: reused.used_tasks for reused in self._reused})
+        if job.continuation.has_taken_over and job.options.priority is not None:
             self.schedule({"priority": job.options.priority})
 
     def _send_first_round(self, batches: list[Batch]) -> None:
@@ -197,6 +200,7 @@ class Calls:
         omitted = [] if self._has_missed_package else tasks.omittable_packages()
         campaign = tasks.submit(self._submitter, batches, omitted, self._group)
         self.campaigns.append(campaign)
+        self.suppliers[campaign] = set()
         self._rounds.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
         if self._scheduled:
             campaign._schedule(self._scheduled)
@@ -218,7 +222,10 @@ class Calls:
         task = _wait_for_task(current, current.campaign)
         if task is None:
             return self._end_round(current, self._submitter)
-        return self._receive_task(current, task)
+        results = self._receive_task(current, task)
+        if results:
+            self.suppliers[current.campaign].add(task.index)
+        return results
 
     def _can_read_reused_at_once(self) -> bool:
         """
@@ -233,7 +240,7 @@ class Calls:
     def _resend_rejected(self) -> list[Result]:
         positions = sorted(self._rejected)
         if not self._is_cancelled:
-            notify_rejected(len(positions))
+            self._job.continuation.explain(self._rejected.values())
             self._send_items(positions)
         self._rejected.clear()
         if self._is_cancelled:
@@ -331,7 +338,6 @@ class Calls:
         if not parts:
             return
         if ended.is_overdue:
-            self.is_respread = True
             self._send(parts, ended.splits)
         else:
             self._send(parts, ended.splits + 1)
@@ -340,6 +346,7 @@ class Calls:
 
     def _check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it cannot be trusted."""
+        result = self._job.check_paths(result)
         if self._sample is not None and result.index not in self._incomparable:
             result = self._sample.check(result)
         return self._job.check_streams(result)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from .._agent import Agent
 from .._campaign import Result
 from .batches import Item
 from .calls import Calls
+from .confidence import sum_confidence
 from .interrupts import reporting_interrupts
 from .job import Job
 from .progress import Progress
@@ -29,8 +30,9 @@ class Results(Iterator[Result], Queued):
         self._calls = Calls(items, self._job)
         self._progress = Progress(len(items), options.progress)
         self._calls.progress = self._progress
-        #: The results by position; None for those that have not arrived.
-        self._results: list[Result | None] = [None] * len(items)
+        #: The results that have arrived, by position.
+        self._results: dict[int, Result] = {}
+        self._item_count = len(items)
         self._next_index = 0
 
     @property
@@ -46,18 +48,19 @@ class Results(Iterator[Result], Queued):
 
     @property
     def confidence(self) -> dict[str, Any] | None:
-        """See `Campaign.confidence`. Its `summary` includes that of `comparison`. None with `local=True`."""
-        campaigns = self._calls.campaigns
-        if self._calls.is_respread:
-            # The first campaign was cancelled in favor of the second.
-            campaigns = campaigns[1:]
-        if not campaigns:
+        """
+        See `Campaign.confidence`. It covers the tasks whose results have arrived. None with `local=True`.
+
+        Its `summary` includes that of `comparison`.
+        """
+        confidence = sum_confidence(self._calls.suppliers)
+        if confidence is None:
             return None
-        confidence = campaigns[0].confidence
-        if not confidence:
-            return confidence
-        summary = f"{confidence['summary'].rstrip('.')}. {self.comparison['summary']}"
-        return {**confidence, "summary": summary}
+        sentences = [confidence["summary"], self.comparison["summary"]]
+        item_count = len(self._results)
+        if 0 < confidence["results"] < item_count:
+            sentences.insert(1, f"These figures count tasks, which together have {item_count} items.")
+        return {**confidence, "summary": " ".join(sentences)}
 
     @property
     def comparison(self) -> dict[str, Any]:
@@ -66,18 +69,20 @@ class Results(Iterator[Result], Queued):
 
     def __len__(self) -> int:
         """The number of items."""
-        return len(self._results)
+        return self._item_count
 
     def __repr__(self) -> str:
-        received = f"{self._progress.done} of {len(self)} received"
+        received = f"{len(self._results)} of {len(self)} received"
         return f"<askee results: {received}. {self.comparison['summary']}>"
 
     def __next__(self) -> Result:
-        result = self._wait(self._next_index)
-        if result is None:
+        index = self._next_index
+        # After the last item, this waits for the job to end, since a result may still be corrected.
+        self._receive_until(lambda: index in self._results)
+        if index not in self._results:
             raise StopIteration
         self._next_index += 1
-        return result
+        return self._results[index]
 
     def values(self) -> list[Any]:
         """
@@ -85,8 +90,10 @@ class Results(Iterator[Result], Queued):
 
         :raises TaskFailed: for the first item that failed
         """
-        self._wait(len(self))
-        return [result.value for result in self._results if result is not None]
+        self._receive_until_end()
+        results = [self._results[index] for index in sorted(self._results)]
+        self._job.mention_files(results)
+        return [result.value for result in results]
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
         """Cancels the remaining work. Results that were already accepted are kept."""
@@ -95,31 +102,33 @@ class Results(Iterator[Result], Queued):
     def _schedule(self, change: dict[str, int]) -> None:
         self._calls.schedule(change)
 
+    def _receive_until_end(self) -> None:
+        self._receive_until(lambda: False)
+
     @reporting_interrupts()
-    def _wait(self, index: int) -> Result | None:
-        """Waits for the result at `index`. Past the end, waits until all are final and returns None."""
+    def _receive_until(self, is_done: Callable[[], bool]) -> None:
+        """Stores arriving results, until the condition holds or the job has ended."""
         try:
-            while index >= len(self) or self._results[index] is None:
+            while not is_done():
                 self._progress.update()
                 results = self._calls.next_results()
                 if results is None:
-                    return None
+                    return
                 # A filter may turn a warning into an exception, so all results are stored first.
                 self._store(results)
                 self._issue_warnings(results)
-            return self._results[index]
         finally:
             self._progress.clear()
 
     def _store(self, results: Sequence[Result]) -> None:
         for result in results:
-            earlier = self._results[result.index]
+            earlier = self._results.get(result.index)
             if earlier is None:
                 self._results[result.index] = result
                 self._progress.update(done=1)
             else:
                 earlier._correct(result)
-        if self._progress.done == len(self):
+        if len(self._results) == len(self):
             self._progress.conclude(self.comparison["summary"])
 
     def _issue_warnings(self, results: Sequence[Result]) -> None:

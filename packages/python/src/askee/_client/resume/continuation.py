@@ -3,37 +3,42 @@ Continues the job that an earlier run of the script has begun.
 
 For each group of items, the caller first uses `Continuation.join` to find those that were sent before, and
 then sends the others through `Continuation.submit`, which records them in the job's ledger for the next run.
+
+`earlier_job` decides whether a job is this run's. An executor's calls are not known in advance, so it also
+follows a job while it repeats that job's calls in their order, and leaves the job if another call comes.
 """
 
 from __future__ import annotations
 
 import collections
-import contextlib
 import functools
 import itertools
 import logging
 import os
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple
 
 from ..._agent import Agent
+from ..._campaign import Result
 from ..._shipping.files import FileState, state_of
 from ..api import Submission
 from ..request import Options, Submitter
-from .earlier import EarlierCampaign, Reused, find_campaigns
+from .earlier import EarlierCampaign, Rejection, Reused, is_dated
+from .earlier_job import EarlierItem, EarlierJob
 from .fingerprint import digest_of
 from .layout import Layout
 from .ledger import ItemList, Ledger, LineKind, Part, SentItem, name_work, open_ledgers
 
-__all__ = ["Continuation", "Group", "Reused", "notify_rejected"]
+__all__ = ["Continuation", "Group", "Rejection", "Reused"]
 
 _LOG = logging.getLogger("askee")
 #: Each round of a loop is a job, so only the first notices of a process are shown by default.
 _MAX_NOTICES = 10
 _notices = itertools.count()
+#: The search ends after so many jobs of other runs. The rounds of a loop may all share an item.
+_MAX_OTHER_JOBS = 4
 
 #: Submits tasks. Before that, it calls its argument with the submission's idempotency key.
 _Send = Callable[[Callable[[str], None]], Submission]
@@ -56,6 +61,7 @@ class Group:
     #: The files that the digests cover, which are read again whenever tasks are sent.
     sources: Iterable[Path] = ()
     seed: int = 0
+    #: Whether the source text seems to read the clock. It counts only for results without a report.
     reads_clock: bool = False
 
     # `Continuation.join` sets the remaining fields.
@@ -79,13 +85,6 @@ class Group:
         return all(path.exists() and state_of(path) == state for path, state in self.states.items())
 
 
-class _EarlierItem(NamedTuple):
-    campaign: EarlierCampaign
-    task: int
-    #: The index among the task's items.
-    offset: int
-
-
 class Continuation:
     """The link between one `map` or `Executor` and its ledger. Its methods must not run concurrently."""
 
@@ -98,25 +97,44 @@ class Continuation:
         """
         #: The id of the job, once it has one.
         self.id: str | None = None
-        #: Whether an earlier run has begun the job.
-        self.is_continued = False
         self._options = options
         self._is_whole_job = is_whole_job
         self._runs_function = runs_function
         #: Read now, because Python removes `__file__` before an executor's last calls are sent.
         self._script = _script_path()
-        #: The first group determines the name of the work, the digest of the limits and the list of items.
+        #: The first group determines what identifies the work besides the script, the name of the work, the
+        #: digest of the limits and the list of items.
+        self._identity: tuple[object, ...] = ()
+        self._runtime = ""
         self._work = ""
         self._limits = ""
         self._item_list: ItemList | None = None
         self._ledger: Ledger | None = None
         self._is_ledger_broken = False
-        self._is_ledger_released = False
         #: How often each item has occurred in this run.
         self._occurrences: collections.Counter[str] = collections.Counter()
+        #: The keys of the items of the groups so far, by position.
+        self._keys: dict[int, str] = {}
+        #: The job that the run continues; None for a new one.
+        self._earlier_job: EarlierJob | None = None
         #: The items of earlier runs that no group has taken yet, by key.
-        self._available: dict[str, _EarlierItem] = {}
+        self._available: dict[str, EarlierItem] = {}
         self._layout = Layout()
+        #: Whether the run has received a value that depends on the date, and one that does not.
+        self._has_dated_value = False
+        self._has_lasting_value = False
+        #: The reasons for sending items again that a notice has named.
+        self._explained: set[Rejection] = set()
+
+    @property
+    def is_continued(self) -> bool:
+        """Whether an earlier run has begun the job."""
+        return self._earlier_job is not None
+
+    @property
+    def has_taken_over(self) -> bool:
+        """Whether an earlier run has begun the job, and this one is known to have all of its items."""
+        return self._earlier_job is not None and self._earlier_job.is_covered
 
     def applies(self, submitter: Submitter) -> bool:
         return submitter.can_continue and self._options.idempotency_key is None
@@ -125,20 +143,25 @@ class Continuation:
         """Adds a group to the job, and finds those of its items that earlier runs have sent."""
         self._assign_keys(group)
         group.states = {path: state_of(path) for path in group.sources}
+        followed = self._earlier_job
         is_first_group = not self._work
         if is_first_group:
             self._identify_work(submitter, group)
-            if self._options.resume:
-                self._find_earlier_job(submitter.agent, group)
-        wanted = self._take_earlier_items(group)
-        for earlier, tasks in wanted.items():
+            self._find_earlier_job(submitter.agent, group)
+        elif followed is not None and not followed.is_covered:
+            self._follow_or_leave(submitter.agent, followed, group)
+        self._keys.update(group.keys)
+        if self._earlier_job is None:
+            return
+        # The group's positions are emptied, and then filled with the items that can be reused.
+        self._layout.vacate(group.keys)
+        for earlier, tasks in self._take_earlier_items(group).items():
             self._reuse(submitter.agent, group, earlier, tasks)
         group.reused.sort(key=lambda reused: reused.is_running)
-        # The first group also withdraws the items of earlier runs that it does not have.
-        changed = self._layout.campaigns() if is_first_group else [earlier.id for earlier in wanted]
-        self._layout.publish(submitter.agent, changed)
-        if is_first_group and self.id is not None:
-            self._announce(self.id, group)
+        self._layout.publish(submitter.agent)
+        has_found_job = self._earlier_job is not followed
+        if has_found_job:
+            self._announce(self._earlier_job.id, group)
 
     def submit(
         self, submitter: Submitter, group: Group, tasks: Sequence[Sequence[int]], send: _Send
@@ -148,22 +171,36 @@ class Continuation:
 
         :param tasks: the positions of each task's items
         """
-        changed = self._layout.vacate(itertools.chain.from_iterable(tasks))
-        self._layout.publish(submitter.agent, changed)
+        self._layout.vacate(itertools.chain.from_iterable(tasks))
+        self._layout.publish(submitter.agent)
         submission = send(functools.partial(self._record_part, group, tasks))
         self._append("campaign", [submission["idempotencyKey"], submission["id"]])
         self.id = self.id or submission["id"]
-        self._layout.add_sent(submission["id"], tasks)
+        self._layout.add(submission["id"], tasks)
         return submission
+
+    def note_results(self, group: Group, results: Iterable[Result]) -> None:
+        """Notes the results that the script receives, for `finish`. Any thread may call this."""
+        for result in results:
+            if result.error is not None:
+                continue
+            if is_dated(result, group.reads_clock):
+                self._has_dated_value = True
+            else:
+                self._has_lasting_value = True
 
     def finish(self) -> None:
         """Records that the script has received all results so far."""
-        self._append("received")
-        if self._ledger is None or self._is_ledger_released:
-            return
-        if self._is_whole_job and self.is_continued:
-            self._is_ledger_released = True
-            open_ledgers().release(self._work, self._ledger)
+        is_all_dated = self._has_dated_value and not self._has_lasting_value
+        self._append("received", is_all_dated)
+
+    def explain(self, rejections: Collection[Rejection]) -> None:
+        """Says why items are sent again, unless an earlier group had the same reasons."""
+        reasons = set(rejections)
+        if not reasons <= self._explained:
+            self._explained |= reasons
+            causes = " or of ".join(reason.value for reason in Rejection if reason in reasons)
+            notify(f"Sending {len(rejections)} of those again, because of {causes}")
 
     def _assign_keys(self, group: Group) -> None:
         for position, digest in group.digests.items():
@@ -173,62 +210,125 @@ class Continuation:
 
     def _identify_work(self, submitter: Submitter, group: Group) -> None:
         terms, limits = self._options.for_identity()
-        digest = digest_of(
-            self._script, submitter.node, terms, self._is_whole_job, group.context, group.function
-        )
-        self._work = name_work(digest, group.runtime)
+        self._identity = (submitter.node, terms, self._is_whole_job, group.context, group.function)
+        self._runtime = group.runtime
+        self._work = self._name_work(self._script)
         plan = submitter.plan
         self._limits = digest_of(limits, [plan["purpose"], plan["kind"], plan["memoryMb"]])
         if self._is_whole_job:
             keys = list(group.keys.values())
             self._item_list = ItemList(len(keys), digest_of(keys))
 
-    def _find_earlier_job(self, agent: Agent, group: Group) -> None:
-        """Continues the job that fits the first group best, if there is one."""
-        keys = list(group.keys.values())
-        ledger = self._claim_ledger(keys)
-        if ledger is None:
-            return
-        if _is_stale(ledger, group):
-            notify("The function reads the clock, so the results of the script's last run are not reused")
-            return
-        lengths = {part.listed.length for part in ledger.parts if part.listed}
-        prefixes = {ItemList(length, digest_of(keys[:length])) for length in lengths}
-        for earlier in find_campaigns(agent, ledger.parts, self._limits):
-            self.id = self.id or earlier.job_id
-            earlier.is_extended = earlier.part.listed in prefixes
-            self._add_earlier_campaign(earlier)
-        if self.id is None:
-            # The agent has none of the job's campaigns any more.
-            with contextlib.suppress(OSError):
-                ledger.path.unlink()
-        else:
-            self._ledger = ledger
-            self.is_continued = True
+    def _name_work(self, script: str) -> str:
+        return name_work(digest_of(script, *self._identity), self._runtime)
 
-    def _claim_ledger(self, keys: Sequence[str]) -> Ledger | None:
+    def _find_earlier_job(self, agent: Agent, group: Group) -> None:
+        """Continues the job that fits the group best, or says why one with some of its items does not fit."""
         try:
-            ledger = open_ledgers().claim(self._work, keys)
+            open_ledgers().register_script(self._script)
+            obstacle = self._search_scripts(agent, group) if self._options.resume else None
         except OSError as error:
             self._stop_recording(error)
-            return None
-        if ledger is None and open_ledgers().has_runtime_changed(self._work):
-            notify(
-                "Starting a new job, because Askee or its Python runtime has changed. "
+            return
+        if obstacle is not None:
+            notify(f"Starting a new job, because {obstacle}")
+
+    def _search_scripts(self, agent: Agent, group: Group) -> str | None:
+        """
+        Tries this script's jobs, and then those that it may have sent from another path.
+
+        Returns the reason if a job with some of the items exists, but cannot be continued.
+        """
+        obstacle = self._search_jobs(agent, group, self._work)
+        for script in open_ledgers().scripts:
+            if self.is_continued or obstacle is not None:
+                break
+            work = self._name_work(script)
+            if script == self._script or not any(open_ledgers().find(work, group.keys.values())):
+                continue
+            was_moved = not os.path.exists(script)
+            may_be_copy = os.path.basename(script) == os.path.basename(self._script)
+            if was_moved:
+                obstacle = self._search_jobs(agent, group, work)
+            elif may_be_copy:
+                obstacle = f"the earlier job with these items belongs to {script}, which still exists"
+        return obstacle
+
+    def _search_jobs(self, agent: Agent, group: Group, work: str) -> str | None:
+        """Does what `_search_scripts` does, for the jobs of one script."""
+        ledgers = open_ledgers()
+        #: The jobs that belong to runs with other items.
+        others: list[EarlierJob] = []
+        for ledger in ledgers.find(work, group.keys.values()):
+            if _has_only_stale_results(ledger, group):
+                return "the function reads the clock, and the script's last run has received its results"
+            job = EarlierJob(agent, ledger)
+            job.repeat(self._keys)
+            if not job.campaigns:
+                # The user has deleted the job.
+                ledger.path.unlink(missing_ok=True)
+            elif not self._fits(job, group):
+                others.append(job)
+                if len(others) == _MAX_OTHER_JOBS:
+                    break
+            elif ledgers.claim(work, ledger):
+                self._continue(job, ledger, group)
+                return None
+        for job in others:
+            if shared := job.count_shared(group.keys.values()):
+                return (
+                    f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
+                    f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
+                )
+        if ledgers.has_runtime_changed(work):
+            return (
+                "Askee or its Python runtime has changed. "
                 "`askee jobs` shows whether the earlier job still runs"
             )
-        return ledger
+        return None
 
-    def _add_earlier_campaign(self, earlier: EarlierCampaign) -> None:
-        self._layout.add_earlier(earlier)
-        for task in earlier.usable_tasks:
-            for offset, item in enumerate(earlier.part.tasks[task]):
-                self._available[item.key] = _EarlierItem(earlier, task, offset)
+    def _fits(self, job: EarlierJob, group: Group) -> bool:
+        """Whether the job may be this run's. If so, it counts the group's items as repeated."""
+        if not self._is_whole_job and job.has_in_place(group.keys):
+            job.repeat(group.keys)
+            return True
+        return job.cover(group.keys.values())
+
+    def _continue(self, job: EarlierJob, ledger: Ledger, group: Group) -> None:
+        ledger.move(self._work)
+        job.cancel_outdated(self._limits)
+        self.id, self._earlier_job, self._ledger = job.id, job, ledger
+        keys = list(group.keys.values())
+        lengths = {part.listed.length for part in ledger.parts if part.listed}
+        prefixes = {ItemList(length, digest_of(keys[:length])) for length in lengths}
+        for earlier in job.campaigns:
+            earlier.is_extended = earlier.part.listed in prefixes
+            self._layout.add(earlier.id, earlier.positions)
+            for task in earlier.usable_tasks():
+                for offset, item in enumerate(earlier.part.tasks[task]):
+                    self._available[item.key] = EarlierItem(earlier, task, offset)
+        self._free_positions(job)
+
+    def _free_positions(self, job: EarlierJob) -> None:
+        """Once the job is known to be this run's, lets its items move, and drops the failed ones."""
+        if job.is_covered:
+            self._layout.vacate_all_but(job.repeated)
+
+    def _follow_or_leave(self, agent: Agent, job: EarlierJob, group: Group) -> None:
+        """Handles an executor's next group, while the job has calls that the run has not repeated."""
+        if self._fits(job, group):
+            self._free_positions(job)
+            return
+        notify(
+            f"The calls now differ from those of job {job.id[:12]}, which stays as it is. Further calls go "
+            f"to another job, which may lack the {len(self._keys)} so far. For one job, pass resume=False"
+        )
+        self.id, self._earlier_job, self._ledger = None, None, None
+        self._available, self._layout = {}, Layout()
+        self._find_earlier_job(agent, group)
 
     def _take_earlier_items(self, group: Group) -> dict[EarlierCampaign, _WantedTasks]:
         """Removes the group's items from the available ones, and returns the tasks that have them."""
-        if self._ledger is not None and _is_stale(self._ledger, group):
-            return {}
         wanted: dict[EarlierCampaign, _WantedTasks] = {}
         for position, key in group.keys.items():
             if key not in self._available:
@@ -246,12 +346,14 @@ class Continuation:
             if self._layout.assign(earlier.id, task, positions):
                 assigned[task] = positions
         if assigned:
-            group.reused.append(Reused(agent, earlier, assigned, group.seed, self._runs_function))
+            reused = Reused(agent, earlier, assigned, group.seed, group.reads_clock, self._runs_function)
+            group.reused.append(reused)
 
     def _announce(self, job_id: str, group: Group) -> None:
         total = len(group.keys)
         sent = total - len(group.unsent())
-        items = f"{total} items" if self._is_whole_job else f"the first {total} calls"
+        which = "first" if len(self._keys) == total else "next"
+        items = f"{total} items" if self._is_whole_job else f"the {which} {total} calls"
         notify(
             f"Continuing job {job_id[:12]}: {sent} of {items} were sent before. "
             "For a new job, pass resume=False"
@@ -287,15 +389,12 @@ def _script_path() -> str:
     return os.path.realpath(file or ".")
 
 
-def _is_stale(ledger: Ledger, group: Group) -> bool:
-    """Results that depend on the clock are reused only to complete an interrupted run."""
-    return group.reads_clock and ledger.is_received
+def _has_only_stale_results(ledger: Ledger, group: Group) -> bool:
+    """Whether a run has received all results, and each depends on the date. The job then keeps them."""
+    is_all_dated = group.reads_clock if ledger.is_all_dated is None else ledger.is_all_dated
+    return ledger.is_received and is_all_dated
 
 
 def notify(text: str) -> None:
     level = logging.WARNING if next(_notices) < _MAX_NOTICES else logging.INFO
     _LOG.log(level, "%s", text)
-
-
-def notify_rejected(count: int) -> None:
-    notify(f"Sending {count} of those again, because of a failure or of unseeded random numbers")

@@ -9,15 +9,16 @@ from __future__ import annotations
 import collections
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ..._agent import Agent
 from ..._campaign import Campaign, Result
 from ..._errors import ignoring
 from ..._inputs import Input
+from ..confidence import sum_confidence
 from ..positions import Positions
-from .continuation import Continuation, Group, notify_rejected
-from .earlier import Reused
+from .continuation import Continuation, Group
+from .earlier import Rejection, Reused
 
 
 class _Sent(NamedTuple):
@@ -52,12 +53,19 @@ class ContinuedCampaign(Campaign):
         self._reused = collections.deque(group.reused)
         self._sent: collections.deque[_Sent] = collections.deque()
         #: The positions whose earlier results cannot be reused.
-        self._rejected: list[int] = []
+        self._rejected: dict[int, Rejection] = {}
+        #: By campaign, the indexes of the tasks whose results were yielded.
+        self._suppliers = {reused.campaign: reused.used_tasks for reused in group.reused}
         #: The changes of scheduling so far, such as the priority, which later campaigns get too.
         self._changes: dict[str, int] = {}
         self._is_cancelled = False
         if unsent := group.unsent():
-            self._sent.append(_Sent(send(unsent), unsent))
+            self._submit(unsent)
+
+    @property
+    def confidence(self) -> dict[str, Any] | None:
+        """See `Campaign.confidence`. It covers the results that were yielded so far."""
+        return sum_confidence(self._suppliers)
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
         """Cancels the remaining work. Results that were already accepted are kept."""
@@ -77,9 +85,9 @@ class ContinuedCampaign(Campaign):
     def _follow(self) -> Iterator[Result]:
         while self._reused:
             yield from self._follow_reused(self._reused[0])
-            self._rejected += self._reused.popleft().rejected
+            self._rejected.update(self._reused.popleft().rejected)
         while self._rejected and self._is_cancelled:
-            position = self._rejected.pop()
+            position, _ = self._rejected.popitem()
             yield Result(position, self._inputs[position], error="cancelled", _is_own_failure=False)
         if self._rejected:
             self._send_rejected()
@@ -103,13 +111,17 @@ class ContinuedCampaign(Campaign):
             yield self._at_position(result, sent.positions[result.index])
 
     def _send_rejected(self) -> None:
-        positions = sorted(set(self._rejected))
-        notify_rejected(len(positions))
-        campaign = self._send(positions)
-        self._sent.append(_Sent(campaign, positions))
-        self._rejected = []
+        self._job.explain(self._rejected.values())
+        campaign = self._submit(sorted(self._rejected))
+        self._rejected.clear()
         if self._changes:
             campaign._schedule(self._changes)
+
+    def _submit(self, positions: list[int]) -> Campaign:
+        campaign = self._send(positions)
+        self._sent.append(_Sent(campaign, positions))
+        self._suppliers[campaign] = campaign._given
+        return campaign
 
     def _at_position(self, result: Result, position: int) -> Result:
         """Returns the result with the index and the input that it has in this run."""

@@ -1,9 +1,10 @@
-"""Finds the campaigns of a script's earlier runs at the agent, and reads the results that can be reused."""
+"""Reads those results of an earlier run's campaign that can be reused."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import enum
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from ..._agent import Agent
@@ -11,7 +12,7 @@ from ..._campaign import Campaign, Result
 from ..._errors import AskeeError, ignoring
 from ..._guest.random import SHARED_DRAWS
 from ..._guest.wire import CALL_RAISED
-from ..api import CampaignOverview, CampaignSummary, OutputFormat, TaskOverview
+from ..api import CampaignOverview, TaskOverview
 from ..positions import Positions
 from .ledger import Part
 
@@ -22,71 +23,49 @@ GONE = ("control/not-found", "compute/unknown-campaign")
 Decoder = Callable[[Result, Positions], "list[Result]"]
 
 
+class Rejection(enum.Enum):
+    """Why an item that was sent before is sent again. Each value completes a sentence of the notice."""
+
+    NO_VALUE = "a failure"
+    RANDOM = "unseeded random numbers"
+    DATED = "reading the clock"
+
+
 @dataclass(eq=False)
 class EarlierCampaign:
     """A campaign of an earlier run that the agent still has."""
 
     id: str
-    job_id: str
     part: Part
-    output_format: OutputFormat
-    is_running: bool
-    #: The indexes of the tasks that have a result or may get one.
-    usable_tasks: list[int]
+    overview: CampaignOverview
+    #: The positions that the job gave to each task's items when the present run found it.
+    positions: list[Positions]
+    #: Whether a run has received all results of the job, including this campaign's.
+    is_received: bool
     #: Whether the present list of items begins with the list that the earlier run had.
     is_extended: bool = False
 
+    @property
+    def job_id(self) -> str:
+        return self.overview.get("job", {}).get("id", self.id)
 
-def find_campaigns(agent: Agent, parts: Sequence[Part], limits: str) -> Iterator[EarlierCampaign]:
-    """
-    Yields the campaign of each part that the agent still has.
+    @property
+    def is_running(self) -> bool:
+        return self.overview["state"] == "running"
 
-    A running campaign is cancelled if it has lost data or has other limits. Its unfinished tasks are then
-    not usable, and so are sent again.
+    @property
+    def submission(self) -> dict[str, object]:
+        """What a `Campaign` needs of the agent's response to the submission."""
+        return {"id": self.id, "kind": self.overview.get("job", {}).get("format", "program"), "advice": {}}
 
-    :param limits: the digest of the present run's limits
-    """
-    # A script that ended during a submission has recorded only the idempotency key.
-    ids_by_key = _ids_by_idempotency_key(agent) if any(part.campaign is None for part in parts) else {}
-    for part in parts:
-        campaign = part.campaign or ids_by_key.get(part.key)
-        if campaign is None:
-            continue
-        try:
-            overview = _fetch_overview(agent, campaign)
-            if overview["state"] == "running" and (part.limits != limits or overview.get("lostBlocks")):
-                _cancel(agent, campaign)
-                overview = _fetch_overview(agent, campaign)
-        except AskeeError as error:
-            if error.code not in GONE:
-                raise
-            continue
-        labels = overview.get("job", {})
-        is_running = overview["state"] == "running"
-        yield EarlierCampaign(
-            id=campaign,
-            job_id=labels.get("id", campaign),
-            part=part,
-            output_format=labels.get("format", "program"),
-            is_running=is_running,
-            usable_tasks=[task["index"] for task in overview["tasks"] if _is_usable(task, is_running)],
-        )
+    def usable_tasks(self) -> list[int]:
+        """Returns the indexes of the tasks that have a result or may get one."""
+        return [task["index"] for task in self.overview["tasks"] if _is_usable(task, self.is_running)]
 
 
-def _ids_by_idempotency_key(agent: Agent) -> dict[str | None, str]:
-    campaigns: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns")
-    return {campaign.get("idempotencyKey"): campaign["id"] for campaign in campaigns}
-
-
-def _fetch_overview(agent: Agent, campaign: str) -> CampaignOverview:
-    overview: CampaignOverview = agent.ask("GET", f"/v1/campaigns/{campaign}/overview")
-    return overview
-
-
-def _cancel(agent: Agent, campaign: str) -> None:
-    request = {"reason": "replaced by a later run of its script", "outputs": "omitted"}
-    with ignoring("compute/over"):
-        agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", request)
+def is_dated(result: Result, code_reads_clock: bool) -> bool:
+    """Whether a result depends on the date. The source text decides only if the task has reported nothing."""
+    return code_reads_clock if result._read_date is None else result._read_date
 
 
 def _is_usable(task: TaskOverview, is_campaign_running: bool) -> bool:
@@ -104,20 +83,23 @@ class Reused:
         earlier: EarlierCampaign,
         wanted: Mapping[int, Positions],
         seed: int,
+        code_reads_clock: bool,
         runs_function: bool,
     ) -> None:
         #: The present positions of the items, by the index of their task.
         self.wanted = wanted
-        #: The positions of the items that must be sent again.
-        self.rejected: list[int] = []
+        #: The items that must be sent again, by position.
+        self.rejected: dict[int, Rejection] = {}
+        #: The indexes of the tasks from which a result was reused.
+        self.used_tasks: set[int] = set()
         self.is_running = earlier.is_running
         self.is_unread = True
         self.has_same_seed = earlier.part.seed == seed
         task_count = len(earlier.part.tasks)
-        submitted = {"id": earlier.id, "kind": earlier.output_format, "advice": {}}
-        self.campaign = Campaign(agent, submitted, [b""] * task_count, runs_function, only=wanted)
+        self.campaign = Campaign(agent, earlier.submission, [b""] * task_count, runs_function, only=wanted)
         self._agent = agent
         self._earlier = earlier
+        self._code_reads_clock = code_reads_clock
         self._runs_function = runs_function
         self._has_call_raised = False
         self._awaited_tasks = set(wanted)
@@ -142,10 +124,12 @@ class Reused:
         for result, position, sent in zip(decode(task, positions), positions, sent_items):
             if position is None:
                 continue
-            if is_final or self._is_reusable(result, sent.position):
+            rejection = None if is_final else self._find_rejection(result, sent.position)
+            if rejection is None:
                 results.append(result)
+                self.used_tasks.add(task.index)
             else:
-                self.rejected.append(position)
+                self.rejected[position] = rejection
         return results
 
     def _next_task(self) -> Result | None:
@@ -155,11 +139,17 @@ class Reused:
             return self.campaign.next_update()
         return None
 
-    def _is_reusable(self, result: Result, earlier_position: int) -> bool:
+    def _find_rejection(self, result: Result, earlier_position: int) -> Rejection | None:
         if result.error is not None:
-            return False
-        if not result._draws:
-            return True
+            return Rejection.NO_VALUE
+        # A result that depends on the date serves only to complete an interrupted run.
+        if self._earlier.is_received and is_dated(result, self._code_reads_clock):
+            return Rejection.DATED
+        if result._draws and not self._has_same_draws(result, earlier_position):
+            return Rejection.RANDOM
+        return None
+
+    def _has_same_draws(self, result: Result, earlier_position: int) -> bool:
         # Unseeded numbers depend on the position and on all items. A script that changes its items expects
         # new ones.
         if result.index != earlier_position:
@@ -170,7 +160,8 @@ class Reused:
         """Rejects the items of the tasks that never arrived."""
         self.campaign._stop_following()
         for task in sorted(self._awaited_tasks):
-            self.rejected += [position for position in self.wanted[task] if position is not None]
+            positions = [position for position in self.wanted[task] if position is not None]
+            self.rejected.update(dict.fromkeys(positions, Rejection.NO_VALUE))
         self._awaited_tasks.clear()
         if self._has_call_raised:
             # Those calls are sent again or no longer wanted, so the queue must not count them as failed.

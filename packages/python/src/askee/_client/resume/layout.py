@@ -6,13 +6,13 @@ The agent gets this layout as the names of the tasks, so that it can return the 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from typing import NamedTuple
 
 from ..._agent import Agent
 from ..._errors import ignoring
 from ..positions import MAX_NAME_LENGTH, Positions, format_positions
-from .earlier import GONE, EarlierCampaign
+from .earlier import GONE
 
 
 class _Slot(NamedTuple):
@@ -32,15 +32,11 @@ class Layout:
         self._tasks: dict[str, list[list[int | None]]] = {}
         #: The inverse of `_tasks`: the slot of each position.
         self._slots: dict[int, _Slot] = {}
+        #: The campaigns whose tasks must be renamed.
+        self._changed: set[str] = set()
 
-    def campaigns(self) -> list[str]:
-        return list(self._tasks)
-
-    def add_earlier(self, earlier: EarlierCampaign) -> None:
-        """Adds a campaign whose items are unused until `assign` gives them positions."""
-        self._tasks[earlier.id] = [[None] * len(task) for task in earlier.part.tasks]
-
-    def add_sent(self, campaign: str, tasks: Sequence[Sequence[int]]) -> None:
+    def add(self, campaign: str, tasks: Sequence[Positions]) -> None:
+        """Adds a campaign, with the positions that its tasks' names stand for."""
         self._tasks[campaign] = [list(positions) for positions in tasks]
         for task, positions in enumerate(tasks):
             self._record_slots(campaign, task, positions)
@@ -57,20 +53,23 @@ class Layout:
             return False
         self._tasks[campaign][task] = merged
         self._record_slots(campaign, task, positions)
+        self._changed.add(campaign)
         return True
 
-    def vacate(self, positions: Iterable[int]) -> set[str]:
-        """Marks the items at these positions as unused. Returns the campaigns that had any."""
-        changed = set()
+    def vacate(self, positions: Iterable[int]) -> None:
+        """Marks the items at these positions as unused."""
         for position in positions:
             if slot := self._slots.pop(position, None):
                 self._tasks[slot.campaign][slot.task][slot.offset] = None
-                changed.add(slot.campaign)
-        return changed
+                self._changed.add(slot.campaign)
 
-    def publish(self, agent: Agent, campaigns: Iterable[str]) -> None:
-        """Renames the tasks of these campaigns after their items' present positions."""
-        for campaign in campaigns:
+    def vacate_all_but(self, kept: Container[int]) -> None:
+        self.vacate([position for position in self._slots if position not in kept])
+
+    def publish(self, agent: Agent) -> None:
+        """Renames the tasks whose items have got other positions."""
+        while self._changed:
+            campaign = self._changed.pop()
             names = [format_positions(positions) for positions in self._tasks[campaign]]
             # The next submission waits for an agent that restarts, and its tasks take precedence anyway.
             with ignoring(*GONE, "client/cut", "client/unreachable"):

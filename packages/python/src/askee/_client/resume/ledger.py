@@ -7,7 +7,11 @@ a script starts a new job. Each line is `[kind, value]`, with one of these kinds
 - "owner": the token of a process that claims the job.
 - "part": the fields of a `Part`, written before it is submitted.
 - "campaign": `[key, id]`, the campaign that the agent made of the part with this key.
-- "received": null. The script has received all results so far.
+- "received": the script has received all results so far. The value says whether all of them depend on the
+  date. 0.6.0 wrote null.
+
+The name of a ledger has a digest of its script's path. The files `*.script` have these paths, so that a
+script that was moved can find its ledgers.
 """
 
 from __future__ import annotations
@@ -15,6 +19,7 @@ from __future__ import annotations
 import atexit
 import collections
 import contextlib
+import hashlib
 import itertools
 import json
 import os
@@ -22,7 +27,7 @@ import secrets
 import sys
 import threading
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
@@ -31,6 +36,8 @@ from typing import Any, Literal, NamedTuple
 _RETENTION_SECONDS = 90 * 86_400
 #: An item that is in more jobs than this counts only for the newest. A loop may have sent it in thousands.
 _MAX_CANDIDATES = 16
+#: A moved script is looked for among so many of the scripts that ran last.
+_MAX_SCRIPTS = 100
 
 LineKind = Literal["owner", "part", "campaign", "received"]
 
@@ -88,12 +95,15 @@ class Ledger:
         self.owners: list[str] = []
         #: Whether a script has received all results.
         self.is_received = False
-        #: How many of its items an earlier call of this process has used. This is not in the file.
-        self.used = 0
+        #: Whether all of those depend on the date; None if that was not recorded.
+        self.is_all_dated: bool | None = None
+        #: How many parts the job had when a run last ended with all results.
+        self.received_parts = 0
 
     def read(self) -> Ledger:
         parts: dict[str, Part] = {}
         self.owners = []
+        self.is_received = False
         for line in self.path.read_bytes().split(b"\n"):
             # A kill may have cut a line short.
             with contextlib.suppress(ValueError, TypeError, KeyError):
@@ -107,8 +117,11 @@ class Ledger:
                     parts[key].campaign = str(campaign)
                 elif kind == "owner":
                     self.owners.append(str(value))
+                    self._end_run(len(parts))
                 elif kind == "received":
                     self.is_received = True
+                    self.is_all_dated = value
+        self._end_run(len(parts))
         self.parts = list(parts.values())
         self.keys = {item.key for part in self.parts for task in part.tasks for item in task}
         return self
@@ -118,6 +131,17 @@ class Ledger:
         with open(self.path, "ab", buffering=0) as file:
             # The first line break ends any line that was cut short.
             file.write(f"\n{line}\n".encode())
+
+    def move(self, work: str) -> None:
+        """Files the job under another name of its work."""
+        present_work, _, rest = self.path.name.partition("-")
+        if present_work != work:
+            self.path = self.path.replace(self.path.with_name(f"{work}-{rest}"))
+
+    def _end_run(self, part_count: int) -> None:
+        # An executor writes "received" after each group, so only a run's last line counts.
+        if self.is_received:
+            self.received_parts = part_count
 
 
 def name_work(digest: str, runtime: str) -> str:
@@ -143,6 +167,8 @@ class Ledgers:
         self._lock = threading.Lock()
         #: The files that have not been read, by their work, oldest first.
         self._unread = _list_and_prune(folder)
+        #: The paths of the scripts that ran last, newest first.
+        self.scripts = _read_scripts(folder)
         #: The unclaimed jobs that have an item, by work and by key. The innermost dict is an ordered set,
         #: oldest first.
         self._unclaimed: dict[str, dict[str, dict[Ledger, None]]] = {}
@@ -151,6 +177,7 @@ class Ledgers:
         for work in self._unread:
             digest, _, runtime = work.partition(".")
             self._runtimes.setdefault(digest, set()).add(runtime)
+        self._registered_scripts: set[str] = set()
         self._token = secrets.token_hex(8)
         self._pid = os.getpid()
         self._lock_file = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
@@ -165,25 +192,36 @@ class Ledgers:
         ledger.append("owner", self._token)
         return ledger
 
-    def claim(self, work: str, keys: Collection[str]) -> Ledger | None:
-        """Takes the available job that has the most of these items, and of those the fewest others."""
+    def register_script(self, script: str) -> None:
+        if script not in self._registered_scripts:
+            path = os.fsencode(script)
+            (self._folder / f"{hashlib.sha256(path).hexdigest()[:32]}.script").write_bytes(path)
+            self._registered_scripts.add(script)
+
+    def find(self, work: str, keys: Collection[str]) -> Iterator[Ledger]:
+        """Yields the available jobs that have any of these items: those with the most, and fewest others."""
         with self._lock:
             for path in self._unread.pop(work, ()):
                 with contextlib.suppress(OSError):
                     self._offer(work, Ledger(path).read())
-            for ledger in self._rank_candidates(work, keys):
-                self._withdraw(work, ledger)
-                with contextlib.suppress(OSError):
-                    if self._acquire(ledger):
-                        ledger.used = sum(1 for key in keys if key in ledger.keys)
-                        return ledger
-            return None
+            candidates = self._rank_candidates(work, keys)
+        for ledger in candidates:
+            with self._lock:
+                is_available = self._is_available(ledger)
+                if not is_available:
+                    self._withdraw(work, ledger)
+            if is_available:
+                yield ledger
 
-    def release(self, work: str, ledger: Ledger) -> None:
-        """Offers a job to a later call that has more of its items, such as the real call after a trial."""
+    def claim(self, work: str, ledger: Ledger) -> bool:
+        """Takes a job for this process. Returns False if another call or process was faster."""
         with self._lock:
-            if ledger.used < len(ledger.keys):
-                self._offer(work, ledger)
+            self._withdraw(work, ledger)
+            if not self._is_available(ledger):
+                return False
+            ledger.append("owner", self._token)
+            # Another process may have appended its claim first.
+            return self._owner_of(ledger) == self._token
 
     def has_runtime_changed(self, work: str) -> bool:
         """Whether earlier processes have sent this work only with other runtimes. It is true at most once."""
@@ -192,17 +230,14 @@ class Ledgers:
         return earlier_runtimes is not None and runtime not in earlier_runtimes
 
     def _rank_candidates(self, work: str, keys: Collection[str]) -> list[Ledger]:
-        """Returns the unclaimed jobs that have more of these items than an earlier call used, best first."""
         jobs_by_key = self._unclaimed.get(work, {})
         shared: collections.Counter[Ledger] = collections.Counter()
         for key in keys:
             newest_first = reversed(jobs_by_key.get(key, {}))
             for ledger in itertools.islice(newest_first, _MAX_CANDIDATES):
                 shared[ledger] += 1
-        candidates = [ledger for ledger, count in shared.items() if count > ledger.used]
         # Among equals the newest wins, since a path has the time of its creation.
-        candidates.sort(key=lambda ledger: (shared[ledger], -len(ledger.keys), ledger.path), reverse=True)
-        return candidates
+        return sorted(shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True)
 
     def _offer(self, work: str, ledger: Ledger) -> None:
         jobs_by_key = self._unclaimed.setdefault(work, {})
@@ -211,13 +246,13 @@ class Ledgers:
 
     def _withdraw(self, work: str, ledger: Ledger) -> None:
         for key in ledger.keys:
-            del self._unclaimed[work][key][ledger]
+            self._unclaimed[work].get(key, {}).pop(ledger, None)
 
-    def _acquire(self, ledger: Ledger) -> bool:
-        if self._owner_of(ledger) is None:
-            ledger.append("owner", self._token)
-        # Another process may have appended its claim first.
-        return self._owner_of(ledger) == self._token
+    def _is_available(self, ledger: Ledger) -> bool:
+        try:
+            return self._owner_of(ledger) is None
+        except OSError:
+            return False
 
     def _owner_of(self, ledger: Ledger) -> str | None:
         for token in ledger.read().owners:
@@ -261,6 +296,15 @@ def _list_and_prune(folder: Path) -> dict[str, list[Path]]:
                 work = path.name.partition("-")[0]
                 ledgers.setdefault(work, []).append(path)
     return ledgers
+
+
+def _read_scripts(folder: Path) -> list[str]:
+    """Returns the paths of the scripts that ran last, newest first."""
+    # Another process may delete an expired file meanwhile.
+    with contextlib.suppress(OSError):
+        files = sorted(folder.glob("*.script"), key=os.path.getmtime, reverse=True)
+        return [os.fsdecode(file.read_bytes()) for file in files[:_MAX_SCRIPTS]]
+    return []
 
 
 _lock = threading.Lock()

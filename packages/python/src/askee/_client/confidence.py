@@ -1,0 +1,121 @@
+"""
+Sums the verification figures of the campaigns that have supplied a job's results.
+
+packages/client/src/confidence.ts words the summary of a single campaign, which this one follows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from .._campaign import Campaign
+from .api import CampaignOverview, Confidence
+
+_SUMMED = ("results", "audited", "lies", "recomputed", "wrongAtMost", "refereed", "refereeBudget")
+
+
+def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, Any] | None:
+    """
+    Returns what `Campaign.confidence` does, for some tasks of several campaigns. None if none has figures.
+
+    The sum gives no bound if one of the campaigns has none.
+
+    :param suppliers: by campaign, the indexes of the tasks whose results were delivered
+    """
+    parts: list[Confidence] = []
+    has_figures = False
+    for campaign, tasks in suppliers.items():
+        overview: CampaignOverview = campaign._agent.ask("GET", f"/v1/campaigns/{campaign.id}/overview")
+        figures = overview.get("confidence")
+        has_figures = has_figures or figures is not None
+        accepted = {index for index in tasks if overview["tasks"][index]["result"]}
+        if accepted:
+            parts.append(_unverified(len(accepted)) if figures is None else _restrict(figures, accepted))
+    if not has_figures:
+        return None
+    if len(parts) == 1 and parts[0]["summary"]:
+        return dict(parts[0])
+    total = _sum(parts)
+    if not all(map(_has_bound, parts)):
+        total["wrongAtMost"] = total["results"]
+    return {**total, "summary": _summarize(total)}
+
+
+def _unverified(count: int) -> Confidence:
+    """Returns the figures for results of a campaign that has no referee."""
+    return Confidence(
+        results=count,
+        audited=0,
+        lies=0,
+        recomputed=0,
+        corrected=[],
+        wrongAtMost=count,
+        refereed=0,
+        refereeBudget=0,
+        summary="",
+    )
+
+
+def _restrict(figures: Confidence, tasks: Collection[int]) -> Confidence:
+    """Returns figures that hold for these tasks, even if all checks went to the campaign's other tasks."""
+    count = len(tasks)
+    unused = figures["results"] - count
+    if unused <= 0:
+        return figures
+    restricted = figures.copy()
+    restricted["results"] = count
+    restricted["audited"] = max(0, figures["audited"] - unused)
+    restricted["recomputed"] = max(0, figures["recomputed"] - unused)
+    restricted["refereed"] = max(0, figures["refereed"] - unused)
+    restricted["wrongAtMost"] = min(count, figures["wrongAtMost"])
+    restricted["own"] = min(count, figures.get("own", 0))
+    restricted["corrected"] = [index for index in figures["corrected"] if index in tasks]
+    restricted["summary"] = ""
+    return restricted
+
+
+def _sum(parts: Collection[Mapping[str, Any]]) -> dict[str, Any]:
+    total: dict[str, Any] = {name: sum(part[name] for part in parts) for name in _SUMMED}
+    total["corrected"] = [index for part in parts for index in part["corrected"]]
+    if own := sum(part.get("own", 0) for part in parts):
+        total["own"] = own
+    if hosts := sorted({host for part in parts for host in part.get("faultyHosts", ())}):
+        total["faultyHosts"] = hosts
+    return total
+
+
+def _has_bound(figures: Mapping[str, Any]) -> bool:
+    """A bound that covers every result that the referee did not compute promises nothing."""
+    return bool(figures["wrongAtMost"] < max(1, figures["results"] - figures["refereed"]))
+
+
+def _summarize(total: Mapping[str, Any]) -> str:
+    if total["results"] == 0:
+        return "No result has been received."
+    checks = (
+        f"{total['audited']} of {_count(total['results'], 'result')} audited, "
+        f"{_count(total['lies'], 'lie')} found, {_count(total['recomputed'], 'result')} recomputed"
+    )
+    if total["corrected"]:
+        checks += f", {len(total['corrected'])} corrected"
+    sentences = [f"{checks}; {_describe_bound(total)}."]
+    if "own" in total:
+        own = _count(total["own"], "result")
+        sentences.append(f"Your own machines alone, which are trusted not to cheat, computed {own}.")
+    if "faultyHosts" in total:
+        hosts = _count(len(total["faultyHosts"]), "host")
+        sentences.append(f"{hosts} of a cluster gave wrong results: see faultyHosts, and ask its operator.")
+    return " ".join(sentences)
+
+
+def _describe_bound(total: Mapping[str, Any]) -> str:
+    if not _has_bound(total):
+        return "too few were audited to give a bound on wrong results"
+    if total["wrongAtMost"] == 0 and total["refereed"] >= total["results"]:
+        return "no wrong result can remain"
+    return f"with 95 % confidence at most {_count(total['wrongAtMost'], 'wrong result')} can remain"
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"

@@ -1,0 +1,166 @@
+"""
+Decides whether a job of an earlier run is the present run's job, which only then may change it.
+
+That is so if the run has all of the job's items, except for those that failed. The agent's task names say
+which items the job has, because its ledger also lists those that have left it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from ..._agent import Agent
+from ..._campaign import Campaign, Result
+from ..._errors import ignoring
+from ..answers import has_answers, read_answers
+from ..api import CampaignOverview, CampaignSummary
+from ..positions import Positions, parse_positions
+from .earlier import GONE, EarlierCampaign
+from .ledger import Ledger, Part
+
+
+class EarlierItem(NamedTuple):
+    campaign: EarlierCampaign
+    task: int
+    #: The index among the task's items.
+    offset: int
+
+    @property
+    def key(self) -> str:
+        return self.campaign.part.tasks[self.task][self.offset].key
+
+
+class EarlierJob:
+    """The campaigns of a ledger that the agent still has. Only `cancel_outdated` changes them."""
+
+    def __init__(self, agent: Agent, ledger: Ledger) -> None:
+        self.campaigns = _find_campaigns(agent, ledger)
+        #: The positions at which the run has repeated the job's own items.
+        self.repeated: set[int] = set()
+        self._agent = agent
+        #: The items that the run has not had yet, by their positions in the job.
+        self._remaining = {
+            position: EarlierItem(earlier, task, offset)
+            for earlier in self.campaigns
+            for task, positions in enumerate(earlier.positions)
+            for offset, position in enumerate(positions)
+            if position is not None
+        }
+
+    @property
+    def id(self) -> str:
+        return self.campaigns[0].job_id
+
+    @property
+    def is_covered(self) -> bool:
+        """Whether the run has had all items that the job must keep."""
+        return not self._remaining
+
+    def count_shared(self, keys: Iterable[str]) -> int:
+        return len({item.key for item in self._remaining.values()}.intersection(keys))
+
+    def has_in_place(self, keys: Mapping[int, str]) -> bool:
+        """Whether the job has each of these items at the same position."""
+        return all(self._has(position, key) for position, key in keys.items())
+
+    def repeat(self, keys: Mapping[int, str]) -> None:
+        """Records that the run has had those of the items that the job has at the same position."""
+        for position, key in keys.items():
+            if self._has(position, key):
+                del self._remaining[position]
+                self.repeated.add(position)
+
+    def cover(self, keys: Iterable[str]) -> bool:
+        """Takes the keys, in any order, for all remaining items. Returns False if the job would lose any."""
+        # An item without a key had a file that changed while it was sent, and is never reused.
+        present = {"", *keys}
+        if not self._have_failed([item for item in self._remaining.values() if item.key not in present]):
+            return False
+        self._remaining.clear()
+        return True
+
+    def cancel_outdated(self, limits: str) -> None:
+        """
+        Cancels the running campaigns that have lost data or have other limits, so that their unfinished tasks
+        are sent again. A campaign keeps its limits if it has items that may belong to another run.
+
+        :param limits: the digest of the present run's limits
+        """
+        foreign = {item.campaign for item in self._remaining.values()}
+        for earlier in self.campaigns:
+            has_other_limits = earlier.part.limits != limits and earlier not in foreign
+            if earlier.is_running and (has_other_limits or earlier.overview.get("lostBlocks")):
+                request = {"reason": "replaced by a later run of its script", "outputs": "omitted"}
+                with ignoring("compute/over"):
+                    self._agent.ask("POST", f"/v1/campaigns/{earlier.id}/cancel", request)
+                earlier.overview = self._agent.ask("GET", f"/v1/campaigns/{earlier.id}/overview")
+
+    def _has(self, position: int, key: str) -> bool:
+        return position in self._remaining and self._remaining[position].key == key
+
+    def _have_failed(self, items: Sequence[EarlierItem]) -> bool:
+        #: By campaign and task, the offsets of the items whose outcome only the task's output shows.
+        answered: dict[EarlierCampaign, dict[int, list[int]]] = {}
+        for earlier, index, offset in items:
+            task = earlier.overview["tasks"][index]
+            if task["result"]:
+                answered.setdefault(earlier, {}).setdefault(index, []).append(offset)
+            elif task["state"] != "undecidable" or "failure" not in task:
+                return False
+        return all(self._show_failures(earlier, offsets) for earlier, offsets in answered.items())
+
+    def _show_failures(self, earlier: EarlierCampaign, offsets: dict[int, list[int]]) -> bool:
+        """Whether the outputs of these tasks show a failure at each of the offsets."""
+        # A campaign that followed the results would be cancelled by Ctrl-C, and marked as fetched.
+        decoder = Campaign(self._agent, earlier.submission, [b""] * len(earlier.positions), only=())
+        for line in self._agent.lines(f"/v1/campaigns/{earlier.id}/results"):
+            if line.get("index") not in offsets:
+                continue
+            failures = _list_failures(decoder._result(line), len(earlier.positions[line["index"]]))
+            if not all(failures[offset] for offset in offsets.pop(line["index"])):
+                return False
+            if not offsets:
+                return True
+        return False
+
+
+def _list_failures(task: Result, item_count: int) -> list[bool]:
+    """Returns for each item of a task whether it has failed."""
+    if task.error is None or not has_answers(task):
+        return [task.error is not None] * item_count
+    results = read_answers(task.files, [(offset, None) for offset in range(item_count)], {})
+    return [result._exception is not None for result in results]
+
+
+def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
+    # A script that ended during a submission has recorded only the idempotency key.
+    lacks_id = any(part.campaign is None for part in ledger.parts)
+    ids_by_key = _ids_by_idempotency_key(agent) if lacks_id else {}
+    found = []
+    for number, part in enumerate(ledger.parts):
+        campaign = part.campaign or ids_by_key.get(part.key)
+        if campaign is None:
+            continue
+        with ignoring(*GONE):
+            overview: CampaignOverview = agent.ask("GET", f"/v1/campaigns/{campaign}/overview")
+            positions = _fetch_positions(agent, campaign, part)
+            is_received = number < ledger.received_parts
+            found.append(EarlierCampaign(campaign, part, overview, positions, is_received))
+    return found
+
+
+def _ids_by_idempotency_key(agent: Agent) -> dict[str | None, str]:
+    campaigns: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns")
+    return {campaign.get("idempotencyKey"): campaign["id"] for campaign in campaigns}
+
+
+def _fetch_positions(agent: Agent, campaign: str, part: Part) -> list[Positions]:
+    """Returns the positions that the job gives to each task's items now."""
+    names: list[str | None] | None = agent.ask("GET", f"/v1/campaigns/{campaign}/names").get("names")
+    if not names:
+        # The tasks of a program's first campaign have no names until the job is continued.
+        return [[item.position for item in task] for task in part.tasks]
+    return [
+        parse_positions(name or "", len(task)) or [None] * len(task) for name, task in zip(names, part.tasks)
+    ]

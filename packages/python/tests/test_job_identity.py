@@ -1,0 +1,136 @@
+"""
+Tests that askee.map keeps the jobs of different runs apart, and vouches only for what it delivered (CMP-24).
+
+Each run is a process, as in `test_resume`.
+"""
+
+import shutil
+
+from support.runs import ScriptRuns
+
+#: `show` prints a run's values, the number of its job, and how many items it has sent.
+DIVIDE = """
+    def divide(n):
+        return 60 // n
+
+    def values_of(results):
+        return [None if result.error else result.value for result in results]
+
+    def show(items, **options):
+        results = run(divide, items, **options)
+        print(dict(values=values_of(results), job=int(results.id[0]), sent=sent))
+"""
+FIRST_JOB = "print(values_of(askee.results('0aaa')))"
+
+
+class OtherRuns(ScriptRuns):
+    def test_a_run_that_shares_some_items_gets_its_own_job_and_says_so(self):
+        self.script(DIVIDE, "show([1, 2, 3])")
+        other, first_values = self.script(DIVIDE, "show([1, 10])", FIRST_JOB)
+        self.assertEqual(other, {"values": [60, 6], "job": 1, "sent": [2]})
+        self.assertEqual(first_values, [60, 30, 20])
+        self.assertIn("new job, because job 0aaaaaaaaaaa also has items", self.notices())
+
+        repeated = self.script(DIVIDE, "show([1, 2, 3])", "show([1, 10])")
+        self.assertEqual([(run["job"], run["sent"]) for run in repeated], [(0, []), (1, [])])
+
+    def test_a_running_job_keeps_its_state_whatever_options_another_run_has(self):
+        state = "print(repr(agent.campaigns['0aaaaaaaaaaa']))"
+        before = self.script(DIVIDE, "run(divide, [1, 2])", state)
+        after = self.script(DIVIDE, "run(divide, [1], time=5, priority=9).cancel()", state)
+        self.assertEqual(after, before)
+
+    def test_a_failed_item_can_be_edited_but_not_a_finished_one_of_its_task(self):
+        self.script(DIVIDE, "show([1, 0, 3])")
+        self.assertEqual(self.script(DIVIDE, "show([1, 0])")["job"], 1)
+        for sent in ([1], []):
+            edited, stored = self.script(DIVIDE, "show([1, 2, 3])", FIRST_JOB)
+            self.assertEqual(edited, {"values": [60, 30, 20], "job": 0, "sent": sent})
+            self.assertEqual(stored, edited["values"])
+
+
+class Executors(ScriptRuns):
+    SCRIPT = """
+        with askee.Executor(compare="off", batch_size=100) as executor:
+            for group in GROUPS:
+                list(executor.map(divide, group))
+        print(dict(sent=sum(sent), jobs=count_jobs(), first=values_of(askee.results("0aaa"))))
+    """
+
+    def run_groups(self, *groups):
+        return self.script(DIVIDE, f"GROUPS = {groups}", self.SCRIPT)
+
+    def test_other_calls_leave_an_earlier_job_as_it_is_whenever_they_come(self):
+        unchanged = [60, 30, 20]
+        self.run_groups([1], [2, 3])
+        self.assertEqual(self.run_groups([1]), {"sent": 0, "jobs": 1, "first": unchanged})
+
+        for sent in (1, 0):
+            self.assertEqual(self.run_groups([1], [10]), {"sent": sent, "jobs": 2, "first": unchanged})
+            self.assertIn("The calls now differ from those of job 0aaaaaaaaaaa", self.notices())
+
+        self.assertEqual(self.run_groups([1, 20]), {"sent": 2, "jobs": 3, "first": unchanged})
+
+
+class Clocks(ScriptRuns):
+    def test_only_the_results_that_read_the_date_are_computed_again(self):
+        script = """
+            def work(name):
+                return getattr(__import__("time"), name)()
+            results = run(work, ["time", "perf_counter"], batch_size=1)
+        """
+        receive = "results.values(); print(sent)"
+        self.script(script, receive)
+        self.assertEqual(self.script(script, receive), [1])
+        self.assertEqual(self.notices().count("Sending 1 of those again, because of reading the clock"), 1)
+
+    def test_an_interrupted_extension_does_not_revive_a_received_date(self):
+        function = """
+            def work(n):
+                return n or __import__("time").time()
+        """
+        self.script(function, "run(work, [0, 1], batch_size=1).values()")
+        self.script(function, "run(work, [0, 1, 2], batch_size=1)")
+        resumed = self.script(function, "run(work, [0, 1, 2], batch_size=1).values(); print(sent)")
+        self.assertEqual(resumed, [1])
+
+
+class MovedScripts(ScriptRuns):
+    def test_a_moved_script_continues_its_job_and_a_copy_says_why_it_does_not(self):
+        self.script(DIVIDE, "show([1, 2])", name="old/main")
+        shutil.rmtree(self.folder / "old")
+        for _ in range(2):
+            moved = self.script(DIVIDE, "show([1, 2])", name="new/main")
+            self.assertEqual((moved["job"], moved["sent"]), (0, []))
+
+        self.assertEqual(self.script(DIVIDE, "show([1, 2])", name="copy/main")["job"], 1)
+        self.assertRegex(self.notices(), "belongs to .*new.main.py, which still exists")
+
+
+class Confidence(ScriptRuns):
+    #: Only campaigns of one task have a referee, which has computed that task.
+    SCRIPT = """
+        results = run(divide, ITEMS, batch_size=1)
+        values_of(results)
+        for campaign in agent.campaigns.values():
+            if campaign["tasks"] == 1:
+                checks = dict(results=1, audited=1, refereed=1, refereeBudget=1, summary="Checked.")
+                campaign["confidence"] = dict(checks, lies=0, recomputed=0, corrected=[], wrongAtMost=0)
+        print(results.confidence)
+    """
+
+    def confidence_of(self, items):
+        return self.script(DIVIDE, f"ITEMS = {items}", self.SCRIPT)
+
+    def test_a_checked_trial_gives_no_bound_for_the_unchecked_rest(self):
+        self.confidence_of([1])
+        self.assertIn("2 of 2 results audited", self.confidence_of([1, 2])["summary"])
+
+        grown = self.confidence_of([1, 2, 3, 4])
+        self.assertEqual((grown["results"], grown["audited"], grown["wrongAtMost"]), (4, 2, 4))
+        self.assertIn("too few were audited to give a bound", grown["summary"])
+
+    def test_a_replaced_result_does_not_count(self):
+        self.confidence_of([1])
+        self.confidence_of([1, 0])
+        self.assertEqual(self.confidence_of([1, 2])["results"], 2)
