@@ -24,6 +24,7 @@ const PACKAGES: Readonly<Record<string, readonly [requirement: string, outcome: 
   numba: ['numba==0.68.1', WORKS],
   biopython: ['biopython==1.89', WORKS],
   nltk: ['nltk==3.10.4', WORKS],
+  deap: ['deap==1.4.4', WORKS],
   scikit_image: ['scikit-image==0.26.0', refusal('scipy.ndimage')],
   opencv: ['opencv-python-headless==5.1.0.95', refusal('Pillow')],
   h5py: ['h5py==3.16.0', refusal('np.save')],
@@ -33,7 +34,6 @@ const PACKAGES: Readonly<Record<string, readonly [requirement: string, outcome: 
   shapely: ['shapely==2.2.0', refusal('scipy.spatial')],
   pulp: ['pulp==3.3.2', refusal('linprog')],
   pydantic: ['pydantic==2.14.4', refusal('dataclasses')],
-  deap: ['deap==1.4.4', refusal('moocore.*deap==1.4.3')],
 }
 
 it('WSM-11 common packages run without an option, or are refused with advice', async () => {
@@ -47,7 +47,4 @@ it('WSM-11 common packages run without an option, or are refused with advice', a
     expect.stringMatching(outcome),
   ])
   expect(Object.fromEntries(lines.map((line) => JSON.parse(line)))).toEqual(Object.fromEntries(expected))
-  // The advice for DEAP works.
-  await python.run('-m', 'pip', 'install', '--quiet', 'deap==1.4.3')
-  expect(await python.run('package/tests/common_packages.py', 'deap')).toContain('"works"')
 }, 3_600_000)

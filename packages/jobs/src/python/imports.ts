@@ -6,14 +6,17 @@ import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
 import { type AnalysisSetting, SourceAnalyzer } from './analysis.ts'
-import { type InstalledPackages, type PackageImport, selectPackages } from './installed.ts'
+import { type InstalledPackages, NEEDS, type PackageImport, selectPackages } from './installed.ts'
 import { hasExactIntegers, INTEGER_NOTICE, NO_ADVICE, type PythonLimits } from './limits.ts'
 import { type Source, SourceReader } from './sources.ts'
 
-/** The comment that names packages, as `modules=` does for a function. */
+/** The comments that name packages, as `modules=` and `exclude_modules=` do for a function. */
 const NAMED_PACKAGES = /^[ \t]*# askee: modules=(.*)/gm
+const EXCLUDED_PACKAGES = /^[ \t]*# askee: exclude_modules=(.*)/gm
 /** The folder of the script that runs a function's calls. The Python package has already chosen their packages. */
 const FUNCTION_FOLDER = '.askee'
+/** The most files that a message lists. */
+const MAX_LISTED = 10
 
 /** An import of a module that neither the runtime nor the script's folder has. */
 interface ForeignImport extends PackageImport {
@@ -36,6 +39,8 @@ interface ScriptFiles {
 
 const topOf = (name: string): string => name.split('.', 1)[0] ?? ''
 
+const isNecessary = ({ need }: PackageImport): boolean => need === 'named' || need === 'required'
+
 /** Returns the imports that a file states, and those that the names of its methods imply. */
 function listImports({ imports, checks }: Source, { methods }: PythonLimits): Source['imports'] {
   const implied = new Set(checks?.methods.flatMap((method) => methods[method] ?? []))
@@ -43,8 +48,14 @@ function listImports({ imports, checks }: Source, { methods }: PythonLimits): So
 }
 
 /** Returns the packages that a file names in a comment. */
-function listNamedPackages({ text }: Source): string[] {
-  return [...text.matchAll(NAMED_PACKAGES)].flatMap(([, list = '']) => list.match(/[\p{IDC}.-]+/gu) ?? [])
+function listNamedPackages({ text }: Source, comment: RegExp): string[] {
+  return [...text.matchAll(comment)].flatMap(([, list = '']) => list.match(/[\p{IDC}.-]+/gu) ?? [])
+}
+
+/** Returns the top-level modules for which a file has a fallback that needs no installed package. */
+function listReplaceable({ checks }: Source, isPresent: (top: string) => boolean): Set<string> {
+  const usable = checks?.fallbacks.filter(({ imports }) => imports.every(isPresent))
+  return new Set(usable?.map(({ module }) => module))
 }
 
 /**
@@ -59,7 +70,7 @@ export async function findScriptAndImports(
   setting: ScriptSetting,
   context: JobContext,
 ): Promise<ScriptFiles> {
-  const { limits, inputs, python } = setting
+  const { limits, inputs, runtime, python } = setting
   const { emit } = context
   const folder = dirname(script)
   const isFunctionScript = basename(folder) === FUNCTION_FOLDER
@@ -71,35 +82,47 @@ export async function findScriptAndImports(
   const sources: Source[] = []
   const libraries: string[] = []
   const foreign: ForeignImport[] = []
+  const excluded = new Set<string>()
+  const isInRuntime = (top: string): boolean =>
+    available === null || available.has(top) || top.startsWith('_')
+  const isPresent = (top: string): boolean =>
+    isInRuntime(top) || localModule(folder, top, false, () => {}).length > 0
   const wantsAdvice = !(await reader.read(script)).text.includes(NO_ADVICE)
   for (const [file, isAlwaysRun] of files) {
     const source = await reader.read(file, files.keys())
     sources.push(source)
     const { label } = source
     const isInScript = file === script
-    if (isAlwaysRun) warnIfUnparsed(source, emit)
+    if (isAlwaysRun) checkRunnable(source, emit)
     if (wantsAdvice) warnAboutPitfalls(source, emit)
-    for (const name of listNamedPackages(source)) foreign.push({ name, need: 'named', label, isInScript })
+    for (const name of listNamedPackages(source, NAMED_PACKAGES))
+      foreign.push({ name, need: 'named', label, isInScript })
+    for (const name of listNamedPackages(source, EXCLUDED_PACKAGES)) {
+      excluded.add(topOf(name))
+      foreign.push({ name, need: 'excluded', label, isInScript })
+    }
+    const replaceable = listReplaceable(source, isPresent)
     for (const name of source.importsByName)
       if (available?.has(topOf(name)) === false)
         foreign.push({ name, need: 'optional', label, isInScript: false })
     for (const { name, isNested } of listImports(source, limits)) {
       const [top, isRequired] = [topOf(name), isAlwaysRun && !isNested]
       if (seen.has(top)) continue
-      const isAvailable = available === null || available.has(top) || top.startsWith('_')
-      const local = localModule(folder, top, isAvailable, emit)
+      const isAvailable = isInRuntime(top)
+      const optionalNeed = replaceable.has(top) ? 'replaceable' : 'optional'
+      const local = excluded.has(top) ? [] : localModule(folder, top, isAvailable, emit)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
       if (local.length === 0 && isAvailable) libraries.push(top)
       if (local.length > 0 || isAvailable) seen.add(top)
-      else foreign.push({ name, need: isRequired ? 'required' : 'optional', label, isInScript })
+      else foreign.push({ name, need: isRequired ? 'required' : optionalNeed, label, isInScript })
     }
   }
   // Askee 0.5.0 sent no optional package, and one would change the keys of the tasks that it has finished.
-  const isEarlierJob = context.usesEarlierRuntime && foreign.every(({ need }) => need === 'optional')
+  const isEarlierJob = context.usesEarlierRuntime && !foreign.some(isNecessary)
   const imports = isEarlierJob || isFunctionScript ? [] : foreign
   const present = [...(available ?? []), ...seen]
-  const packages = await findPackages(imports, { available: present, limits, python }, context)
+  const packages = await findPackages(imports, { available: present, limits, runtime, python }, context)
   const formats = limits.formats.filter(({ reader }) => wantsAdvice && seen.has(reader))
   warnAboutFormats([...inputs], formats, emit)
   const texts = sources.map(({ text }) => text)
@@ -108,7 +131,11 @@ export async function findScriptAndImports(
   return { sources, packages: packages.files, wantsAdvice }
 }
 
-function warnIfUnparsed({ label, error }: Source, emit: Emit): void {
+function checkRunnable({ label, error, isUtf16 }: Source, emit: Emit): void {
+  if (isUtf16)
+    throw usageError(
+      `${label} is saved as UTF-16, which Python cannot run. Save it as UTF-8. Nothing was sent.`,
+    )
   if (error === null) return
   const text = `Python cannot parse ${label} (${escapeTerminalText(error)}), so only its imports were checked`
   emit(warning('unchecked-script', text))
@@ -125,21 +152,21 @@ async function findPackages(
   setting: Parameters<typeof selectPackages>[1],
   { emit, signal }: JobContext,
 ): Promise<InstalledPackages> {
-  // Optional packages must not use up the size limit.
-  const byNeed = Object.groupBy(imports, ({ need }) => need)
-  const sorted = [byNeed.named, byNeed.required, byNeed.optional].flatMap((group) => group ?? [])
+  const sorted = NEEDS.flatMap((need) => imports.filter((one) => one.need === need))
   const packages = await selectPackages(sorted, setting, signal)
   const warnings = new Map<string, string>()
-  for (const [at, { name, need, label, isInScript }] of sorted.entries()) {
+  for (const [at, imported] of sorted.entries()) {
+    const { name, need, label, isInScript } = imported
     const problem = packages.problems[at]
     if (typeof problem !== 'string') continue
     // pandas imports pyarrow on the script's behalf.
     const verb = name === 'pyarrow' || need === 'named' ? 'needs' : 'imports'
     const text = `${label} ${verb} ${escapeTerminalText(topOf(name) + problem)}`
-    if (need !== 'optional') throw usageError(`${text}. Nothing was sent.`)
+    if (isNecessary(imported)) throw usageError(`${text}. Nothing was sent.`)
     if (isInScript) warnings.set(topOf(name), text)
   }
   for (const text of warnings.values()) emit(warning('missing-import', text))
+  for (const text of packages.warnings) emit(warning('sent-packages', escapeTerminalText(text)))
   if (packages.summary !== null) emit(note('sent-packages', escapeTerminalText(packages.summary)))
   return packages
 }
@@ -162,7 +189,24 @@ function localModule(folder: string, name: string, isAvailable: boolean, emit: E
   const isPackage = tryStat(join(path, '__init__.py')) !== undefined
   if (!isPackage && tryStat(`${path}.py`) !== undefined) return [`${path}.py`]
   if (!isPackage && (isAvailable || tryStat(path)?.isDirectory() !== true)) return []
-  return [...walkFiles(path, name, emit)]
-    .map(({ source }) => source)
-    .filter((source) => source.endsWith('.py'))
+  const modules = [...walkFiles(path, name, emit)].filter(({ source }) => source.endsWith('.py'))
+  const { hidden = [], visible = [] } = Object.groupBy(modules, (file) =>
+    file.path.includes('/.') ? 'hidden' : 'visible',
+  )
+  if (hidden.length > 0) {
+    const paths = escapeTerminalText(
+      hidden
+        .map((file) => file.path)
+        .slice(0, MAX_LISTED)
+        .join(', '),
+    )
+    const rest = hidden.length > MAX_LISTED ? ` and ${hidden.length - MAX_LISTED} more` : ''
+    emit(
+      note(
+        'sent-packages',
+        `These hidden files are withheld: ${paths}${rest}. To send one, name it with --files`,
+      ),
+    )
+  }
+  return visible.map(({ source }) => source)
 }

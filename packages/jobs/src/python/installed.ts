@@ -2,35 +2,48 @@
  * Asks the researcher's Python which installed packages a script needs. It runs the code that chooses a function's packages,
  * which reads their files and imports none of them.
  */
+import { createHash } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { ensureCachedFolder } from '@askee/toolchain/cache'
 import { z } from 'zod'
 import { tryStat } from '../inputs/files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import type { PythonLimits } from './limits.ts'
-import type { InterpreterRuntime } from './runtime.ts'
+import { type InterpreterRuntime, listRuntimeContents } from './runtime.ts'
 import { createProgramError, parseAnswer, runNatively } from './shipping.ts'
 
 /** The folder of a task with the packages that are sent. It comes after the runtime's library on `sys.path`. */
 const PACKAGES_FOLDER = '/usr/local/lib/askee-packages'
 
+/**
+ * A `named` package is sent whole, whatever its size. An `excluded` one is never sent, and a `replaceable` one, for which the
+ * code has a fallback, only if something else needs it. In this order, optional packages do not use up the size limit.
+ */
+export const NEEDS = ['excluded', 'named', 'required', 'optional', 'replaceable'] as const
+
 export interface PackageImport {
   readonly name: string
-  /** A `named` package is sent whole, whatever its size. */
-  readonly need: 'named' | 'required' | 'optional'
+  readonly need: (typeof NEEDS)[number]
 }
 
 const answerSchema = z.object({
   /** Each file's path below a folder of `sys.path`, and its local path. */
   files: z.array(z.tuple([z.string(), z.string()])),
+  /** The path of each of them that has stand-ins for imports, and in base64 what is sent in its place. */
+  rewritten: z.array(z.tuple([z.string(), z.base64()])),
   /** For each import, null or why it would fail, as the rest of a sentence that ends with the module's name. */
   problems: z.array(z.string().nullable()),
   /** The runtime's packages that the sent ones may import. */
   libraries: z.array(z.string()),
   /** The names and sizes of what is sent. */
   summary: z.string().nullable(),
+  /** Why the packages may give other results in a task. */
+  warnings: z.array(z.string()),
 })
 
-export interface InstalledPackages extends Omit<z.infer<typeof answerSchema>, 'files'> {
+export interface InstalledPackages extends Omit<z.infer<typeof answerSchema>, 'files' | 'rewritten'> {
   readonly files: readonly MountedFile[]
 }
 
@@ -38,6 +51,7 @@ interface Setting {
   /** The top-level modules that tasks have already. */
   readonly available: readonly string[]
   readonly limits: PythonLimits
+  readonly runtime: InterpreterRuntime
   /** The interpreter to ask, instead of the one on the PATH. */
   readonly python: string | undefined
 }
@@ -45,20 +59,31 @@ interface Setting {
 /** Starts Python only if there are imports. If that fails, each of them has a problem. */
 export async function selectPackages(
   imports: readonly PackageImport[],
-  { available, limits, python }: Setting,
+  { available, limits, runtime, python }: Setting,
   signal?: AbortSignal,
 ): Promise<InstalledPackages> {
   const withoutPackages = (reason: string): InstalledPackages => {
-    const problems = imports.map(({ name }) => explainWithoutPython(name, reason, limits))
-    return { files: [], problems, libraries: [], summary: null }
+    const problems = imports.map(({ name, need }) =>
+      need === 'excluded' ? null : explainWithoutPython(name, reason, limits),
+    )
+    return { files: [], problems, libraries: [], summary: null, warnings: [] }
   }
   const executable = imports.length === 0 ? undefined : findNativeProgram(python)
   if (executable === undefined) return withoutPackages(`there is no ${python ?? 'python3 on the PATH'}`)
+  const { packages: versions } = await listRuntimeContents(runtime)
   try {
-    const stdout = await runNatively(executable, 'packages', { imports, available, limits }, { signal })
+    const stdout = await runNatively(
+      executable,
+      'packages',
+      { imports, available, limits, versions },
+      { signal },
+    )
     const { data: answer } = answerSchema.safeParse(parseAnswer(stdout))
     if (answer === undefined) throw createProgramError()
-    const files = answer.files.map(([path, source]) => ({
+    const sources = new Map(answer.files)
+    for (const [path, base64] of answer.rewritten)
+      sources.set(path, await storeInCache(Buffer.from(base64, 'base64'), signal))
+    const files = [...sources].map(([path, source]) => ({
       path: `${PACKAGES_FOLDER}/${path}`,
       source,
       size: tryStat(source)?.size ?? 0,
@@ -68,6 +93,14 @@ export async function selectPackages(
     signal?.throwIfAborted()
     return withoutPackages(`${executable} failed: ${(error as Error).message}`)
   }
+}
+
+/** Returns the path of a file with this source text, since a task's library consists of local files. */
+async function storeInCache(source: Uint8Array, signal: AbortSignal | undefined): Promise<string> {
+  const name = `python-module-${createHash('sha256').update(source).digest('hex').slice(0, 32)}`
+  const fileIn = (folder: string): string => join(folder, 'module.py')
+  const fill = (folder: string): Promise<void> => writeFile(fileIn(folder), source)
+  return fileIn(await ensureCachedFolder(name, fill, () => {}, signal))
 }
 
 /** Adds packages to a runtime's library, and their folder to the `sys.path` of the code that its option `-c` runs. */

@@ -14,6 +14,8 @@ export interface Source extends SourceFacts {
   /** The path as messages show it. */
   readonly label: string
   readonly text: string
+  /** Python cannot run a file in this encoding, although it can be analyzed. */
+  readonly isUtf16: boolean
 }
 
 export class SourceReader {
@@ -52,7 +54,13 @@ export class SourceReader {
       const text = decodeText(bytes)
       const facts = analyzed?.get(file)
       if (facts === undefined) this.#warnOnce(label)
-      this.#sources.set(path, { path, label, text, ...(facts ?? guessFacts(text)) })
+      this.#sources.set(path, {
+        path,
+        label,
+        text,
+        isUtf16: hasUtf16Mark(bytes),
+        ...(facts ?? guessFacts(text)),
+      })
     }
   }
 
@@ -71,6 +79,10 @@ function guessFacts(text: string): SourceFacts {
   const names = items.flatMap((item) => /^\p{IDC}+/u.exec(item.trim()) ?? [])
   const imports = names.map((name) => ({ name, isNested: true }))
   return { imports, importsByName: [], checks: null, error: null }
+}
+
+function hasUtf16Mark(bytes: Uint8Array): boolean {
+  return ['fffe', 'feff'].includes(Buffer.from(bytes.subarray(0, 2)).toString('hex'))
 }
 
 function readBytes(path: string): Uint8Array {

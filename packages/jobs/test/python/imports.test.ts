@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -91,6 +91,55 @@ it.runIf(hasPython)('WSM-11 the refusal of a compiled module names its project',
   await expect(programOf('d.py')).rejects.toThrow(/Pure\._fast, .* of real-name 2\..*Nothing was sent/)
 })
 
+it.runIf(hasPython)('WSM-8 a file in UTF-16 is refused if it always runs', async () => {
+  write({
+    'wide.py': Buffer.from('\ufeffimport os', 'utf16le'),
+    'l.py': 'import wide',
+    'm.py': 'if 0: import wide',
+  })
+  await expect(programOf('l.py')).rejects.toThrow(/wide\.py is saved as UTF-16.*UTF-8/)
+  expect((await plan('m.py')).sent).toEqual(['m.py', 'wide.py'])
+})
+
+it.runIf(hasPython)('WSM-12 a package stays at home if it has a fallback or is excluded', async () => {
+  install()
+  const guarded = 'try: import plugin\nexcept ImportError: plugin = None'
+  const exclusion = '# askee: exclude_modules=plugin\n'
+  write({ 'n.py': guarded, 'o.py': `${exclusion}if 0: import plugin`, 'p.py': `${exclusion}import plugin` })
+  expect((await plan('n.py')).messages).toEqual([
+    expect.stringMatching(/^plugin is not sent.*# askee: modules=plugin/),
+  ])
+  expect((await plan('o.py')).messages).toEqual([])
+  await expect(programOf('p.py')).rejects.toThrow(/imports plugin, which you have named in exclude_modules/)
+})
+
+it.runIf(hasPython)("WSM-12 the hidden files of a script's own package are withheld", async () => {
+  write({ 'q.py': 'import own', 'own/__init__.py': '', 'own/.old/keys.py': '' })
+  expect(await plan('q.py')).toEqual({
+    sent: ['q.py', 'own/__init__.py'],
+    messages: [expect.stringContaining('own/.old/keys.py')],
+  })
+})
+
+it.runIf(hasPython)(
+  "WSM-12 a script gets stand-ins for a package's unused imports, and a warning about its limits",
+  async () => {
+    install()
+    vi.stubEnv('ASKEE_CACHE', join(directory, 'cache'))
+    write({
+      'r.py': 'import sunny',
+      'runtime/lib/python3.12/site-packages/numpy-2.5.dist-info/METADATA': '',
+      'site-packages/sunny.py': 'from Pure import fast\ndef load(): return fast.read()',
+      'site-packages/sunny-1.dist-info/METADATA': 'Name: sunny\nVersion: 1\nRequires-Dist: numpy<2',
+    })
+    expect((await plan('r.py')).messages).toContainEqual(
+      expect.stringMatching(/^sunny 1 .*numpy <2 \(they have 2\.5\)/),
+    )
+    const sent = (await programOf('r.py')).packages.find(({ path }) => path.endsWith('/sunny.py'))
+    expect(readFileSync(sent?.source ?? '', 'utf8')).toMatch(/^fast = .*stand_in\(/)
+  },
+)
+
 /** Lets this machine's Python play the runtime. `test/e2e/python/script-analysis.test.ts` uses the real one. */
 function imitateRuntime(): void {
   vi.mocked(prepareSandboxedAnalysis).mockResolvedValue((request) =>
@@ -166,7 +215,6 @@ it.runIf(hasPython)('WSM-8 a syntax error causes a warning only in a file that a
 
 it.runIf(hasPython).each([
   ['a byte order mark', Buffer.from('\ufeffimport k1')],
-  ['UTF-16', Buffer.from('\ufeffimport k1', 'utf16le')],
   ['Latin-1', Buffer.from('# coding: latin-1\ngröße = 1\nimport k1', 'latin1')],
   ['Shift JIS', Buffer.from('# coding: shift_jis\nx = "\x95\x5c"\nimport k1', 'latin1')],
   ['CRLF', Buffer.from('import os, \\\r\n  k1\r\n')],

@@ -7,7 +7,7 @@ from ._client.results import Results
 from ._client.stored import StoredResults, results
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
 from ._guest.model import Model
-from ._map import map, starmap
+from ._map import dry_run, map, starmap
 from ._shipping.files import File
 
 __all__ = [
@@ -23,6 +23,7 @@ __all__ = [
     "Results",
     "StoredResults",
     "TaskFailed",
+    "dry_run",
     "map",
     "record",
     "results",

@@ -10,6 +10,7 @@ from typing import Any, overload
 from ._agent import local_path
 from ._campaign import Campaign
 from ._client.batches import Item
+from ._client.dry_run import INPUTS, list_sent_files
 from ._client.progress import Progress
 from ._client.request import COMPARE_SECONDS, Duration, Options, Submitter
 from ._client.results import Results
@@ -33,6 +34,7 @@ def map(  # type: ignore[misc]
     placeholder: str = "{}",
     files: Iterable[str | os.PathLike[str]] = (),
     modules: Iterable[Any] = (),
+    exclude_modules: Iterable[Any] = (),
     runtime: str | os.PathLike[str] | None = None,
     snapshot: bool = True,
     local: bool = False,
@@ -86,6 +88,7 @@ def map(  # type: ignore[misc]
         program finds small files by their base names
     :param modules: packages to send whole, whatever their size. Your own modules, and the installed pure-Python
         packages that the function imports, are sent automatically
+    :param exclude_modules: packages that are never sent. A job that always imports one is refused
     :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
     :param snapshot: whether tasks start from a snapshot in which the function's libraries are already imported
     :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
@@ -150,6 +153,7 @@ def map(  # type: ignore[misc]
         host=host,
         files=listed("files", files),
         modules=listed("modules", modules),
+        exclude_modules=listed("exclude_modules", exclude_modules),
         runtime=runtime,
         snapshot=snapshot,
         local=local,
@@ -178,6 +182,34 @@ def starmap(function: Callable[..., Any], inputs: Iterable[Iterable[Any]], **opt
     """Like `map`, but each input holds the arguments of a call: `function(*input)`."""
     items = [Item(index, item, (function, tuple(item), {})) for index, item in enumerate(listed("inputs", inputs))]
     return Results(items, Options(**options))
+
+
+def dry_run(
+    program: Callable[..., Any] | str | os.PathLike[str] | bytes,
+    inputs: Iterable[Any],
+    *,
+    args: Sequence[str] = (),
+    placeholder: str = "{}",
+    **options: Any,
+) -> dict[str, int]:
+    """
+    Lists what `map` would send with these arguments. It sends nothing, runs nothing and needs no agent.
+
+    Returns the size of each file in bytes: for a function by its path in a task, and for a program by the
+    path that you gave. `<inputs>` stands for the inputs that are no files, and for a function's code and
+    variables. The interpreter and Askee's own code are not listed.
+    """
+    given, parsed = listed("inputs", inputs), Options(**options)
+    if callable(program):
+        items = [Item(index, item, (program, (item,), {})) for index, item in enumerate(given)]
+        return list_sent_files(items, parsed)
+    paths = [*parsed.files, *(one for one in given if not isinstance(one, (str, bytes)))]
+    if isinstance(program, bytes):
+        sizes = {"<program>": len(program)}
+    else:
+        sizes = {os.fspath(program): len(read_file(program))}
+    sizes.update({os.fspath(path): len(read_file(path)) for path in paths})
+    return {**sizes, INPUTS: sum(len(read_input(one)) for one in given if isinstance(one, (str, bytes)))}
 
 
 def _map_program(

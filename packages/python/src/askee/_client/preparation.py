@@ -51,6 +51,8 @@ def create_shipment(items: Sequence[Item], options: Options, runtime: Runtime, f
     """Returns a shipment with the modules and the initializer that the options name, but no calls yet."""
     provided = [path.removesuffix(".py") for path in files if path.endswith(".py")]
     modules = Modules(runtime, provided)
+    for module in options.exclude_modules:
+        modules.exclude_package(getattr(module, "__name__", module))
     for module in options.modules:
         modules.add_package(getattr(module, "__name__", module))
     initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))

@@ -15,7 +15,7 @@ from collections.abc import Collection
 from pathlib import Path
 
 from .files import stays_inside
-from .packages.installed import find_top, is_in_standard_library, is_installed
+from .packages.installed import find_top, is_in_standard_library, is_installed, path_of
 
 COMPILED_SUFFIXES = (".so", ".pyd", ".dylib", ".dll")
 
@@ -36,16 +36,20 @@ def module_name_of(path: str) -> str:
     return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
 
 
-def sendable_files(roots: list[Path], suffix: str = "") -> dict[str, Path]:
+def sendable_files(name: str, roots: list[Path], suffix: str = "") -> dict[str, Path]:
     """
-    Returns a package's files with this suffix, by their path below a folder of `sys.path`.
+    Returns the files of the package `name` with this suffix, by their path below a site in a task.
 
     A link that leads out of the package is left out with a warning, unless the session has imported it.
     """
     allowed = {root.resolve() for root in roots}
     sendable = {}
-    for path, file in _list_files(roots).items():
+    for file, root in _list_files(roots).items():
+        path = (path_of(name, root) / file.relative_to(root)).as_posix()
         if not path.endswith(suffix):
+            continue
+        # Python searches the folders of a namespace in their order.
+        if path in sendable:
             continue
         if stays_inside(file, allowed) or module_name_of(path) in sys.modules:
             sendable[path] = file
@@ -55,27 +59,27 @@ def sendable_files(roots: list[Path], suffix: str = "") -> dict[str, Path]:
 
 
 def has_extensions(roots: list[Path]) -> bool:
-    return any(map(_is_extension, _list_files(roots).values()))
+    return any(map(_is_extension, _list_files(roots)))
 
 
 def needs_extensions(roots: list[Path]) -> bool:
     """Whether a package has a compiled extension that it cannot do without."""
-    files = _list_files(roots).values()
+    files = _list_files(roots)
     return any(_is_extension(file) and not _is_optional(file, files) for file in files)
 
 
-def _list_files(roots: list[Path]) -> dict[str, Path]:
-    """Returns a package's files, without its tests, bytecode and hidden files."""
-    entries = {}
+def _list_files(roots: list[Path]) -> dict[Path, Path]:
+    """Returns a package's files, each with its root, without its tests, bytecode and hidden files."""
+    files = {}
     for root in roots:
         for entry in sorted(root.rglob("*")) if root.is_dir() else [root]:
-            entries[entry.relative_to(root.parent)] = entry
-    return {path.as_posix(): entry for path, entry in entries.items() if entry.is_file() and _is_wanted(path)}
+            if entry.is_file() and _is_wanted(entry.relative_to(root)):
+                files[entry] = root
+    return files
 
 
-def _is_wanted(path: Path) -> bool:
-    below_root = path.parts[1:]
-    return not any(part in ("__pycache__", "tests") or part.startswith(".") for part in below_root)
+def _is_wanted(below_root: Path) -> bool:
+    return not any(part in ("__pycache__", "tests") or part.startswith(".") for part in below_root.parts)
 
 
 def _is_extension(file: Path) -> bool:

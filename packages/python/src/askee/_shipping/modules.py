@@ -21,6 +21,7 @@ from .._errors import AskeeError
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
 from .code_advice import advise_on_dtypes, advise_on_methods, advise_on_pitfalls, advise_on_time
+from .fallbacks import find_fallbacks
 from .local_packages import (
     COMPILED_SUFFIXES,
     has_extensions,
@@ -30,6 +31,7 @@ from .local_packages import (
     roots_of,
     sendable_files,
 )
+from .packages.imports import imports_of
 from .packages.installed import is_installed, is_module, top_of
 from .packages.selection import Packages, Unavailable
 from .session import functions_in
@@ -72,7 +74,7 @@ class Modules:
     def __init__(self, runtime: RuntimeContents, provided: list[str]) -> None:
         """Starts with no modules but those in `provided`, which are already among the tasks' files."""
         #: The files to send, by their path below a folder of `sys.path`. The researcher's own source files
-        #: are bytes, and all others are paths.
+        #: and those with stand-ins are bytes, and all others are paths.
         self.files: dict[str, bytes | Path] = {}
         #: The top-level names of the researcher's own modules.
         self.own: list[str] = []
@@ -91,11 +93,16 @@ class Modules:
         self._settled_tops = {*_BUILT_IN, *provided}
         #: The full names of the required imports that `_packages` has added.
         self._settled_imports: set[str] = set()
+        #: The researcher's own packages that are sent. A *part* is a top-level module, or a subpackage that
+        #: an editable installation or a namespace keeps outside of its parent's folder.
+        self._local_parts: set[str] = set()
         #: The installed top-level modules that `modules=` has named.
         self._named_tops: set[str] = set()
         self._checked_trees: set[ast.AST] = set()
         self._packages = Packages(
-            lambda top: top in _BUILT_IN or top in provided or runtime.has(top), runtime.limits
+            lambda top: top in _BUILT_IN or top in provided or runtime.has(top),
+            runtime.limits,
+            versions=runtime.packages,
         )
         #: The number of files that `_packages` had when they were last copied to `files`.
         self._copied_count = 0
@@ -118,12 +125,14 @@ class Modules:
         if top in self._unread_provided:
             self._unread_provided.remove(top)
             self._read_provided(top)
+        if top in self._local_parts:
+            self._add_separate_parts(name)
         if top in self._settled_tops or name in self._settled_imports:
             return
-        roots = roots_of(top)
+        roots = self._all_roots(name)
         is_in_runtime = self._runtime.has(top)
-        if is_local(roots) and (not is_in_runtime or _can_replace_runtime_module(roots)):
-            self._add_local(top, roots)
+        if self._is_own(top, roots) and (not is_in_runtime or _can_replace_runtime_module(roots)):
+            self._add_local(name)
         elif is_in_runtime and top not in self._packages.tops:
             self._settled_tops.add(top)
         else:
@@ -149,8 +158,13 @@ class Modules:
         else:
             for advice in advise_on_time(tree, user):
                 warnings.warn(advice, stacklevel=2)
+        replaceable = self._find_replaceable(tree)
         for imported in list_imports(tree):
-            self.require(imported.name, user, is_optional or imported.is_conditional)
+            if imported.is_conditional and top_of(imported.name) in replaceable:
+                with contextlib.suppress(Unavailable):
+                    self._packages.leave_to_fallback(imported.name)
+            else:
+                self.require(imported.name, user, is_optional or imported.is_conditional)
         for name in _imported_by_name(tree):
             top = top_of(name)
             if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
@@ -158,15 +172,17 @@ class Modules:
         if not is_optional:
             self._check_code(tree, user)
 
+    def exclude_package(self, name: str) -> None:
+        """Keeps a module that `exclude_modules=` names at home. Call this before any module is required."""
+        self._packages.exclude(name)
+
     def add_package(self, name: str) -> None:
         """Sends a module that `modules=` names, with its data files and its pure-Python requirements."""
         top = top_of(name)
-        roots = roots_of(top)
-        if is_local(roots):
-            self._add_local(top, roots, is_named=True)
-            for path, file in sendable_files(roots).items():
-                if file.suffix not in (".py", *COMPILED_SUFFIXES):
-                    self.files[path] = file
+        if self._is_own(top, self._all_roots(name)):
+            self._add_local(name, is_named=True)
+            for part, roots in self._parts_of(name).items():
+                self._add_data_files(part, roots)
             return
         self._add_named_installed(name)
         if top in self._packages.tops and (problem := self._add_loaded_submodules(top)):
@@ -174,9 +190,11 @@ class Modules:
         self._copy_from_packages()
 
     def announce(self) -> None:
-        """Prints which installed packages are sent."""
+        """Prints which installed packages are sent, and warns if they may give other results."""
         if summary := self._packages.summary():
             _print_once(summary)
+        for warning in self._packages.warnings():
+            warn_without_raising(warning)
 
     def check_types(self, values: Iterable[object]) -> None:
         """Warns if one of the function's variables or arguments may be the dtype `int`."""
@@ -185,7 +203,11 @@ class Modules:
 
     def check_integers(self, names: Iterable[str]) -> None:
         """Logs a notice if the pickled code, which uses `names`, or an own module may truncate integers."""
-        sources = {path: source for path, source in self.files.items() if isinstance(source, bytes)}
+        sources = {
+            path: source
+            for path, source in self.files.items()
+            if isinstance(source, bytes) and path not in self._packages.rewritten
+        }
         own_tops = {top_of(module_name_of(path)) for path in sources}
         imported_tops = set(map(top_of, self.imports)) | self._packages.libraries
         libraries = imported_tops - {*_BUILT_IN, *self._packages.tops, *own_tops}
@@ -200,6 +222,29 @@ class Modules:
         """
         if problem := self.limits.unreadable(paths, self.imports):
             warn_without_raising(problem)
+
+    def _parts_of(self, name: str) -> dict[str, list[Path]]:
+        """Returns the roots of a module's top, and of the parts of its name that lie elsewhere."""
+        top = top_of(name)
+        return {top: roots_of(top), **self._packages.separate_parts(name)}
+
+    def _all_roots(self, name: str) -> list[Path]:
+        """Returns the roots of a module's top. A namespace without a folder has those of its parts."""
+        return roots_of(top_of(name)) or [root for roots in self._parts_of(name).values() for root in roots]
+
+    def _is_own(self, top: str, roots: list[Path]) -> bool:
+        return is_local(roots) and not self._packages.is_excluded(top)
+
+    def _find_replaceable(self, tree: ast.AST) -> set[str]:
+        """Returns the installed top-level modules for which some code has a fallback that needs none."""
+
+        def needs_package(top: str) -> bool:
+            return not self.is_available(top) and not self._is_own(top, roots_of(top))
+
+        fallbacks = find_fallbacks(tree).items()
+        return {
+            top for top, needed in fallbacks if needs_package(top) and not any(map(needs_package, needed))
+        }
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
         if tree in self._checked_trees:
@@ -239,7 +284,7 @@ class Modules:
         submodules = [name for name in list(sys.modules) if name.startswith(f"{top}.")]
         for name in submodules:
             obstacle = self._packages.obstacle(name)
-            if obstacle and " imports " in str(obstacle):
+            if obstacle and obstacle.chain:
                 return f"a task fails if it imports {name}{obstacle}"
             self._add_installed(name, _MODULES_OPTION, is_optional=True)
         return None
@@ -252,18 +297,33 @@ class Modules:
             self._copied_count = len(self._packages.files)
             for path, file in self._packages.files.items():
                 self.files.setdefault(path, file)
+        self.files.update(self._packages.rewritten)
 
-    def _add_local(self, top: str, roots: list[Path], is_named: bool = False) -> None:
-        """Sends the source files of one of the researcher's own modules, and requires what they import."""
+    def _add_local(self, name: str, is_named: bool = False) -> None:
+        """Sends the researcher's own top-level module that has the module `name`."""
+        top = top_of(name)
+        self._add_part(top, roots_of(top), is_named)
+        self._add_separate_parts(name, is_named)
+
+    def _add_separate_parts(self, name: str, is_named: bool = False) -> None:
+        for part, roots in self._packages.separate_parts(name).items():
+            if part not in self._local_parts:
+                self._add_part(part, roots, is_named)
+
+    def _add_part(self, part: str, roots: list[Path], is_named: bool) -> None:
+        """Sends the source files of one of the researcher's own packages, and requires what they import."""
+        top = top_of(part)
         if needs_extensions(roots):
             advice = self.limits.compiled.get(top, "`askee runtime` lists the volunteers' packages")
             reason = Unavailable(f", which cannot run on volunteers: it has compiled code. {advice}")
             raise _missing(top, _MODULES_OPTION if is_named else "your code", reason)
-        self._packages.add_own(top, is_named)
+        self._packages.add_own(part, is_named)
         self._copy_from_packages()
         self._settled_tops.add(top)
-        self.own.append(top)
-        for path, file in sendable_files(roots, ".py").items():
+        self._local_parts.add(part)
+        if part == top:
+            self.own.append(top)
+        for path, file in sendable_files(part, roots, ".py").items():
             name = module_name_of(path)
             source = self._read_source(name, file)
             self.files[path] = source
@@ -271,6 +331,18 @@ class Modules:
             is_optional = name != top and name not in sys.modules
             with contextlib.suppress(SyntaxError):
                 self.require_imports(ast.parse(source), path, is_optional)
+            # Unlike `require_imports`, this follows relative imports, which may lead to a separate part too.
+            for imported in imports_of(file, name):
+                if top_of(imported) == top:
+                    self._add_separate_parts(imported)
+
+    def _add_data_files(self, part: str, roots: list[Path]) -> None:
+        code_suffixes = (".py", *COMPILED_SUFFIXES)
+        files = sendable_files(part, roots).items()
+        self._packages.add_named_files(
+            {path: file for path, file in files if file.suffix not in code_suffixes}
+        )
+        self._copy_from_packages()
 
     def _read_provided(self, top: str) -> None:
         """Checks a module that is among the tasks' files, and follows its imports of other such modules."""

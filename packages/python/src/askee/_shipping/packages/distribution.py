@@ -16,7 +16,8 @@ from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from .imports import When, imports_of
-from .installed import LIBRARY, is_installed, is_module, module_name, prefixes, top_of_path, walk
+from .installed import LIBRARY, is_installed, is_module, module_name, path_of, prefixes, top_of_path, walk
+from .private_files import has_private_name, is_private
 
 #: The first bytes of programs for Linux and macOS.
 _EXECUTABLE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
@@ -28,8 +29,12 @@ _SENT_METADATA = re.compile(
 _MAIN_METADATA = ("METADATA", "PKG-INFO", "")
 #: A requirement or a project's address with a password or token.
 _CREDENTIAL = re.compile(
-    r"^(?:(?:Requires-Dist|Project-URL|Home-page|Download-URL):.*|\S+ ?@ ?\S+)://(?!git@)[^/\s@]+@",
-    re.MULTILINE,
+    r"""
+    ^(?:Requires-Dist:.* | \S+[ ]?@[ ]?\S+) :// (?!git@) [^/\s@]+ @
+    # An address that was copied from Bitbucket has a mere user name.
+    | ^(?:Project-URL|Home-page|Download-URL):.* :// (?![^/\s@:]{1,19}@) [^/\s@]+ @
+    """,
+    re.MULTILINE | re.VERBOSE,
 )
 
 
@@ -37,11 +42,16 @@ class Distribution:
     """
     An installed project, or a module in `site-packages` that has no metadata.
 
-    A *path* is a file's name below `site`, with forward slashes.
+    A *path* is a file's name below a site in a task, with forward slashes. `locate` finds the file here.
     """
 
     def __init__(
-        self, site: Path, info: Path | None, root: Path | None = None, is_editable: bool = False
+        self,
+        site: Path,
+        info: Path | None,
+        root: Path | None = None,
+        root_name: str = "",
+        is_editable: bool = False,
     ) -> None:
         #: The folder that has its top-level modules.
         self.site = site
@@ -50,6 +60,13 @@ class Distribution:
         self.is_editable = is_editable
         #: Its only package, if the metadata does not list its files.
         self._root = root
+        #: The path of that package. Its folder may have another name here.
+        self._root_path = path_of(root_name, root) if root else ""
+
+    def locate(self, path: str) -> Path:
+        if self._root is None:
+            return self.site / path
+        return self._root / path.removeprefix(self._root_path).lstrip("/")
 
     def read(self, name: str) -> str:
         """Returns a file of the metadata, or an empty string if there is none."""
@@ -61,20 +78,26 @@ class Distribution:
     @functools.cached_property
     def label(self) -> str:
         """The project's name and version."""
-        text = next(filter(None, map(self.read, _MAIN_METADATA)), "")
-        words = []
-        for header in ("Name", "Version"):
-            if match := re.search(rf"^{header}: *(\S+)", text, re.MULTILINE):
-                words.append(match[1])
+        words = filter(None, map(self._header, ("Name", "Version")))
         return " ".join(words) or (self._root or self.info or self.site).stem
+
+    @functools.cached_property
+    def python_limits(self) -> str:
+        """The versions of Python that it supports, such as `>=3.9`."""
+        return self._header("Requires-Python")
+
+    @functools.cached_property
+    def requirement_lines(self) -> list[str]:
+        """Its requirements, with their versions and conditions."""
+        if self.info is None:
+            return []
+        return importlib.metadata.PathDistribution(self.info).requires or []
 
     @functools.cached_property
     def requirements(self) -> list[str]:
         """The names of the projects that it needs without an extra."""
-        if self.info is None:
-            return []
         names = []
-        for requirement in importlib.metadata.PathDistribution(self.info).requires or ():
+        for requirement in self.requirement_lines:
             _, _, marker = requirement.partition(";")
             if "extra" not in marker:
                 names.append(re.split(r"[^\w.-]", requirement)[0])
@@ -117,7 +140,7 @@ class Distribution:
     @functools.cached_property
     def files(self) -> dict[str, Path]:
         """The files to send, by path, apart from the metadata."""
-        return {path: self.site / path for path in sorted(self.paths) if self._is_sent(path)}
+        return {path: self.locate(path) for path in sorted(self.paths) if self._is_sent(path)}
 
     @functools.cached_property
     def metadata(self) -> dict[str, Path]:
@@ -130,22 +153,33 @@ class Distribution:
                 files[file.relative_to(self.info.parent).as_posix()] = file
         return files
 
+    @functools.cached_property
+    def private(self) -> frozenset[str]:
+        """The paths among `files` and `metadata` that may hold a secret."""
+        # A project's description may show a key as an example, so only the names of metadata count.
+        paths = [path for path, file in self.files.items() if is_private(path, file)]
+        return frozenset([*paths, *filter(has_private_name, self.metadata)])
+
     def contains(self, path: str) -> bool:
         """Whether a file is really the distribution's, rather than a link that leaves its package."""
         # Some installers link every file.
         if is_installed(self.site) and self._is_all_linked:
             return True
         package = self.site / path.partition("/")[0]
+        if self._root is not None and self.site / self._root_path != self._root:
+            package = self._root
         # Debian links data files to /usr/share.
         shared_data = Path(sys.base_prefix, "share")
-        target = Path(os.path.realpath(self.site / path))
+        target = Path(os.path.realpath(self.locate(path)))
         return any(target.is_relative_to(os.path.realpath(folder)) for folder in (package, shared_data))
 
     @functools.cached_property
     def compiled(self) -> frozenset[str]:
         """The paths of its extensions, libraries and programs."""
         return frozenset(
-            path for path in self.paths if "tests" not in path.split("/") and _is_compiled(self.site, path)
+            path
+            for path in self.paths
+            if "tests" not in path.split("/") and _is_compiled(path, self.locate(path))
         )
 
     @functools.cached_property
@@ -176,6 +210,11 @@ class Distribution:
             if enclosing and name not in imported:
                 loaded[enclosing[-1]] = path
         return loaded
+
+    def _header(self, name: str) -> str:
+        text = next(filter(None, map(self.read, _MAIN_METADATA)), "")
+        match = re.search(rf"^{name}: *(.*)", text.partition("\n\n")[0], re.MULTILINE)
+        return match[1].strip() if match else ""
 
     def _libraries_without_source(self) -> dict[str, str]:
         """Returns the module name of each library that no `.py` file replaces, by path."""
@@ -230,17 +269,19 @@ class Distribution:
 
     @functools.cached_property
     def _is_all_linked(self) -> bool:
-        return all((self.site / path).is_symlink() for path in self.paths if path.endswith(".py"))
+        return all(self.locate(path).is_symlink() for path in self.paths if path.endswith(".py"))
 
     def _is_sent(self, path: str) -> bool:
         *folders, name = path.split("/")
         # A project folder may hold anything, so an editable installation gives only its source.
         if "tests" in folders or (self.is_editable and not name.endswith(".py")):
             return False
-        return path not in self.compiled and (self.site / path).is_file() and self.contains(path)
+        return path not in self.compiled and self.locate(path).is_file() and self.contains(path)
 
     def _path_of(self, file: Path) -> str:
-        return file.relative_to(self.site).as_posix()
+        if self._root is None:
+            return file.relative_to(self.site).as_posix()
+        return (self._root_path / file.relative_to(self._root)).as_posix()
 
 
 def normalize_project(name: str) -> str:
@@ -266,9 +307,9 @@ def _is_in_module(path: str) -> bool:
     return path.endswith(".py") or LIBRARY.search(path) is not None
 
 
-def _is_compiled(site: Path, path: str) -> bool:
+def _is_compiled(path: str, file: Path) -> bool:
     has_suffix = "." in path.rpartition("/")[2]
     if not has_suffix:
-        with contextlib.suppress(OSError), open(site / path, "rb") as file:
-            return file.read(4) in _EXECUTABLE_MAGIC
+        with contextlib.suppress(OSError), open(file, "rb") as opened:
+            return opened.read(4) in _EXECUTABLE_MAGIC
     return path.endswith(".exe") or LIBRARY.search(path) is not None

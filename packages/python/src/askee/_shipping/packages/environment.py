@@ -5,12 +5,25 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import pkgutil
 import sys
 from collections.abc import Iterable, Iterator
+from importlib.machinery import BuiltinImporter, FrozenImporter, PathFinder
 from pathlib import Path
 
 from .distribution import Distribution, normalize_project, project_of
-from .installed import Module, find_top, is_installed, is_module, prefixes, site_of, top_of
+from .installed import (
+    Module,
+    find_top,
+    is_installed,
+    is_module,
+    is_relocated,
+    module_name,
+    module_of,
+    prefixes,
+    site_of,
+    top_of,
+)
 
 
 class Environment:
@@ -26,14 +39,33 @@ class Environment:
         #: By normalized name. None until it is first needed.
         self._projects: dict[str, Distribution] | None = None
         self._list_folder = functools.cache(_list_folder)
+        self._extends_path = functools.cache(_extends_path)
 
     def find(self, name: str) -> Module | None:
         if name not in self._modules:
             self._modules[name] = self._search(name)
         return self._modules[name]
 
+    def separate_parts(self, name: str) -> dict[str, list[Path]]:
+        """Returns the roots of those among a module and its parents that lie outside of their own parent."""
+        parts = {}
+        names = prefixes(name)
+        for parent_name, child_name in zip(names, names[1:]):
+            parent, child = self.find(parent_name), self.find(child_name)
+            if parent is None or child is None:
+                break
+            usual_stem = child_name.rpartition(".")[2]
+            if any(
+                root.parent not in parent.folders or root.name.partition(".")[0] != usual_stem
+                for root in child.roots
+            ):
+                parts[child_name] = child.roots
+        return parts
+
     def owners(self, name: str, file: Path) -> list[Distribution]:
         """Returns the distributions that have a module's file. Several may share that of a namespace."""
+        if is_relocated(name, file):
+            return self._owners_of_relocated(name, file)
         site = site_of(name, file)
         top = top_of(name)
         path = file.relative_to(site).as_posix()
@@ -46,10 +78,11 @@ class Environment:
         if any(init_path in candidate.paths for candidate in candidates):
             return []
         if root not in self._unlisted:
+            root_name = module_name(root.relative_to(site).as_posix())
             if is_installed(root):
-                self._unlisted[root] = Distribution(site, None, root)
+                self._unlisted[root] = Distribution(site, None, root, root_name)
             else:
-                self._unlisted[root] = self._find_editable(site, root, top)
+                self._unlisted[root] = self._find_editable(site, root, root_name)
         owner = self._unlisted[root]
         return [] if owner is None else [owner]
 
@@ -65,12 +98,34 @@ class Environment:
         found = self._projects.get(normalize_project(name))
         return None if found is None or found.editable_folder else found
 
+    def _owners_of_relocated(self, name: str, file: Path) -> list[Distribution]:
+        """Returns the editable installation of the innermost part that has the file, if there is one."""
+        top = top_of(name)
+        module = self.find(top)
+        parts = {top: module.roots if module else [], **self.separate_parts(name)}
+        for part, roots in reversed(parts.items()):
+            for root in filter(file.is_relative_to, roots):
+                if root not in self._unlisted:
+                    self._unlisted[root] = self._find_editable(root.parent, root, part)
+                owner = self._unlisted[root]
+                return [] if owner is None else [owner]
+        return []
+
     def _search(self, name: str) -> Module | None:
         package, _, last_name = name.rpartition(".")
         if not package:
             return find_top(name)
         parent = self.find(package)
-        return self._search_folders(parent.folders, last_name) if parent else None
+        if parent is None or not (parent.folders or parent.hook_entries):
+            return None
+        folders = list(parent.folders)
+        if parent.file and self._extends_path(parent.file):
+            folders += [Path(os.path.abspath(entry), *package.split(".")) for entry in sys.path]
+        module = self._search_folders(dict.fromkeys(folders), last_name)
+        # An editable installation may add to a namespace, or keep a subpackage elsewhere.
+        if module is None and not (parent.file and is_installed(parent.file)):
+            return _ask_import_hooks(name, parent)
+        return module
 
     def _search_folders(self, folders: Iterable[Path], name: str) -> Module | None:
         """Searches as Python does, but prefers a source file to the extension that was compiled from it."""
@@ -102,8 +157,9 @@ class Environment:
             ]
         return self._candidates[site, top]
 
-    def _find_editable(self, site: Path, root: Path, top: str) -> Distribution | None:
-        """Returns the editable installation that has a package."""
+    def _find_editable(self, site: Path, root: Path, name: str) -> Distribution | None:
+        """Returns the editable installation that has the package `name`."""
+        top = top_of(name)
         for project in self._all_distributions():
             if not (project.editable_folder and project.info):
                 continue
@@ -115,7 +171,7 @@ class Environment:
             else:
                 is_part = root.is_dir() or top == project_of(project.info)
             if is_part:
-                return Distribution(site, project.info, root, is_editable=True)
+                return Distribution(site, project.info, root, name, is_editable=True)
         return None
 
     def _all_distributions(self) -> Iterator[Distribution]:
@@ -152,6 +208,31 @@ def _outermost_package(site: Path, name: str) -> Path | None:
         if is_module(folder):
             return folder
     return None
+
+
+def _ask_import_hooks(name: str, parent: Module) -> Module | None:
+    """Finds a submodule with the finders that installed projects have added to Python's own."""
+    searches = [
+        functools.partial(finder.find_spec, name, list(map(str, parent.folders)))
+        for finder in sys.meta_path
+        if finder not in (BuiltinImporter, FrozenImporter, PathFinder) and hasattr(finder, "find_spec")
+    ]
+    for entry_finder in filter(None, map(pkgutil.get_importer, parent.hook_entries)):
+        searches.append(functools.partial(entry_finder.find_spec, name))
+    for search in searches:
+        # A hook may rely on the parent having been imported.
+        with contextlib.suppress(Exception):
+            if spec := search():
+                return module_of(spec)
+    return None
+
+
+def _extends_path(init_file: Path) -> bool:
+    """Whether a package is a namespace in the older style of `pkgutil` or `pkg_resources`."""
+    with contextlib.suppress(OSError):
+        source = init_file.read_bytes()
+        return b"extend_path(" in source or b"declare_namespace(" in source
+    return False
 
 
 def _list_folder(folder: Path) -> dict[str, list[str]]:

@@ -12,6 +12,7 @@ import re
 import sys
 import sysconfig
 from dataclasses import dataclass
+from importlib.machinery import ModuleSpec
 from pathlib import Path
 
 #: The suffix of an extension or a shared library.
@@ -25,6 +26,8 @@ class Module:
     file: Path | None
     #: The folders of a package.
     folders: tuple[Path, ...]
+    #: The other entries of its `__path__`, which only an import hook understands.
+    hook_entries: tuple[str, ...] = ()
 
     @property
     def roots(self) -> list[Path]:
@@ -35,17 +38,23 @@ class Module:
 
 
 def find_top(top: str) -> Module | None:
-    """Finds a top-level module. It prefers a source file to the extension that was compiled from it."""
+    """Finds a top-level module."""
     try:
         spec = importlib.util.find_spec(top)
     except (ImportError, ValueError):
         return None
-    if spec is None:
-        return None
-    folders = tuple(Path(os.path.abspath(folder)) for folder in spec.submodule_search_locations or ())
+    return None if spec is None else module_of(spec)
+
+
+def module_of(spec: ModuleSpec) -> Module:
+    """Prefers a source file to the extension that was compiled from it."""
+    entries = list(spec.submodule_search_locations or ())
+    folders = tuple(Path(os.path.abspath(entry)) for entry in entries if os.path.isdir(entry))
     if not (spec.has_location and spec.origin):
-        return Module(None, folders)
+        return Module(None, folders, tuple(entry for entry in entries if not os.path.isdir(entry)))
     file = Path(os.path.abspath(spec.origin))
+    if entries and not folders:
+        folders = (file.parent,)
     source = file.with_name(f"{file.name.partition('.')[0]}.py")
     return Module(source if source.exists() else file, folders)
 
@@ -78,8 +87,16 @@ def site_of(name: str, file: Path) -> Path:
 
 
 def path_of(name: str, file: Path) -> str:
-    """Returns the path of a module's file below its site."""
-    return file.relative_to(site_of(name, file)).as_posix()
+    """Returns the path below a site at which a module's file or folder is imported under this name."""
+    path = name.replace(".", "/")
+    if file.name.startswith("__init__."):
+        return f"{path}/{file.name}"
+    return path if file.is_dir() else path + "".join(file.name.partition(".")[1:])
+
+
+def is_relocated(name: str, file: Path) -> bool:
+    """Whether a module's file is not where its name implies, so that only an import hook finds it."""
+    return site_of(name, file) / path_of(name, file) != file
 
 
 def module_name(path: str) -> str:

@@ -12,11 +12,14 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from .distribution import Distribution
+from .distribution import Distribution, normalize_project, project_of
 from .environment import current_environment
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, module_name, path_of, prefixes, top_of, top_of_path
-from .tracing import Sources, Tracer, Unavailable
+from .private_files import is_private
+from .tracing import Sources, StandIns, Tracer, Unavailable
+from .unused_imports import STAND_IN_FILES
+from .versions import find_conflicts
 
 __all__ = ["MAX_BYTES", "Packages", "Unavailable"]
 
@@ -24,6 +27,8 @@ __all__ = ["MAX_BYTES", "Packages", "Unavailable"]
 MAX_BYTES = 100 * 10**6
 #: The most that is sent for one import which a package neither requires nor always runs.
 _MAX_EXTRA_BYTES = 5 * 10**6
+#: The most files that a message lists.
+_MAX_LISTED = 10
 #: Optional imports of these serve notebooks, tests and builds, and never a task.
 _TOOLS = (
     "IPython",
@@ -59,6 +64,7 @@ class Packages:
         has: Callable[[str], bool],
         limits: Mapping[str, Any] | None,
         naming: str = "pass modules=[{!r}]",
+        versions: Mapping[str, str] | None = None,
     ) -> None:
         """
         Starts with no packages.
@@ -66,9 +72,12 @@ class Packages:
         :param has: whether tasks have a top-level module already
         :param limits: the table of packages/jobs/src/python/limits.ts
         :param naming: how the researcher names a package, as a format for messages
+        :param versions: those of the runtime's packages, by distribution name
         """
         #: The files to send.
         self.files: _Files = {}
+        #: What is sent instead of the content of some of them, by path.
+        self.rewritten: dict[str, bytes] = {}
         #: The top-level modules among them.
         self.tops: set[str] = set()
         #: The modules of the runtime's packages that are imported while these packages load.
@@ -79,6 +88,8 @@ class Packages:
         self._naming = naming
         self._environment = current_environment()
         table = limits or {}
+        self._python_version: str | None = table.get("pythonVersion")
+        self._versions = {normalize_project(name): version for name, version in (versions or {}).items()}
         self._tracer = Tracer(
             self._environment, has, table.get("compiled", {}), table.get("alternatives", {}), naming
         )
@@ -92,20 +103,40 @@ class Packages:
         self._unusable: set[Distribution] = set()
         #: The labels of those of them that a chosen project requires.
         self._left_out: set[str] = set()
+        #: The paths of the chosen packages' files that may hold a secret, whether or not they are sent.
+        self._private: set[str] = set()
+        #: The top-level modules that could be sent, but for which the job's code has a fallback.
+        self._replaceable: set[str] = set()
         #: The modules that were searched for optional imports.
         self._explored: set[str] = set()
         #: The error of each name that was passed to `add`, or None if it was added.
         self._outcomes: dict[str, Unavailable | None] = {}
 
+    def exclude(self, name: str) -> None:
+        """Keeps a top-level module at home, or else those of a project. Call this before adding any."""
+        project = None if self._environment.find(top_of(name)) else self._environment.project(name)
+        self._tracer.excluded.update(map(top_of, project.entries if project else [name]))
+
+    def is_excluded(self, top: str) -> bool:
+        return top in self._tracer.excluded
+
+    def leave_to_fallback(self, name: str) -> None:
+        """Records an import that has a fallback, and adds nothing. Raises `Unavailable` as `add` does."""
+        if top_of(name) not in _TOOLS and not self.is_excluded(top_of(name)):
+            self._tracer.trace(name.removesuffix(".*"))
+            self._replaceable.add(top_of(name))
+
     def add(self, name: str, is_optional: bool = False) -> None:
         """Adds what the import of `name` needs. Raises `Unavailable`, and then adds nothing."""
         name = name.removesuffix(".*")
-        if is_optional and top_of(name) in _TOOLS:
+        if is_optional and (top_of(name) in _TOOLS or self.is_excluded(top_of(name))):
             return
-        if name not in self._outcomes:
+        # An import that has failed while it was optional may succeed with stand-ins.
+        if name not in self._outcomes or (self._outcomes[name] is not None and not is_optional):
             try:
-                sources = self._tracer.trace(name)
+                sources, stand_ins = self._tracer.trace_with_stand_ins(name, may_replace=not is_optional)
                 self._choose(name, sources, self._with_requirements(self._owners(sources)), MAX_BYTES)
+                self._add_stand_ins(stand_ins)
                 self._add_extras(sources)
                 self._outcomes[name] = None
             except Unavailable as error:
@@ -122,23 +153,34 @@ class Packages:
                 self.add_named(entry)
             return
         # A distribution without metadata has every file of its folder.
-        roots = module.roots if module else []
-        folders = [Distribution(root.parent, None, root) for root in roots]
+        parts = {top: module.roots if module else [], **self.separate_parts(name)}
+        folders = [
+            Distribution(root.parent, None, root, part) for part, roots in parts.items() for root in roots
+        ]
         # The runtime's copy is preferred if there is no other, or if it has compiled parts.
         if self._has(top) and (not folders or any(folder.compiled for folder in folders)):
             return
         self._add_folders(top, folders)
 
-    def add_own(self, top: str, is_named: bool = False) -> None:
+    def separate_parts(self, name: str) -> dict[str, list[Path]]:
+        """See `Environment.separate_parts`."""
+        return self._environment.separate_parts(name)
+
+    def add_own(self, name: str, is_named: bool = False) -> None:
         """Adds the metadata and recorded data files of a researcher's own module, if it was installed."""
-        module = self._environment.find(top)
-        owners = self._owners({top: module.file}) if module and module.file else []
+        module = self._environment.find(name)
+        owners = self._owners({name: module.file}) if module and module.file else []
         with contextlib.suppress(Unavailable):
             if is_named:
                 self._named.update(owners)
-                self._choose(top, {}, self._with_requirements(owners, is_named=True), max_bytes=None)
+                self._choose(name, {}, self._with_requirements(owners, is_named=True), max_bytes=None)
             else:
-                self._choose(top, {}, owners, MAX_BYTES)
+                self._choose(name, {}, owners, MAX_BYTES)
+
+    def add_named_files(self, files: _Files) -> None:
+        """Adds files from the folder of a named module, even those that may hold a secret."""
+        self._private.update(path for path, file in files.items() if is_private(path, file))
+        self._include(files)
 
     def obstacle(self, name: str) -> Unavailable | None:
         """Returns why a task cannot import a module, without adding it."""
@@ -149,14 +191,49 @@ class Packages:
         return None
 
     def summary(self) -> str | None:
-        """Describes what is sent. Returns None if that is nothing."""
+        """Describes what is sent and what is withheld. Returns None if that is nothing."""
+        return ". ".join([*self._describe_packages(), *self._describe_private_files()]) or None
+
+    def warnings(self) -> list[str]:
+        """Returns the reasons why these packages may give other results in a task."""
+        return [*self._describe_fallbacks(), *self._describe_version_conflicts()]
+
+    def _describe_fallbacks(self) -> Iterator[str]:
+        for top in sorted(self._replaceable - self.tops):
+            yield (
+                f"{top} is not sent, because your code has a fallback for it. Tasks use that fallback, so "
+                f"their results may differ from yours. To send it, {self._naming.format(top)}. "
+                "To hide this warning, write exclude_modules in place of modules"
+            )
+
+    def _describe_version_conflicts(self) -> Iterator[str]:
+        sent = [distribution for distribution, size in self._chosen.items() if size]
+        # Tasks use the researcher's version of a named package, and not the runtime's.
+        replaced = {project_of(distribution.info) for distribution in sent if distribution.info}
+        versions = {name: version for name, version in self._versions.items() if name not in replaced}
+        for distribution in sent:
+            if conflicts := " and ".join(find_conflicts(distribution, self._python_version, versions)):
+                yield (
+                    f"{distribution.label} may fail or give other results on volunteers, because it requires "
+                    f"{conflicts}. Install a release of it that supports their versions"
+                )
+
+    def _describe_packages(self) -> Iterator[str]:
         descriptions = [self._describe(chosen) for chosen, size in self._chosen.items() if size]
         if not descriptions:
-            return None
-        text = f"Tasks get these packages from your Python: {', '.join(sorted(descriptions, key=str.lower))}"
+            return
+        yield f"Tasks get these packages from your Python: {', '.join(sorted(descriptions, key=str.lower))}"
         if self._left_out:
-            text += f". A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent"
-        return text
+            yield f"A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent"
+
+    def _describe_private_files(self) -> Iterator[str]:
+        if sent := sorted(self._private & self.files.keys()):
+            yield f"Volunteers can read these hidden or key-like files of named packages: {_list(sent)}"
+        if withheld := sorted(self._private - self.files.keys()):
+            yield f"These hidden or key-like files are withheld: {_list(withheld)}"
+            # The path of metadata begins like `name-1.0.dist-info`.
+            package = top_of_path(withheld[0]).partition("-")[0]
+            yield f"To send those of a package, {self._naming.format(package)}"
 
     def _describe(self, distribution: Distribution) -> str:
         details = _format_size(self._chosen[distribution])
@@ -169,10 +246,10 @@ class Packages:
     def _add_folders(self, top: str, folders: list[Distribution]) -> None:
         """Adds a named module with all files of its folders, whether or not any metadata lists them."""
         self._tracer.named.add(top)
-        sources = self._tracer.trace(top)
+        sources, stand_ins = self._tracer.trace_with_stand_ins(top)
         files: _Files = {}
         for folder in folders:
-            files.update({path: folder.site / path for path in folder.paths if _is_sent_if_named(path)})
+            files.update({path: folder.locate(path) for path in folder.paths if _is_sent_if_named(path)})
         paths = sorted(files)
         modules = {module_name(path): files[path] for path in paths if path.endswith(".py")}
         owners = self._owners(modules) or folders
@@ -185,8 +262,17 @@ class Packages:
             allowed.update(
                 folder.paths if is_installed(folder.site) else filter(folder.contains, folder.paths)
             )
-        self._include({path: files[path] for path in paths if path in allowed})
+        self.add_named_files({path: files[path] for path in paths if path in allowed})
+        self._add_stand_ins(stand_ins)
         self._add_extras(sources)
+
+    def _add_stand_ins(self, stand_ins: StandIns) -> None:
+        self.rewritten.update(stand_ins.sources)
+        for _importer, top in stand_ins.imports:
+            self.files.update(STAND_IN_FILES)
+            module = self._environment.find(top)
+            owners = self._owners({top: module.file}) if module and module.file else []
+            self._left_out.add(owners[0].label if owners else top)
 
     def _owners(self, sources: Sources) -> list[Distribution]:
         """Returns the distributions of these modules. A file that several of them share counts for none."""
@@ -252,7 +338,10 @@ class Packages:
 
         :param max_bytes: None for what the researcher has named, which is sent without checks
         """
-        files_of = {new: self._files_to_send(new) for new in distributions if new not in self._chosen}
+        is_named = max_bytes is None
+        # Naming a distribution that is already chosen adds its private files.
+        wanted = [candidate for candidate in distributions if is_named or candidate not in self._chosen]
+        files_of = {distribution: self._files_to_send(distribution) for distribution in wanted}
         sizes = {distribution: _total_size(files) for distribution, files in files_of.items()}
         if max_bytes is not None:
             self._check_credentials(name, files_of)
@@ -262,6 +351,8 @@ class Packages:
         for distribution, files in files_of.items():
             self._record_left_out(distribution)
             self._include(files)
+            if files:
+                self._private |= distribution.private
         # These may be in a folder of tests, or shared by the projects of a namespace.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
@@ -304,14 +395,16 @@ class Packages:
         if tops and not wanted:
             return {}
         files = {path: file for path, file in distribution.files.items() if top_of_path(path) in wanted}
-        return {**files, **distribution.metadata}
+        withheld = () if distribution in self._named else distribution.private
+        return {path: file for path, file in (files | distribution.metadata).items() if path not in withheld}
 
     def _is_wanted(self, top: str, distribution: Distribution) -> bool:
         """Returns False for a module that the runtime has, or that another of the same name hides here."""
         module = self._environment.find(top)
-        if module is None or self._tracer.is_provided(top):
+        if module is None or self._tracer.is_provided(top) or self.is_excluded(top):
             return False
-        return any(root.parent == distribution.site for root in module.roots)
+        # An editable installation is known only by the module that was found.
+        return distribution.is_editable or any(root.parent == distribution.site for root in module.roots)
 
     def _add_extras(self, sources: Sources) -> None:
         """Adds the small packages that these modules may import, so that they behave as they do here."""
@@ -371,6 +464,11 @@ def _is_sent_if_named(path: str) -> bool:
     """Excludes libraries and tests."""
     below_top = path.split("/")[1:]
     return not LIBRARY.search(path) and "tests" not in below_top
+
+
+def _list(paths: list[str]) -> str:
+    omitted_count = len(paths) - _MAX_LISTED
+    return ", ".join(paths[:_MAX_LISTED]) + (f" and {omitted_count} more" if omitted_count > 0 else "")
 
 
 def _total_size(files: _Files) -> int:

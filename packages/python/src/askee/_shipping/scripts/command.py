@@ -15,6 +15,7 @@ from typing import TypedDict
 
 from ..._limits import Limits
 from ..failing_calls import Unsupported
+from ..fallbacks import find_fallbacks
 from ..syntax import Import, list_imports
 from .parsing import PARSE_ERRORS, decode_source, describe_error, recover_imports
 from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls, needs_numba
@@ -53,10 +54,16 @@ class Pitfall(TypedDict):
     advice: str
 
 
+class Fallback(TypedDict):
+    module: str
+    imports: list[str]
+
+
 class Checks(TypedDict):
     """What only a complete syntax tree shows."""
 
     methods: list[str]
+    fallbacks: list[Fallback]
     pitfalls: list[Pitfall]
     mayAvoidCalls: bool
     needsNumba: bool
@@ -103,6 +110,7 @@ def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
     _blank_strings(nodes)
     return Checks(
         methods=[method for method in limits.methods if method in called],
+        fallbacks=[Fallback(module=top, imports=imports) for top, imports in find_fallbacks(tree).items()],
         pitfalls=[Pitfall(line=line, advice=advice) for line, advice in limits.pitfalls(_unparse(tree))],
         mayAvoidCalls=may_avoid_calls(tree, nodes),
         needsNumba=needs_numba(nodes),

@@ -1,0 +1,110 @@
+"""
+Finds the modules that some code can do without, because it handles the failure of their import.
+
+The `askee` command loads this module too, so it imports only the standard library and `syntax`.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import functools
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from .syntax import called_name, imported_names, last_name
+
+_IMPORT_ERRORS = {"ImportError", "ModuleNotFoundError"}
+_ANY_ERRORS = {"Exception", "BaseException"}
+_EXITS = ("exit", "_exit", "quit")
+_IMPORTS = (ast.Import, ast.ImportFrom)
+_FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+
+
+class _Attempt(NamedTuple):
+    """A `try` or a `with suppress`, which continues after an import has failed."""
+
+    #: The statements that run if the imports succeed.
+    body: Sequence[ast.stmt]
+    #: Those that run otherwise.
+    fallback: Sequence[ast.stmt]
+
+
+def find_fallbacks(tree: ast.AST) -> dict[str, list[str]]:
+    """Returns each top-level module that has a fallback, with those that the fallback itself imports."""
+    fallbacks: dict[str, list[str]] = {}
+    defined_names = functools.cache(lambda: _defined_names(tree))
+    for attempt in filter(None, map(_read_attempt, ast.walk(tree))):
+        if any(map(_ends_program, _walk(attempt.fallback))):
+            continue
+        # After `except ImportError: print("Install it")`, the code still needs the module.
+        if _only_imports_and_reports(attempt) and not _imported_variables(attempt.body) <= defined_names():
+            continue
+        needed = _imported_tops(
+            statement for statement in attempt.fallback if isinstance(statement, _IMPORTS)
+        )
+        for top in _imported_tops(_walk(attempt.body)):
+            fallbacks.setdefault(top, []).extend(needed)
+    return fallbacks
+
+
+def _read_attempt(node: ast.AST) -> _Attempt | None:
+    if isinstance(node, ast.Try):
+        for handler in node.handlers:
+            caught = handler.type or ast.Name("BaseException")
+            errors = caught.elts if isinstance(caught, ast.Tuple) else [caught]
+            if _is_meant_for_imports(errors, node.body):
+                return _Attempt([*node.body, *node.orelse], handler.body)
+    if isinstance(node, ast.With):
+        for manager in (item.context_expr for item in node.items):
+            if isinstance(manager, ast.Call) and called_name(manager) == "suppress":
+                return _Attempt(node.body, []) if _is_meant_for_imports(manager.args, node.body) else None
+    return None
+
+
+def _is_meant_for_imports(errors: Iterable[ast.AST], body: Sequence[ast.stmt]) -> bool:
+    """Whether code that catches these errors of `body` does so because a module may be missing."""
+    names = set(map(last_name, errors))
+    if names & _IMPORT_ERRORS:
+        return True
+    # `except Exception` around a call is there for that call's failures.
+    return bool(names & _ANY_ERRORS) and not any(isinstance(node, ast.Call) for node in _walk(body))
+
+
+def _ends_program(node: ast.AST) -> bool:
+    return isinstance(node, ast.Raise) or (isinstance(node, ast.Call) and called_name(node) in _EXITS)
+
+
+def _only_imports_and_reports(attempt: _Attempt) -> bool:
+    only_imports = all(isinstance(statement, _IMPORTS) for statement in attempt.body)
+    return only_imports and all(isinstance(statement, (ast.Pass, ast.Expr)) for statement in attempt.fallback)
+
+
+def _imported_tops(nodes: Iterable[ast.AST]) -> list[str]:
+    return [name.partition(".")[0] for node in nodes for name in imported_names(node)]
+
+
+def _imported_variables(statements: Iterable[ast.stmt]) -> set[str]:
+    aliases = (alias for node in statements if isinstance(node, _IMPORTS) for alias in node.names)
+    return {alias.asname or alias.name.partition(".")[0] for alias in aliases}
+
+
+def _defined_names(tree: ast.AST) -> set[str]:
+    """Returns the names that have a value without an import."""
+    names = set(vars(builtins))
+    for node in ast.walk(tree):
+        if isinstance(node, (*_FUNCTIONS, ast.ClassDef)):
+            names.add(node.name)
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            names.add(node.id)
+    return names
+
+
+def _walk(statements: Sequence[ast.stmt]) -> Iterator[ast.AST]:
+    """Yields the nodes of these statements, without those of the functions that they define."""
+    pending: list[ast.AST] = list(statements)
+    while pending:
+        node = pending.pop()
+        if not isinstance(node, _FUNCTIONS):
+            yield node
+            pending += ast.iter_child_nodes(node)
