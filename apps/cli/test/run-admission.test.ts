@@ -96,6 +96,19 @@ it('CMP-16 a moved folder neither drops nor ignores --admit silently', async () 
   expect(agent.requests).toHaveLength(1)
 })
 
+it('CMP-16 a moved folder says once that its new tasks form a new job', async () => {
+  const { run, at } = await createResearcherFixture({ a: '1', b: '2', c: '3' })
+  await run(['a'])
+  renameSync(at('out'), at('moved'))
+  const saysSo = async (...inputs: string[]): Promise<boolean> =>
+    (await run(inputs, '--output-dir', at('moved'))).notes.includes('moved or copied from')
+  expect([await saysSo('a'), await saysSo('a', 'b'), await saysSo('a', 'b', 'c')]).toEqual([
+    false,
+    true,
+    false,
+  ])
+})
+
 it('CLI-3 run names the choices before it sends a job for which too few volunteers are connected', async () => {
   const { run, agent } = await createResearcherFixture({ a: '1' })
   const { notes } = await run(['a'])

@@ -32,6 +32,7 @@ export type NoticeCode =
   | 'missing-file'
   | 'missing-import'
   | 'module'
+  | 'moved-folder'
   | 'moved-result'
   | 'native-difference'
   | 'no-checkpoints'

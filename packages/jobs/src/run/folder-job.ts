@@ -33,6 +33,8 @@ export class FolderJob {
   #earlier: CampaignSummaryView[] = []
   /** The admission mode that the agent gives to the job's further campaigns. */
   #admission: string | undefined
+  /** The newest of the folder's campaigns that were sent from another path. */
+  #copied: CampaignSummaryView | undefined
   /** Undefined until the job has a campaign. */
   id: string | undefined
 
@@ -61,6 +63,7 @@ export class FolderJob {
       .filter((one) => this.#record.campaigns.has(one.id) && !this.#isCopied(one))
       .reverse()
     this.id = this.#earlier[0]?.job?.id ?? this.#earlier[0]?.id
+    this.#copied = listed.find((one) => this.#record.campaigns.has(one.id) && this.#isCopied(one))
     this.#admission = this.#earlier.at(-1)?.admission
     // An agent that counts no outcomes is too old to change labels.
     for (const campaign of this.#earlier) if (campaign.outcomes) await this.#relabel(campaign)
@@ -84,6 +87,14 @@ export class FolderJob {
         `${options.outputDir} was run with --admit ${admit}, which new tasks would not inherit. Repeat that option, or name another mode. Nothing was sent.`,
       ),
     )
+  }
+
+  /** Says why the tasks that are about to be sent do not join the folder's earlier job. */
+  explainNewJob(): void {
+    if (this.id !== undefined || this.#copied === undefined) return
+    const { id, job } = this.#copied
+    const text = `this folder was moved or copied from ${job?.outputDir}, so the new tasks form a new job. Job ${(job?.id ?? id).slice(0, 12)} keeps the earlier ones, and only a run at the old path extends it`
+    this.#emit(note('moved-folder', escapeTerminalText(text)))
   }
 
   /**

@@ -299,6 +299,7 @@ class MeshRun {
     if (this.#unsent.length > 0) {
       this.#plan.assertMaySubmit()
       this.#job.assertKeepsAdmission()
+      this.#job.explainNewJob()
       this.#record.saveAgent(this.#plan.status.node)
     }
     const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
