@@ -132,11 +132,14 @@ def loads(message: bytes, classes: Mapping[str, type] | None = None) -> object:
 
 def classes_of(module: ModuleType) -> dict[str, type]:
     """Returns the classes that a module defines, by their keys in `CLASS_KEYS`."""
-    return {
-        f"{module.__name__}:{member.__qualname__}": member
-        for member in vars(module).values()
-        if isinstance(member, type) and member.__module__ == module.__name__
-    }
+    classes: dict[str, type] = {}
+    for name, member in vars(module).items():
+        if isinstance(member, type) and member.__module__ == module.__name__:
+            key = f"{module.__name__}:{member.__qualname__}"
+            # An alias may hold an earlier class of the same name.
+            if key not in classes or name == member.__qualname__:
+                classes[key] = member
+    return classes
 
 
 def field_names(kind: type) -> list[str]:

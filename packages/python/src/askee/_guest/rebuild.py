@@ -47,7 +47,8 @@ _WRAPPER = "_"
 def make_function(*fields: Any) -> FunctionType:
     """Compiles a `def` or a lambda without evaluating its decorators and default arguments."""
     arguments = FunctionArguments(*fields)
-    code = _compile_function(Location(*arguments.location), arguments.owner, arguments.free_variables)
+    location = Location(*arguments.location)
+    code = compile_function(_parse(location), location.filename, arguments.owner, arguments.free_variables)
     arguments.scope.setdefault("__builtins__", __builtins__)
     empty_cells = tuple(CellType() for _ in code.co_freevars)
     return FunctionType(code, arguments.scope, closure=empty_cells)
@@ -67,7 +68,9 @@ def fill_function(function: FunctionType, fields: Fields) -> None:
         setattr(function, name, value)
 
 
-def _compile_function(location: Location, owner: str | None, free_variables: list[str]) -> CodeType:
+def compile_function(
+    statement: ast.stmt, filename: str, owner: str | None, free_variables: list[str], flags: int = 0
+) -> CodeType:
     """
     Compiles a function inside a wrapper that never runs, and picks its code from the wrapper's constants.
 
@@ -78,7 +81,6 @@ def _compile_function(location: Location, owner: str | None, free_variables: lis
             class Owner:
                 def function(): ...
     """
-    statement = _parse(location)
     name = getattr(statement, "name", "<lambda>")
     # Without `global`, a function would find its own name or that of its class in the wrapper.
     bound_name = owner or name
@@ -91,7 +93,7 @@ def _compile_function(location: Location, owner: str | None, free_variables: lis
         block = cast(ast.ClassDef, block[-1]).body
     block.append(statement)
 
-    code = _nested_code(compile_tree(tree, location.filename), _WRAPPER)
+    code = _nested_code(compile_tree(tree, filename, flags), _WRAPPER)
     if owner:
         code = _nested_code(code, owner)
     return _nested_code(code, name)
@@ -113,11 +115,16 @@ def make_class(*fields: Any) -> object:
     """Creates a class by running its `class` statement."""
     arguments = ClassArguments.from_fields(fields)
     location = Location(*arguments.location)
-    arguments.scope.update(arguments.used_globals)
     statement = cast(ast.ClassDef, _parse(location))
+    scope = arguments.scope
+    # After a redefinition, the names of this class and of its bases stand for other classes in other code.
+    earlier = {name: scope[name] for name in (statement.name, *arguments.used_globals) if name in scope}
+    scope.update(arguments.used_globals)
     code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
-    exec(code, arguments.scope)  # noqa: S102
-    return arguments.scope[statement.name]
+    exec(code, scope)  # noqa: S102
+    kind = scope[statement.name]
+    scope.update(earlier)
+    return kind
 
 
 @pickled_as("askee._guest")

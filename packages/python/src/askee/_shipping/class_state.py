@@ -7,6 +7,8 @@ import inspect
 from types import FunctionType
 
 from .._guest.wire import Namespace
+from .members import own_methods
+from .session import is_portable
 
 #: The classes whose members cannot be assigned afterwards.
 _FIXED_CLASSES = (enum.Enum, tuple)
@@ -24,6 +26,24 @@ def data_attributes(kind: type) -> Namespace:
         if not (is_internal or callable(value) or hasattr(value, "__get__")):
             attributes[name] = value
     return attributes
+
+
+def is_plain_named_tuple(kind: type) -> bool:
+    """Whether a class is a named tuple, or a subclass that adds nothing to one."""
+    if kind.__bases__ == (tuple,):
+        return "_field_defaults" in vars(kind)
+    adds_nothing = all(name.endswith("__") and not callable(value) for name, value in vars(kind).items())
+    return adds_nothing and len(kind.__bases__) == 1 and is_plain_named_tuple(kind.__bases__[0])
+
+
+def added_tuple_members(kind: type) -> Namespace:
+    """Returns the methods and the plain data that a named tuple's class has beyond its fields."""
+    members = {name: vars(kind)[name] for name, _method in own_methods(kind)}
+    for name, value in vars(kind).items():
+        is_standard = name.endswith("__") or name in ("_fields", "_field_defaults", "_fields_defaults")
+        if not is_standard and is_portable(value):
+            members[name] = value
+    return members
 
 
 def method_defaults(kind: type) -> dict[str, Namespace]:

@@ -14,6 +14,7 @@ from types import FunctionType
 from typing import Union
 
 from .source import first_line, has_source, stored_names
+from .texts import texts_of
 
 #: A `def` or `class` statement in the body of a class.
 _MemberNode = Union[ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef]
@@ -35,8 +36,8 @@ def changed_members(
     :param can_send: whether a member can be sent. One that the statement may reproduce is left out otherwise
     """
     nodes_by_name: dict[str, list[_MemberNode]] = {}
-    for node in _member_nodes(statement):
-        nodes_by_name.setdefault(_mangled(node.name, statement), []).append(node)
+    for node in member_nodes(statement):
+        nodes_by_name.setdefault(mangled(node.name, statement), []).append(node)
     changed = {}
     for name, member in vars(kind).items():
         if not (callable(member) or isinstance(member, _DESCRIPTORS)):
@@ -104,7 +105,7 @@ def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
         return []
     methods = [node for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]
     written_names = [method.name for method in methods] + _assigned_names(statement)
-    names = [_mangled(name, statement) for name in written_names]
+    names = [mangled(name, statement) for name in written_names]
     return [name for name in names if name not in vars(kind)]
 
 
@@ -119,13 +120,36 @@ def patched_members(kind: type) -> dict[str, object]:
     return patched
 
 
-def _member_nodes(statement: ast.AST) -> Iterator[_MemberNode]:
+def own_methods(kind: type) -> list[tuple[str, FunctionType]]:
+    """Returns the functions that a statement of this class has defined, with the names of their members."""
+    methods = []
+    for name, member in list(vars(kind).items()):
+        if callable(member) or isinstance(member, _DESCRIPTORS):
+            methods += [
+                (name, function) for function in _functions_of(member) if _is_method_of(function, kind)
+            ]
+    return methods
+
+
+def _is_method_of(function: FunctionType, kind: type) -> bool:
+    code = function.__code__
+    # A wrapper copies the names of what it wraps, but its code keeps its own.
+    names = {function.__qualname__, getattr(code, "co_qualname", function.__qualname__)}
+    if names != {f"{kind.__qualname__}.{code.co_name}"} or _module_of(function) != kind.__module__:
+        return False
+    if code.co_name == "<lambda>" or _is_generated(function):
+        return False
+    has_text = any(texts_of(code.co_filename, function.__globals__))
+    return has_text
+
+
+def member_nodes(statement: ast.AST) -> Iterator[_MemberNode]:
     """Yields the definitions in a class's body, also those inside of statements such as `if` and `try`."""
     for node in ast.iter_child_nodes(statement):
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
             yield node
         elif isinstance(node, (ast.stmt, ast.excepthandler)):
-            yield from _member_nodes(node)
+            yield from member_nodes(node)
 
 
 def _assigned_names(statement: ast.ClassDef) -> list[str]:
@@ -136,7 +160,7 @@ def _assigned_names(statement: ast.ClassDef) -> list[str]:
     return names
 
 
-def _mangled(name: str, statement: ast.ClassDef) -> str:
+def mangled(name: str, statement: ast.ClassDef) -> str:
     """Returns the name under which a class stores a member: `__size` of `Box` becomes `_Box__size`."""
     is_private = name.startswith("__") and not name.endswith("__")
     return f"_{statement.name.lstrip('_')}{name}" if is_private else name
@@ -167,8 +191,11 @@ def _is_own(function: FunctionType, own: Collection[str]) -> bool:
 
 
 def _is_generated(function: FunctionType) -> bool:
-    """Whether a class decorator such as `dataclass` compiled the function from a string."""
+    """Whether the compiler, or a class decorator such as `dataclass`, has written the function."""
     code = function.__code__
+    # Since Python 3.14, this function evaluates the annotations.
+    if code.co_name == "__annotate__":
+        return True
     is_compiled = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
     return is_compiled and code.co_name.startswith("__") and not has_source(code, function.__globals__)
 

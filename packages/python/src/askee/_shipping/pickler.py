@@ -27,7 +27,9 @@ from .._guest.model import Model
 from .._guest.random import GLOBAL_GENERATORS, is_generator
 from .._guest.state import CACHED_FUNCTION
 from .._guest.wire import Namespace
-from .class_state import data_attributes, method_defaults
+from .bytecode import codes_in, global_names
+from .class_source import ClassSource, class_source, is_superseded, scope_of, visible_variables
+from .class_state import added_tuple_members, data_attributes, is_plain_named_tuple, method_defaults
 from .clock import CLOCKS
 from .estimators import reduce_sklearn
 from .files import File
@@ -36,8 +38,9 @@ from .members import changed_members, deleted_members, patched_members
 from .modules import Modules
 from .numba import reduce_numba
 from .reduction import Reduction, reduce_to
+from .relative_imports import list_relative_imports
 from .session import closure_of, formula_names
-from .source import ClassSource, Source, class_source, codes_in, function_source, global_names
+from .source import Source, function_source
 
 #: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
 LARGE_BYTES = 256 * 1024
@@ -61,7 +64,7 @@ class Cargo(Protocol):
     def can_send(self, value: object) -> bool: ...
     def encode(self, value: object) -> bytes | str: ...
     def attach(self, file: pathlib.Path) -> tuple[str, str]: ...
-    def allow(self, kind: type) -> str: ...
+    def allow(self, kind: type, is_superseded: bool = False) -> str: ...
 
 
 @dataclass
@@ -134,6 +137,12 @@ class CallPickler(pickle.Pickler):
             self._modules.require(module, "the function")
             self.mentioned.update(definition.__qualname__.split("."))
             return _reduce_patched_class(definition, module) if is_class else None
+        if is_class and _is_row_class(definition):
+            # Its key is not allowed, so a returned row is a `codec.Record`, which any process can read.
+            return functools.partial(collections.namedtuple, rename=True), (
+                definition.__name__,
+                definition._fields,
+            )
         if is_class:
             return self._reduce_class(definition)
         if hasattr(definition, "dispatch") and getattr(definition, "__globals__", None) is vars(functools):
@@ -153,8 +162,10 @@ class CallPickler(pickle.Pickler):
         source = function_source(code, function.__globals__)
         self._modules.require_imports(source.node, function.__name__)
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
+        used_globals = self._used_globals(list(codes_in(code)), function.__globals__)
+        used_globals.update(self._package_of(source, function.__globals__))
         state = wire.FunctionState(
-            used_globals=self._used_globals(list(codes_in(code)), function.__globals__),
+            used_globals=used_globals,
             closure=closure_of(function),
             attributes={**attributes, **vars(function)},
         )
@@ -171,13 +182,17 @@ class CallPickler(pickle.Pickler):
 
     def _reduce_class(self, kind: type) -> Reduction:
         """Serializes a class as its statement, the globals that it reads, and its present members."""
-        scope = vars(sys.modules[kind.__module__]) if kind.__module__ in sys.modules else {}
-        source = class_source(kind, scope)
-        if source is None:
-            return self._reduce_class_without_source(kind)
+        scope = scope_of(kind)
+        try:
+            source = class_source(kind, scope)
+        except AskeeError:
+            if is_plain_named_tuple(kind):
+                return self._reduce_named_tuple(kind)
+            raise
         self._modules.require_imports(source.node, kind.__name__)
         flags = _future_flags(scope)
         statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
+        statement_globals.update(self._package_of(source, scope))
         # A class of a function must not change the globals of its module.
         is_local = "<locals>" in kind.__qualname__
         task_scope = _new_scope() if is_local else self._task_scope(scope)
@@ -190,10 +205,11 @@ class CallPickler(pickle.Pickler):
         attributes = data_attributes(kind)
         defaults = method_defaults(kind)
         changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
+        changed.update((name, vars(kind)[name]) for name in source.replaced if name not in attributes)
         state = wire.ClassState(
             scope=task_scope,
             used_globals=method_globals,
-            key=self._shipment.allow(kind),
+            key=self._shipment.allow(kind, is_superseded(kind, scope)),
             members={**attributes, **changed},
             defaults={name: values for name, values in defaults.items() if name not in changed},
             deleted=deleted_members(kind, source.node),
@@ -202,20 +218,16 @@ class CallPickler(pickle.Pickler):
             rebuild.make_class, arguments.to_fields(), state=tuple(state), set_state=rebuild.fill_class
         )
 
-    def _reduce_class_without_source(self, kind: _Definition) -> Reduction:
-        """Serializes a class from `collections.namedtuple`. Raises `askee/no-source` for any other."""
-        if not (issubclass(kind, tuple) and hasattr(kind, "_fields")):
-            raise AskeeError(
-                "askee/no-source",
-                f"volunteers need the source text of the class {kind.__qualname__}: "
-                "define it in a file or a notebook",
-            )
+    def _reduce_named_tuple(self, kind: _Definition) -> Reduction:
+        """Serializes a named tuple's class as its fields and members, which needs no statement."""
         create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
+        if any(name.startswith("_") for name in kind._fields):
+            create = functools.partial(create, rename=True)
         state = wire.ClassState(
             scope={},
             used_globals={},
             key=self._shipment.allow(kind),
-            members=patched_members(kind),
+            members={**patched_members(kind), **added_tuple_members(kind)},
             defaults={},
             deleted=[],
         )
@@ -228,8 +240,7 @@ class CallPickler(pickle.Pickler):
         """Returns the globals that a `class` statement reads, and those that its methods read later."""
         statement = rebuild.compile_tree(ast.Module([source.node], []), source.filename, flags)
         codes = list(codes_in(statement))
-        methods = [member for member in vars(kind).values() if isinstance(member, FunctionType)]
-        visible = collections.ChainMap(*map(closure_of, methods), scope)
+        visible = visible_variables(kind, scope)
         statement_globals = self._used_globals([code for code in codes if not _runs_later(code)], visible)
         method_globals = self._used_globals([code for code in codes if _runs_later(code)], visible)
         # Only the methods can use the class itself, which does not exist while its statement runs.
@@ -238,6 +249,15 @@ class CallPickler(pickle.Pickler):
             if base.__name__ in statement.co_names:
                 statement_globals[base.__name__] = base
         return statement_globals, method_globals
+
+    def _package_of(self, source: Source, scope: Namespace) -> Namespace:
+        """Requires the modules that a definition imports relatively, and returns the global for that."""
+        package = scope.get("__package__")
+        names = list_relative_imports(source.node, package) if package else []
+        for name in names:
+            # The statement may never run.
+            self._modules.require(name, "the function", is_optional=True)
+        return {"__package__": package} if names else {}
 
     def _can_send_member(self, member: object) -> bool:
         # A trial must not start further trials, which would never end for a method that uses its class.
@@ -367,7 +387,17 @@ def _enclosing_class_name(function: FunctionType) -> str | None:
     # Within another function, the last part is `<locals>`.
     if enclosing and enclosing[-1].isidentifier():
         return enclosing[-1]
+    # A function within a method needs the class only for private names, such as `self.__size`.
+    names = [name for code in codes_in(function.__code__) for name in code.co_names]
+    for owner in reversed(enclosing):
+        if any(name.startswith(f"_{owner.lstrip('_')}__") for name in names):
+            return owner
     return None
+
+
+def _is_row_class(kind: type) -> bool:
+    """Whether this is one of the named tuples that `DataFrame.itertuples` creates."""
+    return kind.__module__.startswith("pandas.") and issubclass(kind, tuple) and not _is_importable(kind)
 
 
 def _new_scope() -> Namespace:
@@ -422,4 +452,4 @@ def _needs_codec(value: Any) -> bool:
     package = kind.__module__.partition(".")[0]
     if package == "numpy" and kind.__name__ == "ndarray":
         return bool(value.dtype.kind in _PLAIN_DTYPE_KINDS and value.nbytes >= LARGE_BYTES)
-    return package == "pandas"
+    return package == "pandas" and not _is_row_class(kind)

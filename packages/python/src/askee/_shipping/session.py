@@ -19,8 +19,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from types import CodeType, FunctionType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
+from .bytecode import codes_in
 from .members import patched_members
-from .source import codes_in, stored_names
+from .source import stored_names
 
 #: The attributes that lead from a module to a value, such as `("Config", "size")`.
 _AttributePath = tuple[str, ...]
@@ -229,7 +230,8 @@ def _parts_with_code(value: _Value, modules: set[str]) -> Iterable[object]:
         for base in kind.__mro__:
             if base.__module__ in modules:
                 # A member that is an instance of the class, as in an enum, would only lead back here.
-                members += [member for member in vars(base).values() if not isinstance(member, kind)]
+                # `isinstance` would raise an error for a `TypedDict`.
+                members += [member for member in vars(base).values() if kind not in type(member).__mro__]
         return members
     if kind.__module__ in ("builtins", "functools") and not isinstance(value, (type, ModuleType)):
         return [getattr(value, name) for name in _WRAPPER_ATTRIBUTES if hasattr(value, name)]

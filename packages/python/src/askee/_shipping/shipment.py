@@ -203,12 +203,18 @@ class Shipment:
             self.values[task_path] = file
         return self.item_files[file]
 
-    def allow(self, kind: type) -> str:
-        """Lets answers hold instances of a class, and returns its key."""
+    def allow(self, kind: type, is_superseded: bool = False) -> str:
+        """
+        Lets answers hold instances of a class, and returns its key.
+
+        :param is_superseded: whether its name now stands for another class. Tasks of 0.6.0 could confuse the
+            two, so the key differs from theirs, and their results are not reused
+        """
         for key, allowed in self.classes.items():
             if allowed is kind:
                 return key
-        key = f"{len(self.classes)}:{kind.__name__}"
+        mark = " earlier" if is_superseded else ""
+        key = f"{len(self.classes)}{mark}:{kind.__name__}"
         self.classes[key] = kind
         return key
 

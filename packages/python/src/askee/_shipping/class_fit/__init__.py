@@ -1,0 +1,11 @@
+"""
+Compares a `class` statement with a loaded class, without running the statement, which may have side effects.
+
+Python keeps no code of a class's body, so this compares what the body has left: bases, fields and members.
+"""
+
+from .comparison import compare_class
+from .statement import Difference, Severity, Statement
+from .values import written_tuple_fields
+
+__all__ = ["Difference", "Severity", "Statement", "compare_class", "written_tuple_fields"]

@@ -1,0 +1,73 @@
+"""Compares the bases of a class with those in a statement."""
+
+from __future__ import annotations
+
+import ast
+import typing
+from collections.abc import Iterator
+
+from ..._guest.codec import field_names
+from ..bytecode import behaves_alike
+from ..members import own_methods
+from ..syntax import last_name
+from .fields import is_named_tuple
+from .statement import Difference, Severity, Statement, conflict_unless
+from .values import UNKNOWN, Match, look_up, written_tuple_fields
+
+#: Python may add these to the written bases, so neither side counts them.
+_IMPLICIT_BASES = (object, typing.Generic)
+
+
+def compare_bases(kind: type, statement: Statement) -> Iterator[Difference]:
+    loaded = [base for base in kind.__bases__ if base not in _IMPLICIT_BASES]
+    written = _written_bases(statement)
+    if len(written) == len(loaded):
+        for expression, base in zip(written, loaded):
+            yield from conflict_unless(_match_base(expression, base, kind, statement), "bases", expression)
+    elif any(look_up(expression, statement.scope) is UNKNOWN for expression in written):
+        # It may stand for an implicit base, or for several as in `*bases`.
+        yield Difference(Severity.UNCHECKED, "bases")
+    else:
+        yield Difference(Severity.CONFLICT, "bases")
+
+
+def _written_bases(statement: Statement) -> list[ast.expr]:
+    """Returns the expressions of the bases, with `Box` for `Box[int]`."""
+    written = []
+    for base in statement.node.bases:
+        expression = base.value if isinstance(base, ast.Subscript) else base
+        value = look_up(expression, statement.scope)
+        if not any(value is implicit for implicit in _IMPLICIT_BASES):
+            written.append(expression)
+    return written
+
+
+def _match_base(expression: ast.expr, base: type, kind: type, statement: Statement) -> Match:
+    """Compares one base of `kind` with its expression."""
+    fields = written_tuple_fields(expression)
+    if fields is not None:
+        return Match.of(fields == field_names(base))
+    value = look_up(expression, statement.scope)
+    if value is typing.NamedTuple or (value is UNKNOWN and last_name(expression) == "NamedTuple"):
+        return Match.of(is_named_tuple(kind))
+    # `typing.List` stands for `list`.
+    value = typing.get_origin(value) or value
+    if value is base:
+        return Match.of(not is_named_tuple(kind))
+    if last_name(expression) != base.__name__:
+        return Match.DIFFERENT if isinstance(value, type) else Match.UNKNOWN
+    # The base has been defined again. A task gets the loaded one for `Base`, but imports `model.Base`.
+    is_imported_anew = isinstance(expression, ast.Attribute) and not statement.is_imported
+    if is_imported_anew and isinstance(value, type):
+        return Match.of(_have_same_fields_and_methods(value, base))
+    return Match.SAME
+
+
+def _have_same_fields_and_methods(first: type, second: type) -> bool:
+    first_methods, second_methods = own_methods(first), own_methods(second)
+    if field_names(first) != field_names(second) or len(first_methods) != len(second_methods):
+        return False
+    return all(
+        name == other_name and behaves_alike(method.__code__, other.__code__)
+        for (name, method), (other_name, other) in zip(first_methods, second_methods)
+    )

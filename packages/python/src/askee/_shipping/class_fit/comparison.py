@@ -1,0 +1,93 @@
+"""Runs the comparisons of a class's parts, and decides how far their findings can be trusted."""
+
+from __future__ import annotations
+
+import abc
+import ast
+import dataclasses
+import enum
+from collections.abc import Iterator
+
+from ..members import member_nodes
+from .bases import compare_bases
+from .enums import compare_enum
+from .fields import compare_fields, has_lost_or_moved_fields
+from .methods import compare_methods
+from .statement import Difference, Severity, Statement
+from .values import IMMUTABLE_TYPES, Match, callee_name, is_literal
+
+#: The class decorators that leave fields and members as they are written. The last three are those of attrs.
+_PLAIN_DECORATORS = {"dataclass", "total_ordering", "unique", "final", "define", "frozen", "mutable"}
+_PLAIN_METACLASSES = (type, abc.ABCMeta, enum.EnumMeta)
+
+
+def compare_class(kind: type, statement: Statement) -> list[Difference]:
+    """Returns how a statement differs from a class."""
+    differences = [
+        *compare_bases(kind, statement),
+        *compare_fields(kind, statement),
+        *compare_methods(kind, statement),
+        *_compare_nested_classes(kind, statement),
+    ]
+    if issubclass(kind, enum.Enum):
+        differences += compare_enum(kind, statement)
+    else:
+        differences += _compare_attributes(kind, statement)
+    if _is_made_as_written(kind, statement):
+        return differences
+    # Other code has taken part in making the class, and may have caused the differences.
+    unchecked = [difference._replace(severity=Severity.UNCHECKED) for difference in differences]
+    if has_lost_or_moved_fields(kind, statement):
+        return [Difference(Severity.CONFLICT, "fields"), *unchecked]
+    return unchecked
+
+
+def _is_made_as_written(kind: type, statement: Statement) -> bool:
+    """Whether neither its body nor a decorator, metaclass or base runs code of unknown effect on a class."""
+    bases_with_hook = [base for base in kind.__mro__[1:] if "__init_subclass__" in vars(base)]
+    return (
+        statement.only_declares
+        and type(kind) in _PLAIN_METACLASSES
+        and all(callee_name(decorator) in _PLAIN_DECORATORS for decorator in statement.node.decorator_list)
+        and all(base.__module__ in ("builtins", "typing") for base in bases_with_hook)
+    )
+
+
+def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Compares the values in a class that are no fields."""
+    members = vars(kind)
+    for name, expression in statement.assigned.items():
+        if name in statement.annotated:
+            continue
+        if name not in members:
+            yield Difference(Severity.OUTDATED if is_literal(expression) else Severity.ASSIGNED, name)
+        elif statement.match(expression, members[name]) is Match.DIFFERENT:
+            yield Difference(Severity.CONFLICT, "slots") if name == "__slots__" else _assigned(kind, name)
+    written = {
+        *statement.assigned,
+        *statement.annotated,
+        *(node.name for node in member_nodes(statement.node)),
+    }
+    for name, value in members.items():
+        if name not in written and not name.startswith("_") and type(value) in IMMUTABLE_TYPES:
+            yield _assigned(kind, name)
+
+
+def _assigned(kind: type, name: str) -> Difference:
+    # `class_state` sends the data of all classes but tuples.
+    needs_sending = issubclass(kind, tuple) and type(vars(kind)[name]) in IMMUTABLE_TYPES
+    return Difference(Severity.ASSIGNED, name, member=name if needs_sending else None)
+
+
+def _compare_nested_classes(kind: type, statement: Statement) -> Iterator[Difference]:
+    for node in statement.node.body:
+        if not isinstance(node, ast.ClassDef):
+            continue
+        nested = vars(kind).get(node.name)
+        if not (isinstance(nested, type) and nested.__qualname__ == f"{kind.__qualname__}.{node.name}"):
+            continue
+        nested_statement = dataclasses.replace(statement, node=node, scope={**statement.scope, **vars(kind)})
+        for difference in compare_class(nested, nested_statement):
+            # A nested class is sent only as part of its outer statement, so nothing can make up for it.
+            severity = Severity.CONFLICT if difference.severity is Severity.OUTDATED else difference.severity
+            yield Difference(severity, f"class {node.name}", expression=difference.expression)

@@ -1,0 +1,142 @@
+"""Compares the fields of a named tuple, a dataclass or a class of attrs with those in a statement."""
+
+from __future__ import annotations
+
+import ast
+import dataclasses
+import sys
+from collections.abc import Iterator, Mapping
+from types import FunctionType
+
+from ..._guest.codec import field_names
+from ..members import member_nodes
+from ..source import compiles_to
+from .statement import Difference, Severity, Statement, conflict_unless
+from .values import UNKNOWN, Match, callee_name, is_literal
+
+#: The options of `dataclass` and of `field` that are compared, with their defaults.
+_CLASS_OPTIONS = {"init": True, "repr": True, "eq": True, "order": False, "frozen": False}
+_FIELD_OPTIONS = {"init": True, "repr": True, "compare": True}
+
+
+def is_named_tuple(kind: type) -> bool:
+    """Whether `namedtuple` or `NamedTuple` has made this very class, and not one of its bases."""
+    return issubclass(kind, tuple) and "_field_defaults" in vars(kind)
+
+
+def compare_fields(kind: type, statement: Statement) -> Iterator[Difference]:
+    yield from _compare_dataclass_decorator(kind, statement)
+    loaded = _own_fields(kind)
+    if loaded is None:
+        return
+    if loaded != statement.annotated:
+        yield Difference(Severity.CONFLICT, "fields")
+    elif is_named_tuple(kind):
+        yield from _compare_tuple_defaults(vars(kind)["_field_defaults"], statement)
+    else:
+        for name, field in vars(kind).get("__dataclass_fields__", {}).items():
+            if name in loaded and not _inherits_default(name, kind, statement):
+                yield from _compare_dataclass_field(field, statement)
+
+
+def has_lost_or_moved_fields(kind: type, statement: Statement) -> bool:
+    """Whether a class lacks written fields, or has them in another order. It may have further ones."""
+    loaded = _own_fields(kind)
+    written = statement.annotated
+    return loaded is not None and [name for name in loaded if name in written] != written
+
+
+def _own_fields(kind: type) -> list[str] | None:
+    """Returns the fields that a class has not inherited, or None if it is no class with fields."""
+    if is_named_tuple(kind):
+        return field_names(kind)
+    if "__dataclass_fields__" not in vars(kind) and "__attrs_attrs__" not in vars(kind):
+        return None
+    if sys.version_info >= (3, 14):
+        import annotationlib
+
+        return list(annotationlib.get_annotations(kind, format=annotationlib.Format.FORWARDREF))
+    return list(vars(kind).get("__annotations__", ()))
+
+
+def _compare_tuple_defaults(defaults: Mapping[str, object], statement: Statement) -> Iterator[Difference]:
+    if list(defaults) != [name for name in statement.annotated if name in statement.assigned]:
+        yield Difference(Severity.CONFLICT, "defaults")
+        return
+    for name, default in defaults.items():
+        expression = statement.assigned[name]
+        yield from conflict_unless(statement.match(expression, default), "defaults", expression)
+
+
+def _compare_dataclass_decorator(kind: type, statement: Statement) -> Iterator[Difference]:
+    decorators = [node for node in statement.node.decorator_list if callee_name(node) == "dataclass"]
+    loaded_options = vars(kind).get("__dataclass_params__")
+    if decorators and loaded_options is not None:
+        yield from _compare_options(_keywords_of(decorators[0]), loaded_options, _CLASS_OPTIONS, statement)
+    elif decorators or loaded_options is not None:
+        # A module may have a later line such as `dataclass(Point)`.
+        may_decorate_later = statement.is_imported and f"({statement.node.name}" in statement.text
+        if decorators or not may_decorate_later:
+            yield Difference(Severity.CONFLICT, "decorators")
+
+
+def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
+    """Whether a field without a written default may have found one in a base, or in a method of its name."""
+    if name in statement.assigned:
+        return False
+    has_method = any(node.name == name for node in member_nodes(statement.node))
+    return has_method or any(name in vars(base) for base in kind.__mro__[1:])
+
+
+def _compare_dataclass_field(field: dataclasses.Field[object], statement: Statement) -> Iterator[Difference]:
+    expression = statement.assigned.get(field.name)
+    if expression is None:
+        keywords = {}
+    elif isinstance(expression, ast.Call) and callee_name(expression) == "field":
+        keywords = _keywords_of(expression)
+    elif statement.evaluate(expression) is not UNKNOWN:
+        keywords = {"default": expression}
+    else:
+        # Its value may be a default, or a `Field` with any options.
+        return
+    if "**" in keywords:
+        return
+    yield from _compare_options(keywords, field, _FIELD_OPTIONS, statement)
+    yield from _compare_factory(keywords.get("default_factory"), field.default_factory, statement)
+    default = keywords.get("default")
+    has_default = field.default is not dataclasses.MISSING
+    if default is None or not has_default:
+        if has_default or (default is not None and is_literal(default)):
+            yield Difference(Severity.CONFLICT, "defaults")
+    elif statement.match(default, field.default) is Match.DIFFERENT:
+        yield Difference(Severity.OUTDATED, "defaults")
+
+
+def _compare_factory(written: ast.expr | None, loaded: object, statement: Statement) -> list[Difference]:
+    if written is None:
+        return [] if loaded is dataclasses.MISSING else [Difference(Severity.CONFLICT, "defaults")]
+    if loaded is dataclasses.MISSING:
+        match = Match.DIFFERENT
+    elif isinstance(written, ast.Lambda) and isinstance(loaded, FunctionType):
+        match = Match.of(compiles_to(written, loaded.__code__, statement.text, statement.node.name))
+    else:
+        match = statement.match(written, loaded)
+    return conflict_unless(match, "defaults", written)
+
+
+def _compare_options(
+    keywords: Mapping[str, ast.expr], loaded: object, defaults: Mapping[str, bool], statement: Statement
+) -> Iterator[Difference]:
+    """Compares the keywords of a call with the attributes of the object that has recorded them."""
+    if "**" in keywords:
+        return
+    for option, default in defaults.items():
+        expression = keywords.get(option, ast.Constant(default))
+        match = statement.match(expression, getattr(loaded, option))
+        yield from conflict_unless(match, f"option {option}", expression)
+
+
+def _keywords_of(expression: ast.expr) -> dict[str, ast.expr]:
+    """Returns the keyword arguments of a call. Unpacked ones have the key `**`."""
+    keywords = expression.keywords if isinstance(expression, ast.Call) else []
+    return {keyword.arg or "**": keyword.value for keyword in keywords}

@@ -1,0 +1,73 @@
+"""Compares the methods of a class with those in a statement."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from collections.abc import Iterator
+from types import FunctionType
+from typing import Union
+
+from ..members import mangled, member_nodes, own_methods
+from ..source import compiles_to, first_line
+from ..syntax import last_name
+from ..texts import may_be_rewritten, texts_of
+from .statement import Difference, Severity, Statement
+from .values import UNKNOWN, Match, is_literal, match_value
+
+_MethodNode = Union[ast.FunctionDef, ast.AsyncFunctionDef]
+
+_DESCRIPTORS = ("staticmethod", "classmethod", "property")
+
+
+def compare_methods(kind: type, statement: Statement) -> Iterator[Difference]:
+    nodes_by_name: dict[str, list[_MethodNode]] = {}
+    for node in member_nodes(statement.node):
+        if not isinstance(node, ast.ClassDef):
+            nodes_by_name.setdefault(node.name, []).append(node)
+    for name, method in own_methods(kind):
+        nodes = nodes_by_name.get(method.__code__.co_name, [])
+        if not any(_defines(node, method, statement) and _has_descriptor(node, kind) for node in nodes):
+            yield Difference(Severity.OUTDATED, f"method {name}", member=name)
+    # A task deletes the methods that the loaded class lacks, except from enums and tuples.
+    severity = Severity.CONFLICT if issubclass(kind, (enum.Enum, tuple)) else Severity.OUTDATED
+    for name in nodes_by_name:
+        if mangled(name, statement.node) not in vars(kind):
+            yield Difference(severity, f"method {name}")
+
+
+def _defines(node: _MethodNode, method: FunctionType, statement: Statement) -> bool:
+    code = method.__code__
+    if not _has_defaults(node, method):
+        return False
+    if compiles_to(node, code, statement.text, statement.node.name):
+        return True
+    # Rewritten code can only be recognized by its place.
+    return (
+        may_be_rewritten(code.co_filename, method.__globals__)
+        and first_line(node) == code.co_firstlineno
+        and statement.text in texts_of(code.co_filename, method.__globals__)
+    )
+
+
+def _has_defaults(node: _MethodNode, method: FunctionType) -> bool:
+    """Whether a method has the default arguments that a definition writes as literals."""
+    positional = method.__defaults__ or ()
+    keyword_only = method.__kwdefaults__ or {}
+    if len(node.args.defaults) != len(positional):
+        return False
+    pairs: list[tuple[ast.expr, object]] = list(zip(node.args.defaults, positional))
+    for parameter, expression in zip(node.args.kwonlyargs, node.args.kw_defaults):
+        if expression is not None and parameter.arg in keyword_only:
+            pairs.append((expression, keyword_only[parameter.arg]))
+    for expression, loaded in pairs:
+        written = ast.literal_eval(expression) if is_literal(expression) else UNKNOWN
+        if match_value(written, loaded) is Match.DIFFERENT:
+            return False
+    return True
+
+
+def _has_descriptor(node: _MethodNode, kind: type) -> bool:
+    """Whether a definition with a decorator such as `property` has not become a plain function."""
+    outermost = last_name(node.decorator_list[0]) if node.decorator_list else ""
+    return outermost not in _DESCRIPTORS or not isinstance(vars(kind).get(node.name), FunctionType)

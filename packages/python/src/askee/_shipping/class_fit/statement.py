@@ -1,0 +1,104 @@
+"""The two types that the comparisons share: a statement in its context, and a difference from a class."""
+
+from __future__ import annotations
+
+import ast
+import enum
+import functools
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ..members import mangled
+from ..syntax import last_name
+from .values import UNKNOWN, Match, evaluate, match_value, names_in
+
+_DECLARATIONS = (ast.Assign, ast.AnnAssign, ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Pass)
+
+
+class Severity(enum.Enum):
+    #: The statement makes another class.
+    CONFLICT = enum.auto()
+    #: The statement has other methods or defaults. Sending the loaded ones with it makes up for that.
+    OUTDATED = enum.auto()
+    #: An assignment after the statement may explain it. Such values are sent in any case.
+    ASSIGNED = enum.auto()
+    #: The statement computes something, which may be the same or not.
+    UNCHECKED = enum.auto()
+
+
+class Difference(NamedTuple):
+    severity: Severity
+    #: What differs, for messages.
+    subject: str
+    #: The name of the loaded member that must be sent to make up for it.
+    member: str | None = None
+    #: The expression that could not be checked.
+    expression: str = ""
+
+
+@dataclass(frozen=True)
+class Statement:
+    """A `class` statement that may have made a class."""
+
+    node: ast.ClassDef
+    #: The whole file or cell that contains it.
+    text: str
+    #: The present values of the variables that it reads.
+    scope: Mapping[str, object]
+    #: Whether a task imports the text, which gives those variables their initial values instead.
+    is_imported: bool = False
+
+    @functools.cached_property
+    def assigned(self) -> dict[str, ast.expr]:
+        """The expression that the body assigns last to each name, outside of any branch or loop."""
+        assigned: dict[str, ast.expr] = {}
+        for part in self.node.body:
+            if isinstance(part, (ast.Assign, ast.AnnAssign)) and part.value is not None:
+                for target in part.targets if isinstance(part, ast.Assign) else [part.target]:
+                    assigned.update(_unpack(target, part.value))
+        return {mangled(name, self.node): value for name, value in assigned.items()}
+
+    @functools.cached_property
+    def annotated(self) -> list[str]:
+        """The names that the body annotates, in order."""
+        targets = [part.target for part in self.node.body if isinstance(part, ast.AnnAssign) and part.simple]
+        return list(dict.fromkeys(mangled(last_name(target), self.node) for target in targets))
+
+    @functools.cached_property
+    def only_declares(self) -> bool:
+        """Whether the body has no branch, loop or call that could add, change or delete members."""
+        return all(isinstance(part, _DECLARATIONS) or _is_docstring(part) for part in self.node.body)
+
+    def evaluate(self, expression: ast.expr) -> object:
+        """Returns the value that an expression of the body would have in a task, or `UNKNOWN`."""
+        for name in names_in(expression):
+            if name in self.assigned or (self.is_imported and name in self.scope):
+                return UNKNOWN
+        return evaluate(expression, self.scope)
+
+    def match(self, expression: ast.expr, loaded: object) -> Match:
+        return match_value(self.evaluate(expression), loaded)
+
+
+def conflict_unless(match: Match, subject: str, expression: ast.expr) -> list[Difference]:
+    """Returns the difference, if any, for an expression that must have the loaded value."""
+    if match is Match.UNKNOWN:
+        return [Difference(Severity.UNCHECKED, subject, expression=ast.unparse(expression))]
+    return [Difference(Severity.CONFLICT, subject)] if match is Match.DIFFERENT else []
+
+
+def _unpack(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr]]:
+    """Yields each name of a target with its part of the value: `a, b = pair` gives `b` with `pair[1]`."""
+    if isinstance(target, ast.Name):
+        yield target.id, value
+    elif isinstance(target, (ast.Tuple, ast.List)):
+        for index, part in enumerate(target.elts):
+            if isinstance(value, ast.Tuple) and len(value.elts) == len(target.elts):
+                yield from _unpack(part, value.elts[index])
+            else:
+                yield from _unpack(part, ast.Subscript(value, ast.Constant(index), ast.Load()))
+
+
+def _is_docstring(part: ast.stmt) -> bool:
+    return isinstance(part, ast.Expr) and isinstance(part.value, ast.Constant)

@@ -1,0 +1,149 @@
+"""Chooses the `class` statement that fits a loaded class, among all of its name in files and cells."""
+
+from __future__ import annotations
+
+import ast
+import collections
+import os
+import re
+import sys
+import weakref
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from types import FunctionType
+from typing import NamedTuple
+
+from .._errors import AskeeError
+from . import marimo
+from .bytecode import codes_in
+from .class_fit import Difference, Severity, Statement, compare_class
+from .members import own_methods
+from .session import closure_of
+from .source import Source, excerpt, first_line, index_definitions
+from .texts import Scope, cells_newest_first, describe_mismatch, file_of, texts_newest_first
+
+_REMEDY = "Run its definition again, or reload its module, and then create its objects again"
+#: The lines that were last sent for each class. They decide among statements that fit equally well.
+_sent_lines: weakref.WeakKeyDictionary[type, str] = weakref.WeakKeyDictionary()
+
+
+@dataclass(frozen=True)
+class ClassSource(Source):
+    node: ast.ClassDef
+    #: The names of the loaded members that the statement would make differently.
+    replaced: tuple[str, ...]
+
+
+class _Candidate(NamedTuple):
+    filename: str
+    text: str
+    written: ast.ClassDef
+    #: The statement as it was compiled, which differs only in marimo.
+    compiled: ast.ClassDef
+    differences: list[Difference]
+
+    @property
+    def lines(self) -> str:
+        return excerpt(self.written, self.compiled, self.text)[0]
+
+    def having(self, severity: Severity) -> list[Difference]:
+        return [found for found in self.differences if found.severity is severity]
+
+
+def scope_of(kind: type) -> Scope:
+    """Returns the globals with which a class was defined. A tool may have run it outside of its module."""
+    for _name, method in own_methods(kind):
+        return method.__globals__
+    return vars(sys.modules[kind.__module__]) if kind.__module__ in sys.modules else {}
+
+
+def visible_variables(kind: type, scope: Scope) -> Mapping[str, object]:
+    """Returns the variables with which a task runs a class's statement and methods."""
+    methods = [member for member in vars(kind).values() if isinstance(member, FunctionType)]
+    return collections.ChainMap(*map(closure_of, methods), scope)
+
+
+def is_superseded(kind: type, scope: Scope) -> bool:
+    """Whether the name of a top-level class now stands for something else."""
+    return scope.get(kind.__qualname__, kind) is not kind
+
+
+def class_source(kind: type, scope: Scope) -> ClassSource:
+    """Returns the statement that differs least from a class. Raises `askee/no-source` if none fits."""
+    best = _choose(kind, scope)
+    replaced = dict.fromkeys(found.member for found in best.differences if found.member is not None)
+    lines, node = excerpt(best.written, best.compiled, best.text)
+    _sent_lines[kind] = lines
+    return ClassSource(lines, os.path.basename(best.filename), first_line(node), node, tuple(replaced))
+
+
+def _choose(kind: type, scope: Scope) -> _Candidate:
+    methods = [method for _name, method in own_methods(kind)]
+    candidates = []
+    for candidate in _candidates(kind, methods, scope):
+        if not candidate.differences and _is_in_place(candidate, kind, methods):
+            return candidate
+        candidates.append(candidate)
+    fitting = [candidate for candidate in candidates if not candidate.having(Severity.CONFLICT)]
+    if not fitting:
+        raise _no_source_error(kind, _describe_misfit(candidates))
+
+    def distance(candidate: _Candidate) -> tuple[bool, int, bool]:
+        is_elsewhere = not _is_in_place(candidate, kind, methods)
+        is_new = candidate.lines != _sent_lines.get(kind)
+        return is_elsewhere, len(candidate.differences), is_new
+
+    least = min(map(distance, fitting))
+    closest = [candidate for candidate in fitting if distance(candidate) == least]
+    # The newest of them serves for a current class. An earlier class could stem from any.
+    unchecked_parts = {tuple(candidate.having(Severity.UNCHECKED)) for candidate in closest}
+    if len(unchecked_parts) > 1 and is_superseded(kind, scope):
+        raise _no_source_error(kind, f"it was defined again, and several texts may be its own. {_REMEDY}")
+    return closest[0]
+
+
+def _candidates(kind: type, methods: list[FunctionType], scope: Scope) -> Iterator[_Candidate]:
+    """Searches the files of the class's methods, its module and the notebook's cells, newest first."""
+    name = marimo.written_name(kind.__name__)
+    filenames = [method.__code__.co_filename for method in methods]
+    filenames += [file_of(scope) or "<string>", *cells_newest_first()]
+    loaded_names = [
+        name for method in methods for code in codes_in(method.__code__) for name in code.co_names
+    ]
+    base_names = [base.__name__ for base in kind.__bases__]
+    # Several cells may have a private variable of one name. Those that the class is known to use come last.
+    private = marimo.private_names([*scope, *base_names, *loaded_names, kind.__name__])
+    variables = visible_variables(kind, scope)
+    for filename in dict.fromkeys(filenames):
+        for text in texts_newest_first(filename, scope):
+            # Most cells need not be parsed.
+            if not re.search(rf"class[\s\\]+{re.escape(name)}\b", text):
+                continue
+            for written in reversed(index_definitions(text).classes.get(name, [])):
+                compiled = marimo.as_compiled(written, private)
+                differences = compare_class(kind, Statement(compiled, text, variables))
+                yield _Candidate(filename, text, written, compiled, differences)
+
+
+def _is_in_place(candidate: _Candidate, kind: type, methods: list[FunctionType]) -> bool:
+    """Whether the statement is where the class was defined, as far as Python has recorded that."""
+    lines = range(first_line(candidate.written), (candidate.written.end_lineno or 0) + 1)
+    codes = [method.__code__ for method in methods]
+    if codes:
+        return any(code.co_filename == candidate.filename and code.co_firstlineno in lines for code in codes)
+    # Python 3.13 added this attribute.
+    return vars(kind).get("__firstlineno__", lines.start) in lines
+
+
+def _describe_misfit(candidates: list[_Candidate]) -> str:
+    if not candidates:
+        return "none was found. Define it in a file or a notebook"
+    newest = candidates[0]
+    subject = newest.having(Severity.CONFLICT)[0].subject
+    return f"{describe_mismatch(newest.filename)}: the class differs in its {subject}. {_REMEDY}"
+
+
+def _no_source_error(kind: type, reason: str) -> AskeeError:
+    return AskeeError(
+        "askee/no-source", f"volunteers need the source text of the class {kind.__qualname__}, but {reason}"
+    )

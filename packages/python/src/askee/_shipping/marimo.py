@@ -1,0 +1,104 @@
+"""
+Repeats what marimo does to the text of a cell before it compiles it.
+
+It makes a global whose name starts with an underscore private to its cell: `_rate` becomes `_cell_Hbol_rate`.
+It removes the decorator that marks a class as a cell. And it removes a cell's indentation in the notebook's
+file, even from the lines within a string.
+"""
+
+from __future__ import annotations
+
+import ast
+import copy
+import re
+import sys
+from collections.abc import Collection, Iterable, Mapping
+from typing import TypeVar
+
+from .syntax import last_name
+
+_Node = TypeVar("_Node", bound=ast.AST)
+
+_CELL_PREFIX = re.compile(r"\A_cell_[^_]+(?=_)")
+_CELL_INDENTATION = re.compile(r"(?<=\n) {1,4}")
+_FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
+
+
+def is_cell_file(filename: str) -> bool:
+    return "__marimo__cell_" in filename
+
+
+def written_name(name: str) -> str:
+    """Returns a loaded name as the notebook spells it."""
+    return _CELL_PREFIX.sub("", name) if "marimo" in sys.modules else name
+
+
+def private_names(loaded_names: Iterable[str]) -> dict[str, str]:
+    """Returns the private ones among loaded names, by their written names. The last of a spelling counts."""
+    if "marimo" not in sys.modules:
+        return {}
+    return {written_name(name): name for name in loaded_names if _CELL_PREFIX.match(name)}
+
+
+def as_compiled(node: _Node, private: Mapping[str, str], loaded_strings: Collection[str] = ()) -> _Node:
+    """
+    Returns a definition as marimo has compiled it. That is `node` itself if marimo changes nothing.
+
+    :param private: the result of `private_names`
+    :param loaded_strings: the strings of several lines in the loaded code
+    """
+    if "marimo" not in sys.modules:
+        return node
+    is_cell = isinstance(node, ast.ClassDef) and "class_definition" in map(last_name, node.decorator_list[:1])
+    if not (is_cell or private or loaded_strings):
+        return node
+    compiled = copy.deepcopy(node)
+    if isinstance(compiled, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+        compiled.name = private.get(compiled.name, compiled.name)
+        if is_cell:
+            del compiled.decorator_list[0]
+    _rename_globals(compiled, private)
+    _dedent_strings(compiled, loaded_strings)
+    return node if ast.dump(compiled) == ast.dump(node) else compiled
+
+
+def _dedent_strings(definition: ast.AST, loaded_strings: Collection[str]) -> None:
+    for node in ast.walk(definition):
+        if (
+            isinstance(node, ast.Constant)
+            and isinstance(node.value, str)
+            and node.value not in loaded_strings
+        ):
+            dedented = _CELL_INDENTATION.sub("", node.value)
+            if dedented in loaded_strings:
+                node.value = dedented
+
+
+def _rename_globals(node: ast.AST, private: Mapping[str, str]) -> None:
+    if isinstance(node, _FUNCTIONS):
+        local_names = _local_names(node)
+        private = {written: loaded for written, loaded in private.items() if written not in local_names}
+    elif isinstance(node, ast.ClassDef):
+        attributes = {
+            name for part in node.body if not isinstance(part, _FUNCTIONS) for name in _local_names(part)
+        }
+        private = {written: loaded for written, loaded in private.items() if written not in attributes}
+    elif isinstance(node, ast.Name):
+        node.id = private.get(node.id, node.id)
+    elif isinstance(node, ast.Global):
+        node.names = [private.get(name, name) for name in node.names]
+    for child in ast.iter_child_nodes(node):
+        _rename_globals(child, private)
+
+
+def _local_names(definition: ast.AST) -> set[str]:
+    bound: set[str] = set()
+    declared_global: set[str] = set()
+    for node in ast.walk(definition):
+        if isinstance(node, ast.arg):
+            bound.add(node.arg)
+        elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            bound.add(node.id)
+        elif isinstance(node, ast.Global):
+            declared_global.update(node.names)
+    return bound - declared_global
