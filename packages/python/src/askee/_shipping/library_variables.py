@@ -19,9 +19,9 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from .._guest.settings import ItemStep, Step, Variable, follow
+from .bytecode import codes_in
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
-from .source import codes_in
 
 #: What code does with an object: it replaces it, changes it in place, or calls it.
 Action = Literal["assign", "mutate", "call"]
