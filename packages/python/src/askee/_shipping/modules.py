@@ -21,6 +21,7 @@ from .._errors import AskeeError
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
 from .code_advice import advise_on_dtypes, advise_on_methods, advise_on_pitfalls, advise_on_time
+from .edited_modules import refuse_edited
 from .fallbacks import find_fallbacks
 from .local_packages import (
     COMPILED_SUFFIXES,
@@ -34,8 +35,6 @@ from .local_packages import (
 from .packages.imports import imports_of
 from .packages.installed import is_installed, is_module, top_of
 from .packages.selection import Packages, Unavailable
-from .session import functions_in
-from .source import is_outdated
 from .syntax import called_name, list_calls, list_imports
 
 #: Every task has these modules.
@@ -360,12 +359,7 @@ class Modules:
         """Returns a module's source text. Raises `askee/no-source` if the session has loaded other code."""
         source = file.read_bytes()
         if module := sys.modules.get(name):
-            if _has_outdated_function(name, module, source):
-                raise AskeeError(
-                    "askee/no-source",
-                    f"{file} has changed since it was loaded, so volunteers would run other code. "
-                    f"Load it again: importlib.reload({name})",
-                )
+            refuse_edited(module, file, source)
             self.loaded.append(LoadedModule(module, source))
         return source
 
@@ -373,14 +367,6 @@ class Modules:
 def _can_replace_runtime_module(roots: list[Path]) -> bool:
     """Whether a local module is sent although the runtime has one of that name. A mere folder is not."""
     return not has_extensions(roots) and any(map(is_module, roots))
-
-
-def _has_outdated_function(name: str, module: ModuleType, source: bytes) -> bool:
-    for value in list(vars(module).values()):
-        for function in functions_in(value, {name}):
-            if is_outdated(function.__code__, vars(module), source):
-                return True
-    return False
 
 
 def _imported_by_name(tree: ast.AST) -> Iterator[str]:
