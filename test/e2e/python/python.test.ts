@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compileNativeAndWasi, runNative } from '../../../packages/wasi/test/programs/compile.ts'
+import { askee } from '../../fixtures/askee.ts'
 import {
   PYTHON_PACKAGE_PATH,
   PythonProjectFixture,
@@ -88,15 +89,20 @@ print(*(result.error for result in waiting))
     const send = (inputs: string) =>
       python(`import askee\nprint(askee.map("my-task/task.wasm", ${inputs}, name="means").id)`)
     const first = await send('["1", "2"]')
-    const second = await send('["3", "2"]')
+    const second = await send('["3", "2", "1"]')
     expect(second).toMatchObject({
       stdout: first.stdout,
-      stderr: expect.stringContaining('1 of 2 items were sent before'),
+      stderr: expect.stringContaining('2 of 3 items were sent before'),
     })
     const { stdout } = await python(
       'import askee\nprint(*(one.text.split()[3] for one in askee.results("means")))',
     )
-    expect(stdout).toBe('3.000000, 2.000000,\n')
+    expect(stdout).toBe('3.000000, 2.000000, 1.000000,\n')
+    // A list that only overlaps is another job.
+    expect((await send('["3", "4"]')).stdout).not.toBe(first.stdout)
+    const printed = await askee(['results', first.stdout.trim(), '--json', '--data', at('requester')])
+    const { tasks }: { tasks: { index: number; name: string }[] } = JSON.parse(printed.stdout)
+    expect(tasks.map(({ index, name }) => `${index} ${name}`).sort()).toEqual(['0 0', '1 1', '2 2'])
   })
 
   it('CMP-24 the Python API saves and verifies a record, and raises if it differs', async () => {

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { CampaignOverviewView, ControlClient } from '@askee/client'
+import type { CampaignOverviewView, ConfidenceView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import {
   collectCampaignResults,
@@ -46,6 +46,9 @@ import {
 import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type AwaitedCampaigns, formatUnsentTasks, reportWhileWaiting, shortId } from './waiting.ts'
+import { isContinuedPythonJob, mergeJobConfidence, mergeParts } from './whole-job.ts'
+
+type TaskView = CampaignOverviewView['tasks'][number]
 
 interface ResultsOptions extends ClientOptions {
   readonly outputDir?: string | undefined
@@ -72,7 +75,7 @@ export function createResultsCommand(): Command {
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createDetailsOption())
-    .option('--json', 'print one object for each part of a job')
+    .option('--json', 'print one object for each part of a job, or one for a whole job from Python')
     .action(async (words: string[], options: ResultsOptions) => {
       const client = createClient(options)
       const jobs = selectJobs(await client.campaigns(), words, 'none')
@@ -118,20 +121,38 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
     ),
   )
   notice.onEvent({ type: 'step-ended' })
-  if (options.json !== true) printJobTable(job.id, ended, items)
-  for (const part of ended) {
-    if (options.json === true && job.named.includes(part.campaign))
-      await printCampaign(client, withEndings(part))
-    for (const line of [...formatLostWork(part.view.lost), ...confidenceLines(part.view)]) printNote(line)
-  }
-  const omitted = job.campaigns.filter((one) => !job.named.includes(one)).map((one) => shortId(one.id))
-  if (options.json === true && omitted.length > 0)
-    printNote(`this job has more results. To print them too, add: ${omitted.join(' ')}`)
+  if (options.json === true) await printJobJson(client, job, ended)
+  else printJobTable(job.id, ended, items)
+  for (const { view } of ended)
+    for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
+  for (const line of formatConfidence(mergeJobConfidence(ended))) printNote(line)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))
   if (isPartial || (items ?? listTasks(ended)).some(({ status }) => status !== 'ok'))
     process.exitCode = EXIT_CODES.failure
+}
+
+async function printJobJson(
+  client: ControlClient,
+  job: SelectedJob,
+  parts: readonly EndedPart[],
+): Promise<void> {
+  if (job.named.some(({ id }) => id === job.id) && isContinuedPythonJob(parts)) {
+    const { view, indexes } = mergeParts(job.id, parts)
+    const listed = parts.map((part) => {
+      const renumber = (task: TaskView) => {
+        const index = indexes.get(part.names.get(task.index) ?? '')
+        return index === undefined ? undefined : { ...task, index, campaign: part.view.id }
+      }
+      return { id: part.view.id, tasks: withEndings(part).tasks.map(renumber) }
+    })
+    return printTasks(client, view, listed)
+  }
+  for (const part of parts)
+    if (job.named.includes(part.campaign)) await printCampaign(client, withEndings(part))
+  const omitted = job.campaigns.filter((one) => !job.named.includes(one)).map((one) => shortId(one.id))
+  if (omitted.length > 0) printNote(`this job has more results. To print them too, add: ${omitted.join(' ')}`)
 }
 
 /** Adds each task's `name` and, if it has a result, its program's `error`. */
@@ -169,7 +190,12 @@ export async function showResults(
   const printReason = options.json === true ? printNote : printToStdout
   for (const line of formatUndecidedReasons(view.tasks, campaign.context)) printReason(line)
   for (const line of formatTrappedTasks(view.tasks, campaign.context)) printNote(line)
-  for (const line of [...formatLostWork(view.lost), ...confidenceLines(view)]) printNote(line)
+  for (const line of [
+    ...formatLostWork(view.lost),
+    ...formatRevisions(view),
+    ...formatConfidence(view.confidence),
+  ])
+    printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
     const names = changed.slice(0, 10).map(escapeTerminalText).join(', ') + (changed.length > 10 ? ' …' : '')
@@ -201,16 +227,17 @@ function listTableCells({ tasks }: CampaignOverviewView): string[][] {
   return [['task', 'status', 'cpu_seconds', 'output', 'error'], ...rows]
 }
 
-/** Formats how sure the campaign's results are, and which results were corrected or withdrawn after delivery. */
-function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] {
-  const revisions = (['corrected', 'withdrawn'] as const).flatMap((what) => {
+/** Formats which results were corrected or withdrawn after delivery. */
+function formatRevisions({ tasks }: CampaignOverviewView): string[] {
+  return (['corrected', 'withdrawn'] as const).flatMap((what) => {
     const indexes = tasks.filter((task) => task[what]).map(({ index }) => index)
     if (indexes.length === 0) return []
     return `${formatCount(indexes.length, 'result')} ${what} after volunteers were caught lying: task ${indexes.join(', ')}`
   })
-  return confidence === undefined || confidence.results === 0
-    ? revisions
-    : [...revisions, tailorTo('stderr', confidence.summary)]
+}
+
+function formatConfidence(confidence: ConfidenceView | undefined): string[] {
+  return confidence === undefined || confidence.results === 0 ? [] : [tailorTo('stderr', confidence.summary)]
 }
 
 /** Formats a note on the tasks that trapped. A trap counts as an accepted result, so the exit code does not reveal it. */
@@ -272,27 +299,39 @@ async function* withPreview(
 /** Prints a campaign for `--json`, with outputs in hexadecimal. The object is streamed, so it may be of any size. */
 export async function printCampaign(client: ControlClient, view: CampaignOverviewView): Promise<void> {
   const { tasks, ...rest } = view
-  writeStdout(`${JSON.stringify(rest).slice(0, -1)},"tasks":[`)
+  await printTasks(client, rest, [{ id: view.id, tasks }])
+}
+
+/** @param campaigns each campaign's tasks by their indexes in it, with undefined for one that is left out */
+async function printTasks(
+  client: ControlClient,
+  view: Omit<CampaignOverviewView, 'tasks'>,
+  campaigns: readonly { readonly id: string; readonly tasks: readonly (TaskView | undefined)[] }[],
+): Promise<void> {
+  writeStdout(`${JSON.stringify(view).slice(0, -1)},"tasks":[`)
   let separator = ''
-  for await (const event of client.results(view.id)) {
-    if (event.type === 'over') continue
-    const task = tasks[event.index]
-    const comma = separator
-    separator = ','
-    if (event.type === 'undecidable' || !task?.result) {
-      writeStdout(`${comma}${JSON.stringify(task)}`)
-      continue
+  for (const { id, tasks } of campaigns) {
+    for await (const event of client.results(id)) {
+      if (event.type === 'over') continue
+      const task = tasks[event.index]
+      if (task === undefined) continue
+      writeStdout(separator)
+      separator = ','
+      if (event.type === 'undecidable' || !task.result) {
+        writeStdout(JSON.stringify(task))
+        continue
+      }
+      const { output: _, ...result } = task.result
+      const { result: __, ...about } = task
+      writeStdout(
+        `${JSON.stringify(about).slice(0, -1)},"result":${JSON.stringify(result).slice(0, -1)},"output":"`,
+      )
+      if (event.output !== null) writeStdout(Buffer.from(event.output, 'base64').toString('hex'))
+      else
+        for await (const piece of await client.output(id, event.digest))
+          writeStdout(Buffer.from(piece).toString('hex'))
+      writeStdout('"}}')
     }
-    const { output: _, ...result } = task.result
-    const { result: __, ...about } = task
-    writeStdout(
-      `${comma}${JSON.stringify(about).slice(0, -1)},"result":${JSON.stringify(result).slice(0, -1)},"output":"`,
-    )
-    if (event.output !== null) writeStdout(Buffer.from(event.output, 'base64').toString('hex'))
-    else
-      for await (const piece of await client.output(view.id, event.digest))
-        writeStdout(Buffer.from(piece).toString('hex'))
-    writeStdout('"}}')
   }
   printToStdout(']}')
 }

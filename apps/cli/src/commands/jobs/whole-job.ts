@@ -1,0 +1,93 @@
+/** Presents the parts of a job as one, without the tasks that were replaced. */
+import {
+  addConfidenceSummary,
+  type CampaignOverviewView,
+  type ConfidenceView,
+  mergeConfidenceReports,
+} from '@askee/client'
+import type { EndedPart } from './job-results.ts'
+
+type TaskView = CampaignOverviewView['tasks'][number]
+
+/** A name of `askee.map`'s tasks, such as `4` or `x3,0-2`. The group is the position of the task's first item in use. */
+const POSITIONS = /^(?:x\d+,)*(\d+)[\dx,-]*$/
+
+/** Whether `askee.map` or an executor sent the job, and a later run or round has added or replaced tasks. */
+export function isContinuedPythonJob(parts: readonly EndedPart[]): boolean {
+  const isFromPython = parts.every(
+    ({ campaign, isNamed, names }) =>
+      isNamed &&
+      campaign.job?.outputDir === undefined &&
+      names.values().every((name) => POSITIONS.test(name)),
+  )
+  return isFromPython && parts.some(({ names, view }, i) => i > 0 || names.size < view.tasks.length)
+}
+
+/**
+ * Returns the overview of a job for which {@link isContinuedPythonJob} holds. Its state and settings are those of the
+ * first part that lacks a result, or else of the last part.
+ * @returns also each task's index in the whole job, by the task's name
+ */
+export function mergeParts(
+  id: string,
+  parts: readonly EndedPart[],
+): { view: Omit<CampaignOverviewView, 'tasks'>; indexes: ReadonlyMap<string, number> } {
+  const views = parts.map(({ view }) => view)
+  const isIncomplete = (part: EndedPart): boolean => tasksInUse(part).some(({ result }) => result === null)
+  const { tasks: _, confidence: __, ...last } = (parts.find(isIncomplete) ?? (parts.at(-1) as EndedPart)).view
+  const credit: Record<string, string> = {}
+  for (const [node, amount] of views.flatMap((view) => Object.entries(view.credit)))
+    credit[node] = String(BigInt(credit[node] ?? 0) + BigInt(amount))
+  const confidence = mergeJobConfidence(parts)
+  const positionOf = (name: string): number => Number(POSITIONS.exec(name)?.[1])
+  const names = parts
+    .flatMap(({ names }) => [...names.values()])
+    .sort((a, b) => positionOf(a) - positionOf(b))
+  return {
+    view: {
+      ...last,
+      id,
+      submitted: views[0]?.submitted ?? last.submitted,
+      ...(confidence && { confidence }),
+      accused: views.flatMap(({ accused }) => accused),
+      credit,
+      attribution: Object.assign({}, ...views.map(({ attribution }) => attribution)),
+    },
+    indexes: new Map(names.map((name, index) => [name, index])),
+  }
+}
+
+/** Sums the figures for the results that the job uses. It gives no bound if one of its parts has none. */
+export function mergeJobConfidence(parts: readonly EndedPart[]): ConfidenceView | undefined {
+  if (parts.every(({ view }) => view.confidence === undefined)) return undefined
+  const reports = parts.map(restrictConfidence)
+  const merged = mergeConfidenceReports(reports)
+  const lacksBound = ({ wrongAtMost, results, refereed }: ConfidenceView): boolean =>
+    wrongAtMost > 0 && wrongAtMost >= results - refereed
+  if (merged === undefined || reports.length === 1 || !reports.some(lacksBound)) return merged
+  return addConfidenceSummary({ ...merged, wrongAtMost: merged.results })
+}
+
+/** Returns figures that hold for the results in use, even if all checks went to the replaced ones. */
+function restrictConfidence(part: EndedPart): ConfidenceView {
+  const results = tasksInUse(part).filter(({ result }) => result !== null).length
+  const unverified = { audited: 0, lies: 0, recomputed: 0, refereed: 0, refereeBudget: 0 }
+  const { confidence } = part.view
+  if (confidence === undefined)
+    return addConfidenceSummary({ ...unverified, results, corrected: [], wrongAtMost: results })
+  const ofUsed = (count: number): number => Math.max(0, count - (confidence.results - results))
+  return addConfidenceSummary({
+    ...confidence,
+    results,
+    audited: ofUsed(confidence.audited),
+    recomputed: ofUsed(confidence.recomputed),
+    refereed: ofUsed(confidence.refereed),
+    corrected: confidence.corrected.filter((index) => part.names.has(index)),
+    wrongAtMost: Math.min(results, confidence.wrongAtMost),
+    own: Math.min(results, confidence.own ?? 0),
+  })
+}
+
+function tasksInUse({ view, names }: EndedPart): TaskView[] {
+  return view.tasks.filter(({ index }) => names.has(index))
+}
