@@ -156,6 +156,21 @@ class EditedModules(unittest.TestCase):
         for refusal, name in zip(refusals, ["Pair", "Site", *["Fit"] * 5, "Level"]):
             self.assertIn(f"so volunteers would run another class {name}.", refusal)
 
+    def test_a_second_definition_that_was_appended_is_refused_until_it_is_loaded(self):
+        script = """
+            import model
+            for addition in ("def rate(): return 2", "class Level(enum.Enum): LOW = 2"):
+                edit(model, "# End", addition + "\\n# End")
+                print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
+                importlib.reload(model)
+                print(attempt(lambda _: model.rate() + model.Level.LOW.value, 0))
+        """
+        model = "import enum\ndef rate(): return 1\nclass Level(enum.Enum): LOW = 1\n# End"
+        function_refusal, first, class_refusal, second = run(script, model=model)
+        self.assertIn("another function rate.", function_refusal)
+        self.assertIn("another class Level.", class_refusal)
+        self.assertEqual((first, second), ("[3]", "[4]"))
+
     def test_objects_from_before_a_reload_keep_their_class_or_are_refused(self):
         script = """
             import model

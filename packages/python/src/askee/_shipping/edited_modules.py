@@ -8,14 +8,17 @@ import functools
 import importlib.util
 from collections.abc import Iterator
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType, ModuleType
+from typing import TypeVar
 
 from .._errors import AskeeError
 from .._guest.codec import field_names
 from .class_fit import Severity, Statement, compare_class, written_tuple_fields
 from .session import functions_in
-from .source import index_definitions, is_outdated, stored_names
-from .texts import describe_mismatch, file_of, remember_text
+from .source import DefinitionNode, compiles_to, index_definitions, is_outdated, stored_names
+from .texts import describe_mismatch, file_of, may_be_rewritten, remember_text
+
+_Node = TypeVar("_Node", bound=DefinitionNode)
 
 
 def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
@@ -34,10 +37,32 @@ def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
 
 
 def _outdated_functions(module: ModuleType, text: str) -> Iterator[str]:
-    for value in list(vars(module).values()):
+    for name, value in list(vars(module).items()):
+        if isinstance(value, FunctionType) and _is_overridden(name, value, module, text):
+            yield f"function {name}"
         for function in functions_in(value, {module.__name__}):
             if is_outdated(function.__code__, vars(module), text):
                 yield f"function {function.__qualname__}"
+
+
+def _is_overridden(name: str, function: FunctionType, module: ModuleType, text: str) -> bool:
+    """Whether the text still has a function's definition, but replaces it with another further down."""
+    code = function.__code__
+    is_defined_here = function.__globals__ is vars(module) and code.co_name == name
+    if not is_defined_here or may_be_rewritten(code.co_filename, vars(module)):
+        return False
+    nodes = index_definitions(text).functions.get(name, [])
+    lasting = _without_overridden(nodes)
+    if len(lasting) == len(nodes) or name in _assigned_values(text):
+        return False
+    # A decorator such as `register` may return the earlier function.
+    return not any(getattr(node, "decorator_list", None) or compiles_to(node, code, text) for node in lasting)
+
+
+def _without_overridden(nodes: list[_Node]) -> list[_Node]:
+    """Omits the definitions of a name that come before its last one outside of any block."""
+    last_line = max((node.lineno for node in nodes if node.col_offset == 0), default=0)
+    return [node for node in nodes if node.lineno >= last_line]
 
 
 def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
@@ -49,7 +74,7 @@ def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
 
 def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
     """Whether the text defines the class's name, but never as loaded. Each branch of an `if` may do so."""
-    nodes = index_definitions(text).classes.get(kind.__name__, [])
+    nodes = _without_overridden(index_definitions(text).classes.get(kind.__name__, []))
     for node in nodes:
         differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
         if not any(found.severity in (Severity.CONFLICT, Severity.OUTDATED) for found in differences):
