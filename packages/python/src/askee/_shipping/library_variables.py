@@ -19,9 +19,9 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from .._guest.settings import ItemStep, Step, Variable, follow
+from .bytecode import codes_in
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
-from .source import codes_in
 
 #: What code does with an object: it replaces it, changes it in place, or calls it.
 Action = Literal["assign", "mutate", "call"]
@@ -239,28 +239,23 @@ def _change_made_by(node: ast.AST) -> Change | None:
 def _change_to(target: ast.expr, action: Action) -> Change | None:
     """Returns the change, or None unless the target is a name followed only by attributes and items."""
     steps: list[Step] = []
-    computed_keys = 0
     # The syntax tree has the last step outermost.
     while isinstance(target, (ast.Attribute, ast.Subscript)):
         if isinstance(target, ast.Attribute):
             steps.append(target.attr)
         elif isinstance(target.slice, ast.Constant):
             steps.append(ItemStep(target.slice.value))
+        elif action == "call":
+            # The text does not show which function `lib.handlers[name]()` calls.
+            return None
         else:
-            # The key is unknown, as in `options[key]`, so the path ends at the container.
-            computed_keys += 1
+            # The key is computed, so `lib.table[i].size = 1` counts as a change of all of `lib.table`.
+            action = "mutate"
             steps = []
         target = target.value
     if not isinstance(target, ast.Name):
         return None
-    reference = Reference(target.id, tuple(reversed(steps)))
-    if computed_keys == 0:
-        return Change(action, reference)
-    if action == "call" and computed_keys == 1:
-        # The callee of `handlers[key]()` is unknown. A call through several computed keys counts as a change
-        # all the same, because sending other variables would change the digests of existing jobs.
-        return None
-    return Change("mutate", reference)
+    return Change(action, Reference(target.id, tuple(reversed(steps))))
 
 
 def resolve(target: Reference, is_in_place: bool = False) -> Variable:

@@ -1,0 +1,102 @@
+"""Checks that the file of one of the researcher's modules, which tasks import, still has the loaded code."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import functools
+import importlib.util
+from collections.abc import Iterator
+from pathlib import Path
+from types import FunctionType, ModuleType
+from typing import TypeVar
+
+from .._errors import AskeeError
+from .._guest.codec import field_names
+from .class_fit import Severity, Statement, compare_class, written_tuple_fields
+from .session import functions_in
+from .source import DefinitionNode, compiles_to, index_definitions, is_outdated, stored_names
+from .texts import describe_mismatch, file_of, may_be_rewritten, remember_text
+
+_Node = TypeVar("_Node", bound=DefinitionNode)
+
+
+def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
+    """Raises `askee/no-source` if importing `source` would define other functions or classes."""
+    text = ""
+    with contextlib.suppress(SyntaxError, UnicodeError):
+        text = importlib.util.decode_source(source)
+    outdated = [*_outdated_functions(module, text), *_outdated_classes(module, text)]
+    if outdated:
+        raise AskeeError(
+            "askee/no-source",
+            f"{describe_mismatch(str(file))}, so volunteers would run another {outdated[0]}. "
+            f"Load it again: importlib.reload({module.__name__})",
+        )
+    remember_text(file_of(vars(module)) or str(file), text)
+
+
+def _outdated_functions(module: ModuleType, text: str) -> Iterator[str]:
+    for name, value in list(vars(module).items()):
+        if isinstance(value, FunctionType) and _is_overridden(name, value, module, text):
+            yield f"function {name}"
+        for function in functions_in(value, {module.__name__}):
+            if is_outdated(function.__code__, vars(module), text):
+                yield f"function {function.__qualname__}"
+
+
+def _is_overridden(name: str, function: FunctionType, module: ModuleType, text: str) -> bool:
+    """Whether the text still has a function's definition, but replaces it with another further down."""
+    code = function.__code__
+    is_defined_here = function.__globals__ is vars(module) and code.co_name == name
+    if not is_defined_here or may_be_rewritten(code.co_filename, vars(module)):
+        return False
+    nodes = index_definitions(text).functions.get(name, [])
+    lasting = _without_overridden(nodes)
+    if len(lasting) == len(nodes) or name in _assigned_values(text):
+        return False
+    # A decorator such as `register` may return the earlier function.
+    return not any(getattr(node, "decorator_list", None) or compiles_to(node, code, text) for node in lasting)
+
+
+def _without_overridden(nodes: list[_Node]) -> list[_Node]:
+    """Omits the definitions of a name that come before its last one outside of any block."""
+    last_line = max((node.lineno for node in nodes if node.col_offset == 0), default=0)
+    return [node for node in nodes if node.lineno >= last_line]
+
+
+def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
+    for name, value in list(vars(module).items()):
+        is_defined_here = isinstance(value, type) and value.__module__ == module.__name__
+        if is_defined_here and value.__qualname__ == name and _is_outdated_class(value, module, text):
+            yield f"class {name}"
+
+
+def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
+    """Whether the text defines the class's name, but never as loaded. Each branch of an `if` may do so."""
+    nodes = _without_overridden(index_definitions(text).classes.get(kind.__name__, []))
+    for node in nodes:
+        differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
+        if not any(found.severity in (Severity.CONFLICT, Severity.OUTDATED) for found in differences):
+            return False
+    values = _assigned_values(text).get(kind.__name__, [])
+    # Reloading a module does not remove the classes that were deleted from its file.
+    is_defined = bool(nodes or values)
+    return is_defined and not any(_may_make(value, kind) for value in values)
+
+
+@functools.lru_cache(maxsize=8)
+def _assigned_values(text: str) -> dict[str, list[ast.expr]]:
+    values: dict[str, list[ast.expr]] = {}
+    with contextlib.suppress(SyntaxError):
+        for node in ast.walk(ast.parse(text)):
+            if isinstance(node, ast.Assign):
+                for name in stored_names(node):
+                    values.setdefault(name, []).append(node.value)
+    return values
+
+
+def _may_make(value: ast.expr, kind: type) -> bool:
+    """Whether an expression may yield the class. Only a call of `namedtuple` can be checked."""
+    fields = written_tuple_fields(value)
+    return fields is None or fields == field_names(kind)
