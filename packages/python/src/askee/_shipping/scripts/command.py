@@ -1,4 +1,9 @@
-"""Answers the request of packages/jobs/src/python/analysis.ts, which describes each field."""
+"""
+The program with which `askee run` analyzes a script and its modules, without running them.
+
+It reads source files as JSON from standard input, and prints the `Facts` of each: what it imports, and what
+may go wrong in a task. packages/jobs/src/python/analysis.ts sends the request, and describes each field.
+"""
 
 from __future__ import annotations
 
@@ -93,10 +98,8 @@ def _analyze(file: SourceFile, table: Table) -> Facts:
     by_name = list(dict.fromkeys(_IMPORT_BY_NAME.findall(text)))
     if len(text) > _MAX_PARSED_LENGTH:
         imports = _distinct(recover_imports(text))
-        # Unlike None, these checks keep the command from asking another interpreter.
-        nothing = Checks(methods=[], pitfalls=[], mayAvoidCalls=True, needsNumba=False, failingCalls=[])
         size = f"more than {_MAX_PARSED_LENGTH:,} characters"
-        return Facts(imports=imports, importsByName=by_name, checks=nothing, error=size)
+        return Facts(imports=imports, importsByName=by_name, checks=_skipped_checks(), error=size)
     try:
         tree = ast.parse(text)
         imports = _distinct(list_imports(tree))
@@ -105,6 +108,17 @@ def _analyze(file: SourceFile, table: Table) -> Facts:
         imports = _distinct(recover_imports(text))
         return Facts(imports=imports, importsByName=by_name, checks=None, error=describe_error(error))
     return Facts(imports=imports, importsByName=by_name, checks=checks, error=None)
+
+
+def _skipped_checks() -> Checks:
+    """
+    Returns the checks of a file that is too large to parse: no findings, and it may do anything.
+
+    With None instead, `askee run` would try again with the volunteers' Python, as it does for newer syntax.
+    """
+    return Checks(
+        methods=[], fallbacks=[], pitfalls=[], mayAvoidCalls=True, needsNumba=False, failingCalls=[]
+    )
 
 
 def _distinct(imports: Iterable[Import]) -> list[ImportedName]:
