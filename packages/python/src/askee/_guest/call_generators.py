@@ -1,9 +1,12 @@
 """
 Watches the random generators that the researcher's code holds, to report which of them a call drew from.
 
-A generator that is a global variable also gets another stream for each item, which would otherwise all draw
-the same numbers. The generators behind `random.random()` and `np.random.rand()`, which `is_global_generator`
-identifies, are left to `random.Entropy`.
+A call has drawn from a generator if its *fingerprint*, a hash of its state, has changed. A generator that is
+a global variable, as in `rng = default_rng(1)`, is also seeded again for each item. All items would otherwise
+draw the same numbers from it.
+
+The generators behind `random.random()` and `np.random.rand()` are left to `Entropy`. Only those two are meant
+by `is_global_generator`.
 """
 
 from __future__ import annotations
@@ -48,7 +51,12 @@ class CallGenerators:
         self._started: dict[int, tuple[RandomGenerator, int]] = {}
 
     def find(self, scopes: list[Namespace], reachable: list[object]) -> None:
-        """Finds the generators among the researcher's globals, and among the objects that those hold."""
+        """
+        Remembers the generators that later calls may use.
+
+        :param scopes: the global variables of the researcher's code
+        :param reachable: all objects that this code holds, directly or through other objects
+        """
         for scope in scopes:
             for name, value in scope.items():
                 if is_generator(value) and not is_global_generator(value):
@@ -57,9 +65,9 @@ class CallGenerators:
 
     def start(self, index: int, passed: Iterable[object] = ()) -> None:
         """
-        Starts to watch the generators that the call at `index` may use.
+        Starts to watch the generators that the call at `index` may use, and seeds those in global variables.
 
-        It runs again after an import during the call, and then adds only the new generators.
+        If the call imports a module, this runs again, and then handles only the new generators.
 
         :param passed: the generators in the call's arguments
         """

@@ -19,8 +19,8 @@ def advance_clock(seconds: float, nanoseconds: int = 0) -> None:
 
     The sandbox's clock starts in the year 2000. Sleeping advances it, and takes no real time.
 
-    :param nanoseconds: the last three digits of `time.time_ns()` from now on. They stay, because the clock
-        runs in whole microseconds
+    :param nanoseconds: from 0 to 999. It becomes the last three digits of `time.time_ns()`. Running code does
+        not change those, because it advances the clock by whole microseconds
     """
     time.sleep(max(0, seconds - time.time()))
     missing_nanoseconds = (nanoseconds - time.time_ns()) % 1000
@@ -28,7 +28,11 @@ def advance_clock(seconds: float, nanoseconds: int = 0) -> None:
 
 
 def replace_getpid(index: int, entropy: Entropy, modules: OwnModules) -> None:
-    """Gives the call at `index` its own process id. Reading it counts as drawing an unseeded number."""
+    """
+    Replaces `os.getpid`, so that the call at `index` has its own process id.
+
+    If the researcher's code reads the id, `entropy` records that the call has used an unseeded random number.
+    """
 
     def getpid() -> int:
         calling_module = sys._getframe(1).f_globals.get("__name__")

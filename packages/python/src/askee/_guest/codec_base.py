@@ -1,4 +1,9 @@
-"""Defines the types and checks that `codec` shares with its extensions, so that none of them imports it."""
+"""
+Defines the types and checks for encoding a value as a *message*, and for decoding one that is not trusted.
+
+A message is a JSON text and binary buffers. `codec` writes and reads it, and its extensions, such as
+`codec_stdlib`, add further types. They share these definitions here, so that no extension imports `codec`.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +15,8 @@ _T = TypeVar("_T")
 
 #: A value of the researcher's code. Its type is tested in ways that mypy cannot follow, such as `is_a`.
 UserValue = Any
-#: An encoded value that is not a JSON scalar: a type tag, followed by the encoded fields of that type.
+#: An encoded value that is not a JSON scalar: a type tag, followed by the encoded fields of that type, as in
+#: `["date", "2024-01-31"]`.
 Node = list[object]
 #: Creates a value from the decoded fields of its node. The fields are untrusted, and may have any type.
 Builder = Callable[..., object]
@@ -55,6 +61,8 @@ def may_set(kind: type, name: object) -> bool:
     Whether an untrusted message may set an attribute on an instance of `kind`.
 
     It must not replace a method, or set a special name such as `__array_interface__` or `_repr_html_`.
+
+    :raises TypeError: if the name is not a string, so that the message is malformed
     """
     name = expect(name, str)
     is_special = name.startswith("__") or (name.startswith("_") and name.endswith("_"))
@@ -62,7 +70,12 @@ def may_set(kind: type, name: object) -> bool:
 
 
 def with_attributes(instance: object, attributes: object) -> object:
-    """Sets the decoded attributes of a new instance if all of them are allowed, and returns the instance."""
+    """
+    Sets the decoded attributes of a new instance, and returns the instance.
+
+    :raises TypeError: unless `attributes` is a dict whose keys are strings
+    :raises ValueError: if `may_set` forbids one of them
+    """
     attributes = expect(attributes, dict)
     for name in attributes:
         if not may_set(type(instance), name):

@@ -1,5 +1,5 @@
 """
-Extends `codec` to NumPy, pandas and SciPy values. The format does not depend on library versions.
+Encodes and decodes NumPy, pandas and SciPy values for `codec`, in a format that all their versions share.
 
 This module handles SciPy's sparse matrices, and delegates the rest to `codec_numpy` and `codec_pandas`.
 Importing it imports NumPy, but neither SciPy nor pandas.
@@ -53,6 +53,7 @@ def _build_sparse(
     index_pointers: object,
     original_format: object = "csr",
 ) -> object:
+    """Creates a matrix from the untrusted fields that `_encode_sparse` lists. Raises if they are invalid."""
     from scipy import sparse
 
     # SciPy's compiled code would read out of bounds if the pointers decreased. `check_format` below tests
@@ -71,4 +72,5 @@ def _build_sparse(
     return matrix
 
 
+#: The function that decodes each type tag.
 BUILDERS: dict[str, Builder] = {**codec_numpy.BUILDERS, **codec_pandas.BUILDERS, "sparse": _build_sparse}

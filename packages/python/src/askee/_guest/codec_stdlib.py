@@ -1,7 +1,11 @@
 """
-Extends `codec` to types of the standard library, such as dates, fractions and paths.
+Encodes and decodes values of the standard library for `codec`, such as dates, fractions and paths.
 
-Most of their modules are imported only when a message needs them, because each import slows down every task.
+`encode_stdlib` turns a value into a *node*: a type tag and its fields, as in `["fraction", 1, 3]`. To decode
+it, `codec` passes the fields to the tag's function in `BUILDERS`. They are untrusted, so `expect` checks
+their types wherever a constructor does not.
+
+Most modules are imported only when a value needs them, because each import slows down every task.
 """
 
 from __future__ import annotations
@@ -15,6 +19,7 @@ from .codec_base import Builder, Node, NodeEncoder, UserValue, expect, is_a, wit
 
 def encode_stdlib(encoder: NodeEncoder, value: UserValue) -> Node | None:
     """Encodes a value of the standard library. Returns None if its type is not supported."""
+    # `encoder.node` encodes its fields. Those in a literal list need no encoding.
     if isinstance(value, collections.deque):
         return encoder.node("deque", value.maxlen, *value)
     if isinstance(value, types.SimpleNamespace):
@@ -28,6 +33,7 @@ def encode_stdlib(encoder: NodeEncoder, value: UserValue) -> Node | None:
     if isinstance(value, (datetime.datetime, datetime.time)):
         tag = "datetime" if isinstance(value, datetime.datetime) else "time"
         return encoder.node(tag, value.replace(tzinfo=None).isoformat(), value.tzinfo, value.fold)
+    # A `datetime` is a `date` too, so this test must come second.
     if isinstance(value, datetime.date):
         return ["date", value.isoformat()]
     if isinstance(value, datetime.timedelta):

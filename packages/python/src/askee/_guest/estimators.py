@@ -1,4 +1,9 @@
-"""Rebuilds an estimator that `_shipping.estimators` sent as parameters, for another scikit-learn."""
+"""
+Constructs an estimator from its parameters, in a task whose scikit-learn is not the researcher's version.
+
+Unpickling calls `remake_estimator`, with the arguments that `_shipping.estimators` chose. Defaults differ
+between versions, so the researcher's defaults are passed explicitly wherever the task's version accepts them.
+"""
 
 from __future__ import annotations
 
@@ -13,24 +18,25 @@ def remake_estimator(
     kind: type, changed: dict[str, object], defaults: dict[str, object], stated: list[str]
 ) -> object:
     """
-    Constructs an estimator with the researcher's parameters. Those that only this version has get defaults.
+    Constructs an estimator with the researcher's parameters. Any others get the task's defaults.
 
     :param changed: the parameters that differ from their defaults in the researcher's version. All are
-        passed on, so the constructor raises if this version lacks one
-    :param defaults: the parameters that equal those defaults. They are passed on if this version accepts them
-    :param stated: the names in `defaults` that the script mentions. They are passed on even if this version
-        deprecates them. If it rejects one, the researcher gets a warning
+        passed on, so the constructor raises if the task's version lacks one
+    :param defaults: the parameters that equal those defaults. Each is dropped if the task's version lacks it,
+        rejects its value or deprecates it
+    :param stated: the names in `defaults` that the script mentions, and so may have passed on purpose. They
+        are kept even if they are deprecated, and dropping one causes a warning
     """
     task_defaults = constructor_defaults(kind)
     kept = {}
     for name, value in defaults.items():
-        # Such a default is only a placeholder of the researcher's version, and has no meaning in this one.
-        if _is_marker(value, "deprecated", "warn"):
+        # Such a placeholder has a meaning only in the researcher's version.
+        if _is_placeholder(value, "deprecated", "warn"):
             continue
         is_stated = name in stated
-        is_deprecated = _is_marker(task_defaults.get(name), "deprecated")
-        is_accepted = name in task_defaults and (is_stated or not is_deprecated)
-        if is_accepted and _is_valid(kind, name, value):
+        is_deprecated = _is_placeholder(task_defaults.get(name), "deprecated")
+        is_wanted = is_stated or not is_deprecated
+        if name in task_defaults and is_wanted and _is_valid(kind, name, value):
             kept[name] = value
         elif is_stated:
             _report_dropped(kind, name, value, task_defaults)
@@ -41,12 +47,15 @@ def constructor_defaults(kind: type) -> dict[str, object]:
     return {name: parameter.default for name, parameter in inspect.signature(kind).parameters.items()}
 
 
-def _is_marker(value: object, *markers: str) -> bool:
-    """Whether a default is one of the words that mark a parameter which is about to be removed or changed."""
-    return isinstance(value, str) and value in markers
+def _is_placeholder(default: object, *words: str) -> bool:
+    """Whether a default is one of these words, which mark a parameter that will be removed or changed."""
+    return isinstance(default, str) and default in words
 
 
 def _is_valid(kind: type, name: str, value: object) -> bool:
+    """Whether the task's version allows this value of a parameter."""
+    # A constructor accepts any value, and only `fit` would reject it. So this uses the private check behind
+    # `fit`. tests/test_estimators.py covers it, with an imitation of scikit-learn.
     from sklearn.utils._param_validation import validate_parameter_constraints
 
     constraints = getattr(kind, "_parameter_constraints", {})
@@ -58,6 +67,11 @@ def _is_valid(kind: type, name: str, value: object) -> bool:
 
 
 def _report_dropped(kind: type, name: str, value: object, task_defaults: dict[str, object]) -> None:
+    """
+    Adds a warning to those that each call of the task issues.
+
+    For example: "Model(solver='old') does not reach the task: the volunteers' scikit-learn uses 'new'".
+    """
     instead = f"uses {task_defaults[name]!r}" if name in task_defaults else "has no such parameter"
     problem = (
         f"{kind.__name__}({name}={value!r}) does not reach the task: the volunteers' scikit-learn {instead}"

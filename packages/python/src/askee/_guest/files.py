@@ -3,6 +3,8 @@ Keeps a call from seeing the files that earlier calls of its batch created. Runs
 
 After each call, its new files move to a folder of their own, from which the client collects them. A change
 to a file that all calls share cannot be undone, so it is reported, and each call then gets a task of its own.
+
+Changes are detected through the *audit events* that Python passes to a hook of `sys.addaudithook`.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ from typing import Any
 #: The arguments of an audit event. Their number and types depend on the event.
 AuditArgs = Sequence[Any]
 
-#: Has a folder for each call of a batch, with the files that the call created.
+#: The folder that receives the new files: those of the call at index 7 move to `.askee-calls/7`.
 CALLS_FOLDER = ".askee-calls"
 #: The audit events that change files, with the positions of the arguments that are the changed paths.
 CHANGES = {
@@ -72,7 +74,11 @@ class FileTracker:
         self._is_moving = False
 
     def record(self, event: str, args: AuditArgs, is_in_call: bool) -> None:
-        """Handles an audit event. Python raises it before the operation, so a new path does not exist yet."""
+        """
+        Handles an audit event. Python raises it before the operation, so a new path does not exist yet.
+
+        :param is_in_call: whether a call is running
+        """
         if self._is_moving:
             return
         for path in map(os.path.abspath, changed_paths(event, args)):
@@ -93,7 +99,7 @@ class FileTracker:
         """
         Moves what the call at `index` created to its own folder, and removes its temporary files.
 
-        Returns whether the call left any files.
+        Returns whether the call left any files. If one cannot be moved, this sets `unrestorable_file`.
         """
         paths = sorted(filter(os.path.lexists, self._created_by_call))
         self._created_by_call = set()
@@ -124,7 +130,8 @@ class FileTracker:
 
 
 def _is_importing() -> bool:
-    """Whether a function of `importlib` that loads a module is on the stack."""
+    """Whether a module is being imported."""
+    # Python has no public way to ask. The first import of a module runs inside this function of `importlib`.
     frame: FrameType | None = sys._getframe()
     while frame is not None:
         if frame.f_code.co_name == "_find_and_load":

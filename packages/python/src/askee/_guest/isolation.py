@@ -1,8 +1,15 @@
 """
 Keeps the calls of a batch from affecting each other, so that a result does not depend on the batch's size.
 
-`state` restores objects, `files` moves files aside, and `call_generators` watches random generators. This
-module applies them at the right moments, which include an import in the middle of a call.
+`Batch` uses `Isolation` in these steps:
+
+1. `save_state` saves the researcher's objects once, after the initializer.
+2. `start_call` and `finish_call` enclose each call, and find the random generators that it drew from.
+3. `set_files_aside` moves the call's new files away.
+4. The two `restore_` methods undo its changes to objects.
+
+A call may also import one of the researcher's modules. Python runs that only once, so a hook adds the
+import's effects to the saved state. The same hook seeds NumPy's global generator when it is imported.
 """
 
 from __future__ import annotations
@@ -24,7 +31,7 @@ _NUMPY_RANDOM = "numpy.random"
 
 
 class SharedState(Exception):
-    """A call has changed something that cannot be reset for the next one."""
+    """A call has changed something that cannot be reset, so each call needs a task of its own."""
 
 
 class Isolation:
@@ -52,6 +59,7 @@ class Isolation:
         """Saves the present state as the one from which later calls start."""
         scopes = self._modules.scopes()
         self._precision = read_changes(PRECISION)
+        # The definitions are the functions and classes that unpickling has rebuilt.
         objects = list(reachable(scopes, rebuild.definitions))
         self._generators.find(scopes, objects)
         # A single call needs nothing restored, but gets a warning if it uses a global iterator.
@@ -72,9 +80,11 @@ class Isolation:
         return self._snapshot.restore_others()
 
     def used_iterators(self) -> list[object]:
+        """Returns the iterators among the researcher's objects that a call may have advanced."""
         return self._snapshot.used_iterators()
 
     def start_call(self, index: int, passed_generators: Iterable[object]) -> None:
+        """Begins the call at `index`, whose arguments hold the random generators `passed_generators`."""
         self._index = index
         self._generators.start(index, passed_generators)
 
@@ -103,6 +113,7 @@ class Isolation:
             self._files.record(event, args, is_in_call=self._index is not None)
 
     def _is_observed(self, name: str) -> bool:
+        """Whether `_before_import` and `_after_import` run around the import of this module."""
         return name == _NUMPY_RANDOM or self._modules.is_own(name)
 
     def _before_import(self, module: ModuleType) -> None:
@@ -110,7 +121,7 @@ class Isolation:
         Prepares for the import of one of the researcher's modules in the middle of a call.
 
         Python runs it only once, so its effects must last for later calls. What the call itself has changed
-        so far must still be undone.
+        so far must still be undone. If the module imports further ones, all count as one import.
         """
         if self._index is None or module.__name__ == _NUMPY_RANDOM:
             return
@@ -123,8 +134,10 @@ class Isolation:
             self._entropy.seed_numpy()
             return
         self._modules.adopt(module)
-        if self._index is None:
-            return
+        if self._index is not None:
+            self._keep_effects_of_import(module, self._index)
+
+    def _keep_effects_of_import(self, module: ModuleType, running_index: int) -> None:
         # Python makes a submodule an attribute of its package only after this hook. The saved state must
         # already have that attribute, or restoring the package would remove it.
         package, _, name = module.__name__.rpartition(".")
@@ -133,4 +146,4 @@ class Isolation:
         if self._modules.is_outermost_import(module):
             self.save_state()
             # The running call may go on to draw from generators that the import has created.
-            self._generators.start(self._index)
+            self._generators.start(running_index)

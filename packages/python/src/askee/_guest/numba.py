@@ -1,7 +1,8 @@
 """
-Rebuilds the objects of Numba that `_shipping.numba` took apart.
+Rebuilds Numba's compiled functions, types and typed containers. Unpickling a call runs these functions.
 
-A task imports the stand-in under the name `numba`, and a native run imports the real package.
+`_shipping.numba` chooses their arguments. Each function imports Numba only when it runs, with `make_module`.
+In the sandbox, that gives Askee's imitation of the package, and in a native run the real one.
 """
 
 from __future__ import annotations
@@ -20,19 +21,20 @@ NumbaObject = Any
 def parse_type(text: str) -> NumbaObject:
     """Returns the type or signature that a text such as `float64(int64)` describes."""
     type_names = dict(vars(make_module("numba.core.types", submodules=[])))
+    # The text comes from the call's pickle, which can run any code anyway.
     return eval(text, type_names)
 
 
 @pickled_as("askee._guest_numba")
 def make_dispatcher(function: Callable[..., object], options: dict[str, object]) -> NumbaObject:
-    """Applies `numba.jit`."""
+    """Applies `numba.jit`, whose result Numba calls a *dispatcher*."""
     return make_module("numba", submodules=[]).jit(**options)(function)
 
 
 @pickled_as("askee._guest_numba")
 def declare(dispatcher: NumbaObject, signatures: list[str]) -> None:
     """
-    Restricts a dispatcher to its declared signatures.
+    Restricts a dispatcher to these signatures, as `@numba.jit("int64(int64)")` does.
 
     This is a separate step after `make_dispatcher`. Compiling needs the function's globals, and those of a
     recursive function include the dispatcher itself.

@@ -1,8 +1,17 @@
 """
 Gives each call random numbers that do not depend on the other calls of its batch. Runs in the sandbox.
 
-`Entropy` derives unseeded numbers from the job's seed and the call's index. The functions below it give the
-generators of `random` and of NumPy one interface.
+*Unseeded* numbers are those that Python would derive from the operating system, as in `random.random()`
+without a seed. `Entropy` takes them from seeded generators instead, which it calls *streams*:
+
+- Each call has a stream that depends on the job's seed and the call's index.
+- Each module's import has a stream that depends on the job's seed and the module's name.
+
+It also records whether a call has used such numbers. The functions below the class give the generators of
+`random` and of NumPy one interface.
+
+`Entropy` replaces functions of `os`, `random` and `numpy.random`, because they offer no hook for their source
+of seeds. `Isolation` in tests/test_pool.py covers it.
 """
 
 from __future__ import annotations
@@ -22,18 +31,21 @@ RandomGenerator = Any
 #: The state of such a generator, in the form that its class uses.
 GeneratorState = Any
 
-#: The module and the name of the generators behind `random.random()` and `np.random.rand()`.
+#: The *global generators*, which are behind `random.random()` and `np.random.rand()`. Each is given by its
+#: module and its private name there.
 GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 
-#: A call's result depends on unseeded numbers that the call drew, and so on its own position.
+#: The values of an answer's field `draws`, besides 0. With this one, the result depends on unseeded numbers
+#: that the call drew, and so on its own position.
 OWN_DRAWS: Final = 1
-#: A call's result depends on unseeded numbers that the initializer drew for all calls.
+#: With this one, it depends on unseeded numbers that the initializer drew for all calls.
 SHARED_DRAWS: Final = 2
 
 #: The index whose streams are in use before the first call.
 _SETUP_INDEX = -1
 _SEED_BYTES = 16
 
+#: The method as it was before any `Entropy` replaced it.
 _original_seed = random.Random.seed
 
 
@@ -46,7 +58,8 @@ class _ImportDraw(NamedTuple):
     generator: random.Random | None
 
 
-#: It outlives an `Entropy`: `preload` fills it before the memory is saved, and each task then replays it.
+#: What all imports have read so far. A task may start from the saved memory of an interpreter in which
+#: `preload` has imported libraries, under another `Entropy`. The task's own then repeats these reads.
 _import_draws: list[_ImportDraw] = []
 
 
@@ -54,6 +67,7 @@ class Entropy:
     """Replaces the operating system as the source of unseeded random numbers."""
 
     def __init__(self, seed: int) -> None:
+        """Takes effect at once and for the whole process. `seed` is that of the job."""
         self._seed = seed
         #: The stream that serves each module's import.
         self._import_streams: dict[str, random.Random] = {}
@@ -82,6 +96,7 @@ class Entropy:
 
         random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
         vars(random).update(
+            # `SystemRandom` reads from this alias of `os.urandom`.
             _urandom=self._read,
             # `random.seed` is still bound to the method that was just replaced.
             seed=_global_python_generator().seed,
@@ -90,7 +105,8 @@ class Entropy:
         vars(os).update(urandom=self._read)
 
     def start(self, index: int) -> None:
-        """Starts the streams of the call at `index`."""
+        """Starts the stream of the call at `index`, and seeds the global generators from it."""
+        # This comes first, or the seeding below would take the previous call's draws for this one's.
         self._unseeded_states.clear()
         #: Whether the call has used unseeded random numbers.
         self.has_drawn = False
@@ -132,7 +148,11 @@ class Entropy:
         return self.has_drawn
 
     def _check_for_draws(self, generator: RandomGenerator) -> None:
-        """Records whether a global generator has advanced while unseeded, and stops tracking it."""
+        """
+        Records whether a global generator has advanced while unseeded, and stops tracking it.
+
+        This must run before the call seeds the generator, which erases the evidence.
+        """
         # `in` would hash the generator, which fails for some subclasses of `random.Random`.
         if not any(generator is unseeded for unseeded in self._unseeded_states):
             return
@@ -197,6 +217,7 @@ def is_generator(value: object) -> bool:
 
 
 def is_global_generator(value: object) -> bool:
+    """Whether the value is one of the `GLOBAL_GENERATORS`. One in a researcher's global variable is not."""
     return any(value is getattr(sys.modules.get(module), name, None) for module, name in GLOBAL_GENERATORS)
 
 
@@ -232,11 +253,13 @@ def fingerprint(generator: RandomGenerator) -> int:
 
 
 def reseed(generator: RandomGenerator, seed: int) -> None:
+    """Seeds a generator in place, so that all references to it get the new numbers."""
     if isinstance(generator, random.Random):
         generator.seed(seed)
         return
+    # A `RandomState` has its bit generator only under a private name.
     bit_generator = (
         generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator
     )
-    # Initializing it again also resets the sequence that `spawn` uses.
+    # A bit generator has no public method to seed it. `__init__` also resets the sequence that `spawn` uses.
     bit_generator.__init__(seed)

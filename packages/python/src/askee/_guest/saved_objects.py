@@ -1,4 +1,9 @@
-"""Saves, compares and restores the content of one mutable object. `state.Snapshot` does so for a batch."""
+"""
+Saves the content of one mutable object, so that `state.Snapshot` can undo a call's changes to it.
+
+`save` chooses the subclass of `Saved` for an object's type. Saving is shallow: of a list of lists, it records
+only which lists are in it. The caller saves each inner list by itself.
+"""
 
 from __future__ import annotations
 
@@ -16,6 +21,7 @@ from .codec import CLASS_KEYS
 from .codec_base import UserValue, is_a
 from .random import RandomGenerator, fingerprint, get_state, is_generator, is_global_generator, set_state
 
+#: The containers that can be saved. A library's subclass of one is not saved.
 DICTS = {dict, collections.defaultdict, collections.OrderedDict, collections.Counter}
 COLLECTIONS = {list, set, collections.deque}
 #: One of the `DICTS` or `COLLECTIONS`, which have no common interface.
@@ -82,6 +88,7 @@ def save(value: UserValue) -> Saved | None:
 
 def is_own_class(value: object) -> bool:
     """Whether the value is a class of the researcher's, other than an enumeration."""
+    # In a task, `CLASS_KEYS` lists the researcher's classes.
     return isinstance(value, type) and value in CLASS_KEYS and not issubclass(value, enum.Enum)
 
 
@@ -219,6 +226,7 @@ class _Layout(NamedTuple):
 
 
 def _layout_of(instance: UserValue) -> _Layout:
+    """Returns the layout of the instance's class, which is computed only once."""
     return _class_layout(instance.__class__)
 
 
@@ -327,5 +335,6 @@ class _SavedFrame(Saved):
         return not type(self.value).equals(self.value, self._copy)
 
     def write_back(self) -> None:
-        # The frame takes over the data that it is given, so the saved copy is copied again.
+        # pandas has no public way to replace a frame's columns, index and data in place. This private method
+        # is behind its `inplace=True`. It takes over the data that it gets, so it needs a new copy.
         self.value._update_inplace(self._copy.copy())

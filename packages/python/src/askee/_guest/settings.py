@@ -1,8 +1,16 @@
 """
 Carries the researcher's settings, library variables and warning filters into a task.
 
-The client reads them, `_shipping.settings` selects those that a job needs, and the sandbox applies them.
-A task's key covers its pickle, so each named tuple here travels as a plain tuple of the same fields.
+- A *setting* is an option that `GROUPS` can read and write, such as the precision of `decimal`. A *group* has
+  related settings of one module.
+- A *variable* is anything else that the researcher's code has set in a library, as in
+  `Image.MAX_IMAGE_PIXELS = None`.
+
+The client calls `read_changes`, and `_shipping.settings` selects what a job needs. The sandbox then calls
+`apply_state` once, `apply_filters` before each call, and `reset_precision` after it.
+
+Earlier results are reused only if the pickled bytes are the same. A named tuple would add its class to those
+bytes, so each travels as a plain tuple of the same fields.
 """
 
 from __future__ import annotations
@@ -71,7 +79,7 @@ PlainState = tuple[Changes, list[PlainVariable], list[PlainFilter]]
 
 
 def read_changes(names: Iterable[str] = GROUPS) -> Changes:
-    """Returns the changed settings of the loaded modules, as this thread sees them."""
+    """Returns the changed settings of these groups, as this thread sees them. It imports no module."""
     changes: Changes = {}
     for name in names:
         group = GROUPS[name]
@@ -96,6 +104,7 @@ def _read_changed_values(group: Group, module: ModuleType) -> dict[str, object]:
 
 
 def is_equal(value: object, other: object) -> bool:
+    """Compares like `==`, but an object always equals itself, and an array of several elements no other."""
     try:
         return value is other or bool(value == other)
     except ValueError:
@@ -117,6 +126,7 @@ def apply_state(changes: Changes, variables: Iterable[PlainVariable]) -> None:
 
 @contextlib.contextmanager
 def _reporting_failure(setting: str) -> Iterator[None]:
+    """Turns an exception into a warning in `problems`, which names the setting."""
     try:
         yield
     except Exception as error:
@@ -157,7 +167,7 @@ def follow(owner: UserValue, step: Step) -> object:
 
 
 def format_path(module: str, steps: Iterable[Step]) -> str:
-    """Returns a path as it is written in Python."""
+    """Returns a path as it is written in Python, such as `library.options['size']`."""
     parts = (f".{step}" if isinstance(step, str) else f"[{step.key!r}]" for step in steps)
     return module + "".join(parts)
 
@@ -176,7 +186,11 @@ def reset_precision(wanted: Changes) -> None:
 
 
 def category_name(kind: type) -> str:
-    """Names a warning's class without its submodule, because libraries move classes between versions."""
+    """
+    Names a warning's class by its top-level package, as in `sklearn.ConvergenceWarning`.
+
+    The submodule is left out, because libraries move classes between versions.
+    """
     package = kind.__module__.partition(".")[0]
     return f"{package}.{kind.__name__}"
 
@@ -194,6 +208,7 @@ class _NamedCategory(type):
 
 @functools.cache
 def _category_named(name: str) -> type[Warning]:
+    """Creates a class that counts as a base of the warnings whose class has this `category_name`."""
     return cast("type[Warning]", _NamedCategory(name, (Warning,), {}))
 
 

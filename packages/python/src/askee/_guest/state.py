@@ -2,7 +2,8 @@
 Keeps a call from seeing what earlier calls of its batch did to arguments and variables. Runs in the sandbox.
 
 Each call gets its arguments from `copy_call`. Variables are shared instead: `reachable` finds their objects,
-and a `Snapshot` restores those between calls.
+and a `Snapshot` restores those between calls. Two kinds of object cannot be restored. A cached function is
+cleared instead, and an iterator is only checked for whether it has advanced.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ _MAX_WATCHED_SIZE = 2000
 #: What each watched object adds to that total, besides its own size.
 _OBJECT_OVERHEAD = 10
 
+#: The modules whose iterators are checked.
 _ITERATOR_MODULES = ("builtins", "itertools", "csv", "_csv", "_io")
 #: The position of an iterator that does not show how far it has advanced.
 _UNKNOWN_POSITION = -1
@@ -46,33 +48,40 @@ _LIBRARY_MARKERS = ("get_params", "tocsr", "adjacency")
 
 
 class Snapshot:
-    """The content of mutable objects. They are restored in place, so all references to them stay valid."""
+    """
+    The content of mutable objects. They are restored in place, so all references to them stay valid.
+
+    If a call imports a module, the import's changes must last, but not those that the call made before it.
+    So `exclude_changes_so_far` runs before the import, and `update` after it.
+    """
 
     def __init__(self) -> None:
         #: The objects that are restored after every call: the smallest, and those that a call has changed.
         self._watched: list[Saved] = []
         #: The remaining objects, which are too large to be compared that often.
         self._others: list[Saved] = []
-        #: The changed objects as `exclude_changes_so_far` found them, by `id`.
-        self._excluded: dict[int, Saved | None] = {}
+        #: During an import: the objects that the call had changed, with their content at its start, by `id`.
+        self._before_import: dict[int, Saved | None] = {}
         #: The number of misses of each cached function. More misses mean that it has run.
         self._cache_misses: dict[functools._lru_cache_wrapper[object], int] = {}
+        #: The `_position` at which each iterator was first seen.
         self._iterator_positions: dict[object, object] = {}
 
     def exclude_changes_so_far(self) -> None:
         """Makes the next `update` save only later changes, so that the present ones can still be undone."""
         changed = (saved.value for saved in self._watched + self._others if saved.has_changed())
-        self._excluded = {id(value): save(value) for value in changed}
+        self._before_import = {id(value): save(value) for value in changed}
 
     def update(self, objects: Iterable[UserValue]) -> None:
         """
-        Saves the objects that are new, or have changes that are not excluded.
+        Saves the new and the changed objects. After `exclude_changes_so_far`, only later changes count.
 
         Cached functions and iterators cannot be saved, so it records how far they have been used.
         """
         saved_by_id = {id(saved.value): saved for saved in self._watched + self._others}
         for value in objects:
-            earlier = self._excluded.get(id(value)) or saved_by_id.get(id(value))
+            # An object that only the call has changed keeps its older entry in `saved_by_id`.
+            earlier = self._before_import.get(id(value)) or saved_by_id.get(id(value))
             if earlier is not None and not earlier.has_changed():
                 continue
             saved = save(value)
@@ -82,10 +91,11 @@ class Snapshot:
                 self._cache_misses.setdefault(value, value.cache_info().misses)
             elif is_iterator(value):
                 self._iterator_positions.setdefault(value, _position(value))
-        self._excluded = {}
+        self._before_import = {}
         self._watch_smallest(saved_by_id.values())
 
     def _watch_smallest(self, all_saved: Iterable[Saved]) -> None:
+        """Divides the objects anew: the smallest are watched, up to a total of `_MAX_WATCHED_SIZE`."""
         self._watched = []
         self._others = []
         total_size = 0
@@ -97,6 +107,7 @@ class Snapshot:
                 self._others.append(saved)
 
     def restore_watched(self) -> None:
+        """Restores the watched objects. If any had changed, it also clears the caches."""
         has_changed = False
         for saved in self._watched:
             if saved.restore():
@@ -105,7 +116,7 @@ class Snapshot:
             self.clear_caches()
 
     def restore_others(self) -> bool:
-        """Restores the unwatched objects, and returns whether any had changed. Those become watched."""
+        """Does the same for the other objects. Returns whether any had changed, and watches those."""
         unchanged = []
         for saved in self._others:
             if saved.restore():
@@ -245,12 +256,18 @@ def _holds_data_in_attributes(kind: type) -> bool:
     return is_namespace or any(hasattr(kind, marker) for marker in _LIBRARY_MARKERS)
 
 
-#: The objects that `_Copier` does not pickle. It pickles a call of `_reference` with their index instead.
+#: While `copy_call` runs: the objects that bypass its pickle, which only has a call of `_reference` for each.
 _references: list[object] = []
 
 
 def _reference(index: int) -> object:
     return _references[index]
+
+
+def _reduce_to_reference(value: object) -> tuple[object, tuple[int]]:
+    """Returns what to pickle so that unpickling gives this very object."""
+    _references.append(value)
+    return _reference, (len(_references) - 1,)
 
 
 class _Copier(pickle.Pickler):
@@ -263,12 +280,11 @@ class _Copier(pickle.Pickler):
         is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
         is_sentinel = type(value) is object
         if is_code or is_sentinel or (is_generator(value) and is_global_generator(value)):
-            _references.append(value)
-        elif is_generator(value) or is_a(value, "numpy", "ndarray"):
-            _references.append(copy.deepcopy(value))
-        else:
-            return NotImplemented
-        return _reference, (len(_references) - 1,)
+            return _reduce_to_reference(value)
+        # These are copied outside the pickle, which also lets `copy_call` find the generators' copies.
+        if is_generator(value) or is_a(value, "numpy", "ndarray"):
+            return _reduce_to_reference(copy.deepcopy(value))
+        return NotImplemented
 
 
 def copy_call(call: _Call) -> tuple[_Call, list[RandomGenerator]]:

@@ -1,8 +1,11 @@
 """
 Finds code that may behave differently in a task than on the researcher's computer.
 
-These functions return the advice, and `Modules` issues it as warnings. In each of them, `user` names the code
-for the message.
+Each `advise_on_` function yields sentences, which `Modules` issues as warnings. They share these parameters:
+
+- `tree` is the code's syntax tree.
+- `user` is how a sentence names the code, such as "the function".
+- `limits` is the table of what the volunteers' Python does differently or lacks.
 """
 
 from __future__ import annotations
@@ -17,6 +20,7 @@ from .._limits import Limits
 from .syntax import called_name, list_calls
 
 #: Functions that use the local time zone, unless they get more than this number of arguments.
+#: `datetime.now()` does, but `datetime.now(zone)` does not.
 _LOCAL_TIME = {
     "now": 0,
     "today": 0,
@@ -49,7 +53,7 @@ def advise_on_time(tree: ast.AST, user: str) -> Iterator[str]:
 
 
 def advise_on_pitfalls(tree: ast.AST, user: str, limits: Limits) -> Iterator[str]:
-    """Yields advice for each of the runtime's known pitfalls that the code has."""
+    """Yields advice for each text pattern of `limits` that the code matches, such as `dtype=int`."""
     # Generated formulas can be nested too deeply to unparse.
     with contextlib.suppress(RecursionError):
         for line, advice in limits.pitfalls(ast.unparse(tree)):
@@ -63,20 +67,29 @@ def advise_on_methods(
     Yields advice for methods of pandas that import a package which tasks lack.
 
     It is no error, because other classes may have methods with these names.
+
+    :param is_available: tells whether tasks have a package
     """
     called = set(map(_method_name, list_calls(tree)))
+    # `limits.methods` has the package that each method imports.
     needed = {package for method, package in limits.methods.items() if method in called}
     for package in sorted(needed):
         if not is_available(package):
+            # `limits.compiled` has advice on what to use instead of a package.
             alternative = limits.compiled.get(package, "")
             yield f"{user} needs {package}, which the volunteers' Python does not have. {alternative}"
 
 
 def advise_on_dtypes(values: Iterable[object], imports: Iterable[str], limits: Limits) -> Iterator[str]:
-    """Yields advice if a variable or argument may be the dtype `int`, which the source text does not show."""
+    """
+    Yields advice if a variable or argument may be the dtype `int`, which the source text does not show.
+
+    :param values: the values of the function's variables and arguments
+    :param imports: the names of the modules that it imports
+    """
     uses_arrays = any(name.startswith(("numpy", "pandas")) for name in imports)
     if uses_arrays and any(map(_holds_int_type, values)):
-        # This sample of code looks up the advice that source text with `dtype=int` gets.
+        # The table is searched by source text, so pass it a text that has this pitfall.
         for _, advice in limits.pitfalls("dtype=int"):
             yield f"the function gets `int`, perhaps as a dtype. {advice}"
 

@@ -28,9 +28,12 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     """
     Returns how to pickle an object of scikit-learn, or None for the default way.
 
+    If volunteers have another version, it also warns, and records in `modules` what later steps must know.
+
     :param stated: the names of the parameters that the script may have passed
     :raises AskeeError: `askee/cannot-send`, if the object would fail in a task
     """
+    # The package is loaded, because the value is an instance of one of its classes.
     own_version = sys.modules["sklearn"].__version__
     task_version = modules.version_of("scikit_learn")
     _refuse_64_bit_tree(value)
@@ -40,11 +43,13 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
         # A `Bunch`, such as a data set, is the same in every version.
         return None
     advice = _version_advice(own_version, task_version)
+    # A call's exception gets this advice too, unless a more specific one is known.
     modules.limits.failure_advice = advice
     warn_without_raising(advice)
     # Parameters describe only an unfitted estimator. Anything else is pickled as usual, and may work.
     if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
         return None
+    # This becomes part of the digest that decides whether earlier results are reused.
     modules.remakes_estimators = True
     return _reduce_to_parameters(value, stated)
 
@@ -67,10 +72,11 @@ def _release(version: str) -> list[int]:
 
 def _version_advice(own_version: str, task_version: str) -> str:
     major, minor = _MIN_PYTHON
-    where = "" if sys.version_info >= _MIN_PYTHON else f" in Python {major}.{minor} or later"
+    is_python_too_old = sys.version_info < _MIN_PYTHON
+    install = f"Install theirs in Python {major}.{minor} or later" if is_python_too_old else "Install theirs"
     return (
         f"volunteers have scikit-learn {task_version}, and you have {own_version}, so results may differ, "
-        f"and your objects may fail there. Install theirs{where}: pip install scikit-learn=={task_version}"
+        f"and your objects may fail there. {install}: pip install scikit-learn=={task_version}"
     )
 
 
@@ -80,20 +86,28 @@ def _is_fitted(estimator: object) -> bool:
 
 
 def _reduce_to_parameters(estimator: _Estimator, stated: frozenset[str]) -> Reduction:
-    """Copies an estimator as `sklearn.clone` does, and adds later attributes, such as `set_output`'s."""
+    """Pickles an estimator as a call of its constructor, and the attributes that it has gained since."""
     kind = type(estimator)
     parameters = estimator.get_params(deep=False)
-    own_defaults = constructor_defaults(kind)
-    defaults = {}
-    changed = {}
-    for name, value in parameters.items():
-        default = own_defaults.get(name)
-        # `==` would not work for arrays and NaN.
-        if type(value) is type(default) and repr(value) == repr(default):
-            defaults[name] = value
-        else:
-            changed[name] = value
+    changed, defaults = _split_parameters(parameters, constructor_defaults(kind))
+    # A new instance shows which attributes the constructor sets. Methods such as `set_output` add others.
     constructed = vars(kind(**parameters))
     added = {name: value for name, value in vars(estimator).items() if name not in constructed}
     stated_defaults = sorted(stated & defaults.keys())
     return reduce_to(remake_estimator, (kind, changed, defaults, stated_defaults), state=added or None)
+
+
+def _split_parameters(
+    parameters: dict[str, object], own_defaults: dict[str, object]
+) -> tuple[dict[str, object], dict[str, object]]:
+    """Returns the parameters that differ from their defaults, and those that equal them."""
+    changed = {}
+    unchanged = {}
+    for name, value in parameters.items():
+        default = own_defaults.get(name)
+        # `==` would not work for arrays and NaN.
+        if type(value) is type(default) and repr(value) == repr(default):
+            unchanged[name] = value
+        else:
+            changed[name] = value
+    return changed, unchanged

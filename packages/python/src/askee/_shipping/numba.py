@@ -1,4 +1,12 @@
-"""Pickles Numba's objects as the functions and values that they were made from, for `_guest.numba`."""
+"""
+Pickles Numba's compiled functions, types and typed containers as what they were made from.
+
+The sandbox has only an imitation of Numba, so a compiled function travels as its Python function and its
+decorator's arguments. `_guest.numba` applies the decorator again.
+
+Numba keeps much of this in private attributes, such as a list's item type, and whether a decorator declared
+signatures. If a new version of Numba renames them, this module must follow.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +27,8 @@ _OPTIONS = ("nopython", "forceobj", "parallel", "fastmath", "error_model", "nogi
 def reduce_numba(value: NumbaObject, modules: Modules) -> Reduction | None:
     """
     Returns how to pickle an object of Numba, or None for the default way.
+
+    It also adds Numba and NumPy to the `modules` that the tasks need.
 
     :raises AskeeError: `askee/unsupported` for CUDA, and `askee/cannot-send` for a jitclass
     """
@@ -50,6 +60,7 @@ def _is_a(value: NumbaObject, *class_names: str) -> bool:
 
 
 def _reduce_list(typed_list: NumbaObject) -> Reduction:
+    # `_typed` is false until a container has a type, which may come from its first item.
     item_type = repr(typed_list._dtype) if typed_list._typed else None
     return reduce_to(guest_numba.make_list, (item_type,), list_items=iter(typed_list))
 
@@ -62,6 +73,7 @@ def _reduce_dict(typed_dict: NumbaObject) -> Reduction:
 
 
 def _refuse_jitclass(value: NumbaObject) -> None:
+    """Raises for an instance of a `@jitclass`, and for such a class that a task cannot import."""
     # `Box` is the base class of all instances of jitclasses.
     is_instance = _is_a(value, "Box")
     # A class that `ABCMeta` has created dynamically names `abc` as its module, and cannot be imported either.
@@ -76,6 +88,7 @@ def _refuse_jitclass(value: NumbaObject) -> None:
 
 def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduction:
     """Reduces the result of `jit` (a `Dispatcher`), `vectorize` (`DUFunc`) or `guvectorize` (`GUFunc`)."""
+    # Only a `GUFunc` has a builder. A `DUFunc` wraps a dispatcher.
     gufunc_builder = getattr(compiled, "gufunc_builder", None)
     dispatcher: NumbaObject = getattr(compiled, "_dispatcher", compiled)
     function: FunctionType = (gufunc_builder or dispatcher).py_func
@@ -86,20 +99,32 @@ def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduct
         return rebuild.module_value, (module, name)
 
     # Signatures are sent only if the decorator declared them. Otherwise the arguments of each call decide.
-    # Each class shows a declaration differently: by `is_dynamic`, `_frozen` or `_can_compile`.
-    signatures = []
     if gufunc_builder is not None:
-        if not compiled.is_dynamic:
-            signatures = [_format_signature(signature) for signature in gufunc_builder._sigs]
-        layout = gufunc_builder.signature
-        return guest_numba.make_ufunc, (function, signatures, layout)
+        return _reduce_guvectorized(compiled, function)
     if _is_a(compiled, "DUFunc"):
-        if compiled._frozen:
-            signatures = [_format_signature(overload.signature) for overload in dispatcher.overloads.values()]
-        return guest_numba.make_ufunc, (function, signatures, None)
-    # What remains is a `Dispatcher`.
-    if not compiled._can_compile:
-        signatures = [_format_signature(signature) for signature in compiled.nopython_signatures]
+        return _reduce_vectorized(compiled, function)
+    return _reduce_jitted(compiled, function)
+
+
+def _reduce_guvectorized(compiled: NumbaObject, function: FunctionType) -> Reduction:
+    builder = compiled.gufunc_builder
+    has_declared = not compiled.is_dynamic
+    signatures = [_format_signature(signature) for signature in builder._sigs] if has_declared else []
+    # The builder's `signature` is no list of types, but a layout such as `(n),()->(n)`.
+    return guest_numba.make_ufunc, (function, signatures, builder.signature)
+
+
+def _reduce_vectorized(compiled: NumbaObject, function: FunctionType) -> Reduction:
+    has_declared = compiled._frozen
+    overloads = compiled._dispatcher.overloads.values() if has_declared else []
+    signatures = [_format_signature(overload.signature) for overload in overloads]
+    return guest_numba.make_ufunc, (function, signatures, None)
+
+
+def _reduce_jitted(compiled: NumbaObject, function: FunctionType) -> Reduction:
+    has_declared = not compiled._can_compile
+    declared = compiled.nopython_signatures if has_declared else []
+    signatures = [_format_signature(signature) for signature in declared]
     options = {key: compiled.targetoptions[key] for key in _OPTIONS if key in compiled.targetoptions}
     return reduce_to(
         guest_numba.make_dispatcher,

@@ -1,7 +1,14 @@
 """
 Selects the settings, library variables and warning filters of the researcher's process that a task gets.
 
-It warns about those that a task cannot get. In the sandbox, `_guest.settings` applies the selection.
+- A *setting* is an option that `GROUPS` can read, such as the precision of `decimal`. `Settings` holds the
+  changed ones and the warning filters.
+- A *variable* is anything else that the researcher's code has set in a library. It is found through a *site*:
+  a statement in the source text, such as `Image.MAX_IMAGE_PIXELS = None` or `package.set_units("SI")`. The
+  value that is sent is the variable's present one.
+
+`TaskState.select` keeps those that can affect the function, and warns about those that cannot be sent. In the
+sandbox, `_guest.settings` applies the selection.
 """
 
 from __future__ import annotations
@@ -47,9 +54,9 @@ from .modules import Modules
 from .private_values import may_be_private
 from .session import is_portable
 
-#: The libraries whose settings a job gets only if it may use them, each with the other packages and the names
-#: that are signs of such use. Otherwise a script's plot style would load Matplotlib in each task, and editing
-#: the style would start the job again.
+#: A job gets the settings of these libraries only if its code imports the library, or has one of the listed
+#: packages or names: code that calls `frame.plot()` uses Matplotlib. If every job got them, a script's plot
+#: style would load Matplotlib in each task, and editing the style would start the job again.
 _SIGNS_OF_USE = {
     "matplotlib": {"plot", "hist", "boxplot", "plotting", "draw", "draw_networkx", "graphics"},
     "mpmath": {"sympy"},
@@ -59,7 +66,8 @@ _SIGNS_OF_USE = {
     "sklearn": set(),
     "sympy": set(),
 }
-#: Variables that describe this process, or that belong to one of the `GROUPS`.
+#: Matches the start of a variable's path if it describes this process, such as `sys.path`, or belongs to
+#: one of the `GROUPS`, such as `matplotlib.rcParams['font.size']`.
 _IGNORED_VARIABLES = re.compile(
     r"(askee|os|sys|logging|tempfile|warnings)\.|.*\.rcParams|pandas\.options|mpmath\.mp\."
 )
@@ -85,9 +93,9 @@ class _LiveFilter(NamedTuple):
 @dataclass(frozen=True)
 class Settings:
     """
-    The settings at the time of a call.
+    The settings and warning filters at the time when the researcher submits a call.
 
-    Some belong to a thread or to a `with` block, so the calling thread reads them.
+    Some belong to a thread or to a `with` block, so `read` must run in the submitting thread.
     """
 
     changes: Changes
@@ -96,7 +104,8 @@ class Settings:
 
     @staticmethod
     def read() -> Settings:
-        # From Python 3.14 on, the filters may belong to the current context.
+        # From Python 3.14 on, the filters may belong to the current context, and `warnings.filters` then
+        # does not show them.
         filters = warnings._get_filters() if hasattr(warnings, "_get_filters") else warnings.filters
         return Settings(read_changes(), tuple(filters))
 
@@ -107,6 +116,13 @@ class TaskState:
     def __init__(
         self, settings: Settings, script: Script, modules: Modules, can_send: Callable[[object], bool]
     ) -> None:
+        """
+        Prepares the selection, which `select` makes after the function has been pickled.
+
+        :param script: the sites and the words in the researcher's source text
+        :param modules: the modules that tasks import or get. It grows while the function is pickled
+        :param can_send: tells whether a value can be pickled for a task
+        """
         self._settings = settings
         self._script = script
         self._modules = modules
@@ -121,12 +137,16 @@ class TaskState:
         """
         Returns the settings, variables and filters that can affect the pickled code.
 
+        It also warns about what a task cannot get, and adds the libraries whose settings it selects to the
+        imports in `modules`.
+
         :param names: the names that this code uses
         """
         packages = frozenset(name.partition(".")[0] for name in self._modules.imports)
         key = (packages, frozenset(names))
         if key not in self._selections:
             changes = self._select_changes(packages, names)
+            self._check_error_actions(changes)
             variables = self._select_variables(packages)
             filters = self._select_filters(names)
             self._selections[key] = (changes, _plain_variables(variables), _plain_filters(filters))
@@ -139,6 +159,7 @@ class TaskState:
             warn_without_raising(text)
 
     def _select_changes(self, packages: frozenset[str], names: set[str]) -> Changes:
+        """Returns the changed settings of the modules that code with these packages and names may use."""
         selected: Changes = {}
         for group, values in self._settings.changes.items():
             package = GROUPS[group].module.partition(".")[0]
@@ -147,17 +168,19 @@ class TaskState:
                 if package in _SIGNS_OF_USE:
                     # Applying the settings imports the package, so the task must have it.
                     self._modules.imports.add(package)
+        return selected
 
-        # Actions such as "raise" and "call" would change what a call does.
-        error_actions = selected.get("np.seterr", {}).values()
+    def _check_error_actions(self, changes: Changes) -> None:
+        """Warns if `np.seterr` has an action such as "raise", which would change what a call does."""
+        error_actions = changes.get("np.seterr", {}).values()
         if any(action not in ("ignore", "warn") for action in error_actions):
             self._warn_once(
                 "np.seterr and np.errstate have no effect in a task, which cannot detect floating-point "
                 "errors. Test with np.isfinite"
             )
-        return selected
 
     def _sendable_values(self, group: str, values: dict[str, object]) -> dict[str, object]:
+        """Returns the settings of a group that can be sent, and warns about the others."""
         sendable = {}
         for key, value in values.items():
             # Matplotlib's `text.usetex` needs LaTeX, which a task cannot run.
@@ -184,6 +207,7 @@ class TaskState:
         return [_portable_filter(live) for live in filters]
 
     def _check_locale(self, names: set[str]) -> None:
+        """Warns if the code may depend on a locale that the researcher has chosen."""
         locale = sys.modules.get("locale")
         if locale is None or _LOCALE_USERS.isdisjoint(names | self._modules.imports):
             return
@@ -198,6 +222,7 @@ class TaskState:
                 )
 
     def _select_variables(self, packages: frozenset[str]) -> list[Variable]:
+        """Returns each variable that is sent once, and logs a note about it."""
         selected: dict[tuple[str, tuple[Step, ...]], Variable] = {}
         for site in self._relevant_sites(packages):
             # Looking up a variable can fail in many ways, because the site's statement may never have run.
@@ -216,6 +241,7 @@ class TaskState:
             is_imported_by_task = module.partition(".")[0] in own_packages
             for site in sites:
                 package = site.target.root
+                # Importing the researcher's module runs its top-level statements again.
                 is_repeated_by_task = is_imported_by_task and not site.is_in_function
                 if is_repeated_by_task or package in own_packages:
                     continue
@@ -223,32 +249,39 @@ class TaskState:
                     yield site
 
     def _is_sent(self, package: str) -> bool:
+        """Whether tasks get the researcher's copy of a package, instead of using the runtime's."""
         files = self._modules.files
         return f"{package}.py" in files or f"{package}/__init__.py" in files
 
     def _changes_at(self, site: Site) -> list[Change]:
+        """Returns what a site changes: its own target, or whatever the function that it calls may set."""
         if site.action != "call":
             return [Change(site.action, site.target)]
         # Only a package that is sent has the same private variables in a task.
         return set_by_call(site.target) if self._is_sent(site.target.root) else []
 
-    def _sendable_variables(self, site: Site) -> list[Variable]:
-        """
-        Returns the variables that a site may have changed and that can be sent.
-
-        A setter's assignments are sent together or not at all, because they may depend on each other: a task
-        must not get `is_connected = True` without the connection.
-        """
-        # A call may change nothing, and a function may never have run. Neither deserves a warning.
-        is_certain = site.action != "call" and not site.is_in_function
-        variables = []
+    def _variables_at(self, site: Site) -> Iterator[tuple[str, Variable]]:
+        """Yields the path and the variable for each change of a site. Raises if one does not exist."""
         for change in self._changes_at(site):
             variable = resolve(change.target, is_in_place=change.action == "mutate")
             label = format_path(variable.module, variable.steps)
-            if _only_looks_changed(variable) or _IGNORED_VARIABLES.match(label):
-                continue
+            if not _only_looks_changed(variable) and not _IGNORED_VARIABLES.match(label):
+                yield label, variable
+
+    def _sendable_variables(self, site: Site) -> list[Variable]:
+        """
+        Returns the variables of a site that can be sent, and warns about the others that matter.
+
+        A call such as `package.set_server(...)` may assign several variables that depend on each other: a
+        task must not get `is_connected = True` without the connection. So if one is of a kind that cannot be
+        sent, none is returned.
+        """
+        # A call may change nothing, and a function may never have run. Neither deserves a warning.
+        is_certain = site.action != "call" and not site.is_in_function
+        package = site.target.root
+        variables = []
+        for label, variable in self._variables_at(site):
             is_data = _is_data(variable)
-            package = change.target.root
             if is_data and may_be_private(package, variable.steps, variable.value, self._script.written):
                 self._warn_once(
                     f"your value of {label} may be private, so volunteers do not get it. "
@@ -268,6 +301,7 @@ class TaskState:
 
 
 def _seeded_modules(script: Script) -> list[str]:
+    """Returns which of `random` and `numpy.random` the researcher's code has probably seeded."""
     seeded = set()
     for module, sites in script.sites.items():
         for site in sites:
@@ -285,7 +319,11 @@ def _may_use(package: str, imported: frozenset[str], names: set[str]) -> bool:
 
 
 def _only_looks_changed(variable: Variable) -> bool:
-    """Detects false matches: `np.add(a, b)` changes no module, and `DataFrame.update(a, b)` no class."""
+    """
+    Whether a site was mistaken for a change because a function is named like a method of a container.
+
+    `np.add(a, b)` does not change the module `np`, nor `DataFrame.update(a, b)` the class.
+    """
     return isinstance(variable.value, types.ModuleType) or (variable.is_in_place and callable(variable.value))
 
 
@@ -342,7 +380,7 @@ def _plain_filters(filters: Iterable[Filter]) -> list[PlainFilter]:
 def _plain_variables(variables: Sequence[Variable]) -> list[PlainVariable]:
     """Converts variables to the plain tuples that are pickled."""
     # A step that several variables share must become one shared tuple. Equal copies would change the pickle's
-    # bytes, and with them the keys of the calls.
+    # bytes, and the results of earlier runs would no longer be found.
     item_steps: dict[int, PlainStep] = {}
 
     def plain_step(step: Step) -> PlainStep:

@@ -1,4 +1,10 @@
-"""Refuses a function that always does what a task cannot, by the rules of `failing_calls.py`."""
+"""
+Refuses a function before it is sent if it always does what a task cannot, such as `subprocess.run(...)`.
+
+It follows the *steps* that every run of the function reaches: its statements, and the context managers of
+`with`. Each callee there is expanded to its *full name*, with *aliases* such as `{"sp": "subprocess"}`, and
+is looked up among the names that fail. `failing_calls.py` has the parts that the check of scripts shares.
+"""
 
 from __future__ import annotations
 
@@ -27,46 +33,61 @@ from .failing_calls import (
 from .source import function_source
 
 #: The flags of generators and coroutines, whose code a call does not run.
-_DEFERRED = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
+_DEFERRED_FLAGS = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
 #: Matches the `ast.dump` of a step after which the function may have ended, or may have replaced what it
-#: calls: one that returns, raises, uses one of these names, or assigns to an attribute.
-_MAY_AVOID = re.compile(r"Return\(|Raise\(|'(?:_?exit|setattr|patch|suppress)'|attr='\w+', ctx=Store")
+#: calls.
+_MAY_AVOID = re.compile(
+    r"Return\(|Raise\("
+    r"|'(?:_?exit|setattr|patch|suppress)'"  # One of these names, as in `sys.exit()`.
+    r"|attr='\w+', ctx=Store"  # An assignment to an attribute, as in `os.system = print`.
+)
 
 
 def refuse_unsupported(function: object, table: Iterable[Mapping[str, object]]) -> None:
-    """Raises `askee/unsupported` if no call can succeed. Anything less certain is left to the task."""
+    """
+    Raises `askee/unsupported` if no call can succeed. Anything less certain is left to the task.
+
+    :param table: rows of the type `Unsupported`, each with functions that fail and the advice for them
+    """
     while isinstance(function, functools.partial):
         function = function.func
-    if not isinstance(function, FunctionType) or function.__code__.co_flags & _DEFERRED:
+    if not isinstance(function, FunctionType) or function.__code__.co_flags & _DEFERRED_FLAGS:
         return
-    advice_by_name = {}
-    for kind in cast("Iterable[Unsupported]", table):
-        for name in failing_names(kind):
-            advice_by_name[name] = kind["advice"]
+    rows = cast("Iterable[Unsupported]", table)
+    advice_by_name = {name: row["advice"] for row in rows for name in failing_names(row)}
 
     used_globals = _used_globals(function)
-    aliases = _failing_aliases(used_globals, advice_by_name)
+    failing_aliases = _failing_aliases(used_globals, advice_by_name)
     # Most functions are cleared here, without reading their source.
-    if not aliases and not _mentions_any(function, advice_by_name):
+    if not failing_aliases and not _mentions_any(function, advice_by_name):
         return
-    for variable, value in used_globals.items():
-        if isinstance(value, ModuleType):
-            aliases[variable] = value.__name__
 
+    for name, call in _certain_calls(function, {**failing_aliases, **_module_aliases(used_globals)}):
+        advice = advice_by_name.get(name)
+        if advice is not None:
+            text = f"{function.__name__} runs `{quote(call)}`. {advice}. Nothing was sent"
+            raise AskeeError("askee/unsupported", text)
+
+
+def _certain_calls(function: FunctionType, global_aliases: Aliases) -> Iterator[tuple[str, ast.Call]]:
+    """Yields the calls that every run of the function makes, each after the full name of its callee."""
+    aliases = dict(global_aliases)
     # Follow the statements in order, because imports and assignments change what a name refers to.
     for step in _certain_steps(_read_body(function)):
         aliases.update(imported_aliases(step))
         for call in outer_calls(step):
-            advice = advice_by_name.get(full_name(call.func, aliases))
-            if advice is not None:
-                text = f"{function.__name__} runs `{quote(call)}`. {advice}. Nothing was sent"
-                raise AskeeError("askee/unsupported", text)
+            yield full_name(call.func, aliases), call
         aliases.update(assigned_aliases(step, aliases))
 
 
 def _used_globals(function: FunctionType) -> dict[str, object]:
     scope = function.__globals__
     return {name: scope[name] for name in function.__code__.co_names if name in scope}
+
+
+def _module_aliases(variables: Mapping[str, object]) -> Aliases:
+    """Returns the variables that hold a module, as after `import subprocess as sp`."""
+    return {name: value.__name__ for name, value in variables.items() if isinstance(value, ModuleType)}
 
 
 def _failing_aliases(variables: Mapping[str, object], failing: Collection[str]) -> Aliases:
@@ -105,7 +126,11 @@ def _read_body(function: FunctionType) -> list[ast.stmt]:
 
 
 def _certain_steps(statements: Iterable[ast.stmt]) -> Iterator[Step]:
-    """Yields the steps that every call reaches. Of a compound statement, only `with` is entered."""
+    """
+    Yields the steps that every run reaches, up to the first after which a failing call may be avoided.
+
+    Only `with` is entered. Any other compound statement is one step, whose inner calls do not count.
+    """
     for statement in statements:
         if not isinstance(statement, ast.With):
             yield statement
@@ -117,4 +142,5 @@ def _certain_steps(statements: Iterable[ast.stmt]) -> Iterator[Step]:
 
 
 def _may_avoid(step: Step) -> bool:
+    """Whether a step, or anything within it, may skip a later call, replace its callee or hide its error."""
     return _MAY_AVOID.search(ast.dump(step)) is not None

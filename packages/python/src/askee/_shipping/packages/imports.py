@@ -3,8 +3,11 @@ Finds the imports of an installed source file, and whether each of them always r
 
 This module scans lines and their indentation instead of using `ast`, for speed. Every run of a job reads the
 files that its imports reach. For SymPy those are over 600, and choosing its files takes about 1 s with this
-scanner, but almost 4 s with `ast`. The scanner removes comments and strings, and then reads only the lines
-that begin with a relevant keyword.
+scanner, but almost 4 s with `ast`. The scanner has three steps:
+
+1. It replaces each comment and each string with `""`, so that their text is not taken for code.
+2. It reads the lines that begin with a keyword, and finds the block of each import by indentation.
+3. It judges from those blocks `When` each import runs.
 """
 
 from __future__ import annotations
@@ -18,7 +21,8 @@ from pathlib import Path
 
 
 def _string_pattern(quote: str) -> str:
-    """Matches a string literal. Runs of ordinary characters are matched at once, which is much faster."""
+    """Returns a pattern for a string literal with this quote character, tripled (long) or not (short)."""
+    # Each `_text` matches a whole run of ordinary characters, which is much faster than one at a time.
     escape = r"\\[\s\S]"
     long_text = rf"[^{quote}\\]*"
     inner_quote = f"{quote}(?!{quote * 2})"
@@ -29,7 +33,13 @@ def _string_pattern(quote: str) -> str:
 
 
 _COMMENT_OR_STRING = re.compile("|".join(["#.*", _string_pattern('"'), _string_pattern("'")]))
+#: Matches `import_module("a.b")` and `__import__("a.b", ...)` in the original text.
+_IMPORT_CALL = re.compile(r"""(?:import_module|__import__)\(\s*["']([\w.]+)["']\s*[,)]""")
+
+# The remaining patterns see the text after step 1, in which comments and strings have become `""`.
+
 _BLOCK_KEYWORDS = "try|except|else|elif|finally|if|for|while|with|def|async|class|match|case"
+#: Matches a whole line such as `except ImportError:` or `from a import b`.
 _KEYWORD_LINE = re.compile(
     rf"""
     ^(?P<indent>[ \t]*) (?P<keyword>import|from|raise|{_BLOCK_KEYWORDS})\b
@@ -38,6 +48,8 @@ _KEYWORD_LINE = re.compile(
     """,
     re.MULTILINE | re.VERBOSE,
 )
+#: Matches each import in such a line. In `try: from a import b as c, d`, the origin is `a`, and the names are
+#: `b as c, d`.
 _IMPORT_STATEMENT = re.compile(
     r"""
     (?:^|[;:]) [ \t]*  # It begins the line, or follows another statement or the head of a block.
@@ -46,11 +58,12 @@ _IMPORT_STATEMENT = re.compile(
     """,
     re.VERBOSE,
 )
-#: The first word of each entry in a list of imported names. A comment before it has become `""`.
+#: Finds `b` and `d` in those names. It skips a parenthesis, and the `""` that was a comment.
 _IMPORTED_NAME = re.compile(r"""(?:^|,)[\s("]*([\w.]+|\*)""")
-_IMPORT_CALL = re.compile(r"""(?:import_module|__import__)\(\s*["']([\w.]+)["']\s*[,)]""")
-#: A condition that is false when a module is imported. The string `"__main__"` has become `""`.
+#: Matches a condition that is false during an import: `if TYPE_CHECKING:`, `if False:`, or what remains of
+#: `if __name__ == "__main__":`.
 _FALSE_CONDITION = re.compile(r'\s*if\s+(?:[\w.]*TYPE_CHECKING|False|__name__\s*==\s*"")\s*:')
+#: Matches in `except ImportError: raise`.
 _RAISE_ON_SAME_LINE = re.compile(r":\s*raise\b")
 
 
@@ -80,7 +93,7 @@ class _Block:
     raises: bool = False
 
     def when_imports_run(self) -> When:
-        """Returns when an import in this block runs, given its handlers and the enclosing blocks."""
+        """Returns when an import in this block runs. The scan must be over, because handlers come later."""
         tolerates_failure = any(not handler.raises for handler in self.handlers)
         when = When.GUARDED if tolerates_failure else self.when
         if self.parent is None:
@@ -91,9 +104,10 @@ class _Block:
 
 def imports_of(file: Path, name: str) -> dict[str, When]:
     """
-    Returns the absolute names that the module `name` may import, each with its most certain import.
+    Returns the absolute names that the module `name` may import, and when each import runs.
 
-    A name from `from a import b` may be no module.
+    Of several imports of a name, the most certain counts. `from a import b` gives `a.b`, even if `b` is not a
+    module. A file that cannot be read has no imports. The result is cached, and must not be changed.
     """
     package = name if file.stem == "__init__" else name.rpartition(".")[0]
     try:
@@ -109,7 +123,7 @@ def imported_by_name(source: str) -> list[str]:
 
 @functools.lru_cache(maxsize=2**14)
 def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When]:
-    """The unused time is part of the cache's key, so that a changed file is read again."""
+    """Does the work of `imports_of`. `_modified_ns` only makes the cache read a changed file again."""
     source = file.read_text("utf-8-sig", "replace")
     imports = [(name, block.when_imports_run()) for name, block in _scan(source)]
     imports += [(name, When.LATER) for name in imported_by_name(source)]
@@ -123,7 +137,7 @@ def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When
 
 
 def _scan(source: str) -> list[tuple[str, _Block]]:
-    """Returns the name and the innermost block of each import in a statement."""
+    """Returns each name that an import statement has, with the innermost block around the statement."""
     # Each comment and string becomes `""`, and lines that end with a backslash are joined.
     code = _COMMENT_OR_STRING.sub('""', source).replace("\\\n", " ")
     imports = []
@@ -163,6 +177,7 @@ def _imported_names(line: str) -> Iterator[str]:
 
 
 def _when_block_runs(keyword: str, line: str) -> When:
+    """Judges a block by its head, which is `line`. One under `with suppress(...)` may fail unnoticed."""
     if keyword in ("def", "async"):
         return When.LATER
     if keyword in ("try", "finally", "class") or (keyword == "with" and "suppress" not in line):
@@ -171,6 +186,7 @@ def _when_block_runs(keyword: str, line: str) -> When:
 
 
 def _make_absolute(name: str, package: str) -> str:
+    """In the package `a.b`, turns `.c` into `a.b.c`, and `..c` into `a.c`. It also drops a final dot."""
     rest = name.lstrip(".")
     leading_dots = len(name) - len(rest)
     # One dot stands for the package itself, and each further one for a parent.

@@ -1,4 +1,9 @@
-"""Decodes a source file, and recovers the imports of one that this Python cannot parse."""
+"""
+Decodes a source file for `askee run`, and recovers the imports of one that is not parsed as a whole.
+
+Such a file is too large, or has syntax that this Python does not know. `recover_imports` splits it into
+tokens instead, and parses only the statements that start with `import` or `from`.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +18,7 @@ from ..syntax import Import, imported_names
 
 #: What Python raises for invalid source text, and for text that is too large or too deeply nested.
 PARSE_ERRORS = (SyntaxError, ValueError, RecursionError, MemoryError)
+#: The tokens that neither start nor end a statement. `NL` is a line break that ends none.
 _LAYOUT_TOKENS = (tokenize.COMMENT, tokenize.NL, tokenize.INDENT, tokenize.DEDENT)
 
 
@@ -37,7 +43,12 @@ def describe_error(error: Exception) -> str:
 
 
 def recover_imports(text: str) -> Iterator[Import]:
-    """Parses each import statement by itself. One that does not start its line counts as nested."""
+    """
+    Yields the names in the import statements that are valid by themselves.
+
+    The enclosing blocks are unknown, so a statement that does not start in the first column counts as nested
+    and conditional.
+    """
     for tokens in _import_statements(text):
         _, column = tokens[0].start
         with contextlib.suppress(*PARSE_ERRORS):
@@ -51,19 +62,22 @@ def _import_statements(text: str) -> Iterator[list[tokenize.TokenInfo]]:
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     # Tokenizing is slow, and in a generated module the data usually follows the last import.
     last_import_line = text.count("\n", 0, text.rfind("import") + 1) + 1
-    statement: list[tokenize.TokenInfo] = []
-    is_at_start = True
+    # This has the tokens of the present statement if that is an import, and is empty otherwise.
+    import_tokens: list[tokenize.TokenInfo] = []
+    is_at_statement_start = True
     with contextlib.suppress(tokenize.TokenError, *PARSE_ERRORS):
         for token in tokenize.generate_tokens(io.StringIO(text).readline):
             line, _ = token.start
-            if line > last_import_line and not statement:
+            if line > last_import_line and not import_tokens:
                 return
+            # A statement can also start after a colon, as in `try: import a`.
             if token.type == tokenize.NEWLINE or token.string in (";", ":"):
-                if statement:
-                    yield statement
-                statement = []
-                is_at_start = True
+                if import_tokens:
+                    yield import_tokens
+                import_tokens = []
+                is_at_statement_start = True
             elif token.type not in _LAYOUT_TOKENS:
-                if statement or (is_at_start and token.string in ("import", "from")):
-                    statement.append(token)
-                is_at_start = False
+                starts_import = is_at_statement_start and token.string in ("import", "from")
+                if starts_import or import_tokens:
+                    import_tokens.append(token)
+                is_at_statement_start = False

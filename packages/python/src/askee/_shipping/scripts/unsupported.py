@@ -1,4 +1,13 @@
-"""Finds a script's calls that fail in a task, and whether every run of the script reaches them."""
+"""
+Finds a script's calls that fail in a task, such as `subprocess.run(...)`, before `askee run` sends it.
+
+Here a *call* is an expression in the source text, and a *step* is a statement or one context manager of a
+`with`. The *table* lists the functions that fail, in rows that share one piece of advice.
+
+- `find_failing_calls` finds such calls, and tells whether every run of the script reaches them.
+- `may_avoid_calls` finds code, in the script or in one of its modules, that makes this uncertain again.
+- `needs_numba` tells whether a file cannot run without Numba.
+"""
 
 from __future__ import annotations
 
@@ -42,6 +51,7 @@ class _Functions:
     """The functions that a script has defined so far, without those whose name may mean something else."""
 
     def __init__(self, rebound: set[str]) -> None:
+        """Starts empty. `rebound` has the names to which the script gives several meanings."""
         self._rebound = rebound
         self._by_name: dict[str, ast.FunctionDef] = {}
 
@@ -69,15 +79,18 @@ def find_failing_calls(tree: ast.Module, table: Iterable[Unsupported]) -> list[F
     steps = list(_certain_steps(tree.body, _Functions(rebound)))
     calls = _named_calls(tree)
     return [
-        FailingCalls(certain=_find_certain(steps, kind, rebound), possible=_find_possible(calls, kind))
-        for kind in table
+        FailingCalls(certain=_find_certain(steps, row, rebound), possible=_find_possible(calls, row))
+        for row in table
     ]
 
 
 def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
-    """Whether a file, which has these nodes, may end the script early or replace a failing function."""
-    # The `sys.exit` of a final `sys.exit(main())` does not count. It is known before the loop reaches it,
-    # because `nodes` has each call before its callee.
+    """
+    Whether a file may end the script early or replace a failing function.
+
+    :param nodes: all nodes of `tree`, each before its children, as from `ast.walk`
+    """
+    # The `sys.exit` of a final `sys.exit(main())` does not count. The loop sees the call before that callee.
     final_exit = None
     for node in nodes:
         if isinstance(node, ast.Call) and _is_final_exit(node, tree):
@@ -89,10 +102,13 @@ def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
 
 
 def needs_numba(nodes: Iterable[ast.AST]) -> bool:
-    """Whether a file imports Numba without a fallback. An import that begins a `try` has one."""
+    """
+    Whether a file imports Numba without a fallback. An import that begins a `try` has one.
+
+    :param nodes: all nodes of the file, each before its children, as from `ast.walk`
+    """
     guarded: set[ast.AST] = set()
     for node in nodes:
-        # `nodes` has each `try` before the statements in it.
         if isinstance(node, ast.Try):
             guarded.add(node.body[0])
         for name in imported_names(node):
@@ -103,6 +119,7 @@ def needs_numba(nodes: Iterable[ast.AST]) -> bool:
 
 def _rebound_names(tree: ast.Module) -> set[str]:
     """Returns the names that the script gives several meanings. Which one holds at a call is not known."""
+    # A meaning is the full name of an import, or the node that binds the name. Equal imports thus count once.
     meanings: dict[str, set[object]] = collections.defaultdict(set)
     for node in ast.walk(tree):
         for name, imported in imported_aliases(node).items():
@@ -116,9 +133,9 @@ def _rebound_names(tree: ast.Module) -> set[str]:
     return {name for name, found in meanings.items() if len(found) > 1}
 
 
-def _find_certain(steps: Iterable[Step], kind: Unsupported, rebound: set[str]) -> str | None:
-    """Returns the text of the first call of this kind among the steps."""
-    failing = failing_names(kind)
+def _find_certain(steps: Iterable[Step], row: Unsupported, rebound: set[str]) -> str | None:
+    """Returns the text of the row's first call among the steps. Names in `rebound` are not followed."""
+    failing = failing_names(row)
     aliases: Aliases = {}
     for step in steps:
         aliases.update({name: full for name, full in imported_aliases(step).items() if name not in rebound})
@@ -132,9 +149,10 @@ def _find_certain(steps: Iterable[Step], kind: Unsupported, rebound: set[str]) -
     return None
 
 
-def _find_possible(calls: Iterable[tuple[str, ast.Call]], kind: Unsupported) -> str | None:
+def _find_possible(calls: Iterable[tuple[str, ast.Call]], row: Unsupported) -> str | None:
+    """Returns the text of the first call that runs a failing function, or creates what cannot be started."""
     for name, call in calls:
-        if name in kind["calls"] or name in kind["starts"]:
+        if name in row["calls"] or name in row["starts"]:
             return quote(call)
     return None
 
@@ -152,7 +170,12 @@ def _named_calls(tree: ast.Module) -> list[tuple[str, ast.Call]]:
 
 
 def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Iterator[Step]:
-    """Yields the steps of every successful run, including those of the functions that they call."""
+    """
+    Yields the steps of every successful run, including those of the functions that they call.
+
+    It adds each definition that it passes to `functions`. Of the other compound statements, it enters only
+    `with` and `if __name__ == "__main__"`.
+    """
     for statement in statements:
         if isinstance(statement, ast.FunctionDef):
             functions.add(statement)
@@ -160,30 +183,36 @@ def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Ite
         if isinstance(statement, ast.With):
             if not any(map(_may_catch, statement.items)):
                 for item in statement.items:
-                    yield from _with_called_steps(item, functions)
+                    yield from _step_and_called_steps(item, functions)
                 yield from _certain_steps(statement.body, functions)
         elif isinstance(statement, ast.If) and _is_main_guard(statement.test):
             yield from _certain_steps(statement.body, functions)
         else:
-            yield from _with_called_steps(statement, functions)
+            yield from _step_and_called_steps(statement, functions)
         # The function may have returned by now, so no later statement is certain.
         if _contains(statement, ast.Return):
             return
 
 
-def _with_called_steps(step: Step, functions: _Functions) -> Iterator[Step]:
-    """Yields a step, and those of the script's function that it calls, as in `sys.exit(main())`."""
+def _step_and_called_steps(step: Step, functions: _Functions) -> Iterator[Step]:
+    """Yields a step, and then the steps of the script's functions that it calls."""
     yield step
     for call in outer_calls(step):
-        callee = call.func
-        if called_name(call) == "exit" and call.args and isinstance(call.args[0], ast.Call):
-            callee = call.args[0].func
+        callee = _callee_behind_exit(call)
         function = functions.take(callee.id) if isinstance(callee, ast.Name) else None
         if function is not None and _runs_when_called(function):
             yield from _certain_steps(function.body, functions)
 
 
+def _callee_behind_exit(call: ast.Call) -> ast.expr:
+    """Returns `main` for both `main()` and `sys.exit(main())`."""
+    if called_name(call) == "exit" and call.args and isinstance(call.args[0], ast.Call):
+        return call.args[0].func
+    return call.func
+
+
 def _runs_when_called(function: ast.FunctionDef) -> bool:
+    """Whether a call certainly runs the body. A decorator may replace it, and a generator defers it."""
     return not function.decorator_list and not _contains(function, ast.Yield, ast.YieldFrom)
 
 
