@@ -3,6 +3,10 @@ Importing this module registers the joblib backend `askee`, which takes the opti
 
     with joblib.parallel_config(backend="askee", f=1):
         search.fit(X, y)
+
+Each loop of `joblib.Parallel` then runs on volunteers' computers, unless it prefers threads or is one of
+scikit-learn's that must stay on this machine. joblib does not say whose loop it runs, so the backend
+recognizes those by the call stack.
 """
 
 from __future__ import annotations
@@ -15,6 +19,8 @@ from types import FrameType
 from typing import Any
 
 import joblib
+
+# Of these classes, joblib exports only the base. The others hand a loop back to its own backends.
 from joblib._parallel_backends import FallbackToBackend, LokyBackend, ParallelBackendBase, ThreadingBackend
 
 from ._client.executor import Executor
@@ -25,7 +31,8 @@ __all__ = ["AskeeBackend"]
 #: An object of joblib, which has no type annotations.
 _JoblibObject = Any
 
-#: What `n_jobs=-1` means. joblib hands over twice as many calls at once.
+#: The number of workers that this backend claims for `n_jobs=-1`. It is large, because joblib submits only
+#: twice as many calls before it waits for results.
 _ALL_JOBS = 10_000
 #: The parts of scikit-learn whose parallel calls return fitted estimators, which are not data.
 _FITTING = (
@@ -36,7 +43,7 @@ _FITTING = (
     "sklearn.multioutput",
     "sklearn.pipeline",
 )
-#: The parts that split their data into one slice for each job, and process the slices on this machine.
+#: The parts that split their data into `n_jobs` slices, which would be thousands with this backend.
 _SLICING = ("sklearn.metrics.pairwise", "sklearn.neighbors")
 #: The modules that stand between this backend and the code that uses joblib.
 _INTERMEDIARIES = ("askee.", "joblib.", "sklearn.utils.")
@@ -58,6 +65,7 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
         self._executor = Executor(**options)
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
+        """Returns the number of workers that the calling loop gets."""
         if n_jobs == 0:
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
         if _must_stay_local():
@@ -71,6 +79,12 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
         prefer: str | None = None,
         **options: object,
     ) -> int:
+        """
+        Prepares the loop `parallel`, and returns its number of workers.
+
+        :raises FallbackToBackend: for a loop that stays on this machine. joblib catches it, and configures
+            the given backend instead, with the `parallel.n_jobs` that is set here
+        """
         # Calls that prefer threads are short, or return live objects: the trees of a random forest, when a
         # search refits its best model.
         if prefer == "threads":
@@ -100,13 +114,15 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
 
     @property
     def comparison(self) -> dict[str, Any]:
-        """See `Executor.comparison`."""
+        """How the sampled results compare with the researcher's own Python, as in `Executor.comparison`."""
         return self._executor.comparison
 
     def terminate(self) -> None:
+        """Shows the comparison's summary when a loop ends. The executor stays open for the next loop."""
         self._executor._conclude()
 
     def abort_everything(self, ensure_ready: bool = True) -> None:
+        """Cancels the calls of a loop that has failed. Later loops get a new executor."""
         self._executor.shutdown(wait=False, cancel_futures=True)
         self._executor = Executor(**self._options)
 
@@ -120,8 +136,13 @@ def _local_jobs(n_jobs: int | None) -> int:
 
 
 def _must_stay_local() -> bool:
-    """Whether the calling loop is one of scikit-learn's that cannot run remotely. joblib has no such hint."""
-    return _find_caller().startswith(_SLICING + _FITTING) or _is_refitting()
+    """Whether the calling loop is one of scikit-learn's that cannot run remotely."""
+    return _find_caller().startswith(_SLICING) or _is_fitting()
+
+
+def _is_fitting() -> bool:
+    """Whether the calling loop fits the parts of an estimator, or is within the final fit of a search."""
+    return _find_caller().startswith(_FITTING) or _is_refitting()
 
 
 def _find_caller() -> str:
@@ -135,6 +156,7 @@ def _find_caller() -> str:
 def _is_refitting() -> bool:
     """Whether a search of scikit-learn is fitting its best model once more."""
     # There is no public sign of that phase, but `BaseSearchCV.fit` sets this local variable when it begins.
+    # `test_a_grid_search_is_compared_and_refits_locally` in tests/sandbox runs such a fit.
     return any(
         module.startswith("sklearn.") and "refit_start_time" in frame.f_locals
         for module, frame in _walk_stack()

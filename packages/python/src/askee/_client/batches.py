@@ -1,4 +1,10 @@
-"""Divides function calls into batches. Each batch is pickled on its own, and becomes one task."""
+"""
+Divides function calls into batches. Each batch is pickled on its own, and becomes one task.
+
+`choose_batch_size` decides how many calls a batch has. `make_batches` then has the job's `Shipment` pickle
+them, and splits the batches that turn out too large. The shipment keeps large values out of the pickles: each
+becomes a file in `shipment.values`, to which a pickle refers by name.
+"""
 
 from __future__ import annotations
 
@@ -30,12 +36,14 @@ class Item:
 
     #: Its position among the job's calls.
     index: int
-    #: What `Result.input` shows.
+    #: The call's input, as `Result.input` shows it.
     value: object
     call: Call
-    #: The libraries' settings when an executor got the call. `map` reads them when it sends its calls.
+    #: The libraries' settings at the moment when an executor got the call. None for `map`, which reads them
+    #: when it sends its calls.
     settings: Settings | None = None
-    #: A copy of the process from that moment, for the comparison. Only a group's first call may have one.
+    #: A copy of the process from that moment, in which the call can run natively for a comparison with the
+    #: volunteers' result. Only a group's first call may have one.
     fork: Fork | None = None
 
     @property
@@ -46,7 +54,10 @@ class Item:
 
 @dataclass(frozen=True)
 class Batch:
+    """The calls of one task."""
+
     items: Sequence[Item]
+    #: The pickle of the calls, and the names of the large values that it refers to.
     parcel: Parcel
 
 
@@ -54,7 +65,10 @@ def choose_batch_size(count: int, options: Options, submitter: Submitter | None)
     """
     Returns how many of `count` calls each task gets.
 
-    :param submitter: None for calls that run locally
+    The size that the options ask for is raised if it would make more tasks than are allowed.
+
+    :param submitter: the connection to the agent, or None for calls that run locally
+    :raises AskeeError: if `idempotency_key=` is given without `batch_size=`
     """
     if submitter is None:
         return options.batch_size or count
@@ -64,7 +78,7 @@ def choose_batch_size(count: int, options: Options, submitter: Submitter | None)
 
 
 def _default_batch_size(count: int, options: Options, submitter: Submitter) -> int:
-    """Returns the size that gives each connected volunteer a few tasks."""
+    """Asks the agent how many volunteers are connected, and returns the size that gives each a few tasks."""
     if options.idempotency_key is not None:
         raise AskeeError(
             "askee/option",
@@ -74,15 +88,16 @@ def _default_batch_size(count: int, options: Options, submitter: Submitter) -> i
     if count == 1:
         return 1
     status: Status = submitter.agent.ask("GET", "/v1/status")
-    # Each task occupies one volunteer for each replica.
-    tasks = _TASKS_PER_VOLUNTEER * len(status["peers"]) // submitter.plan["replicas"]
+    volunteers = len(status["peers"])
+    volunteers_per_task = submitter.plan["replicas"]
+    tasks = _TASKS_PER_VOLUNTEER * volunteers // volunteers_per_task
     return math.ceil(count / max(_TASKS_PER_VOLUNTEER, tasks))
 
 
 def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[Batch]:
     """Packs batches of `size` items, and splits those with too much input of their own."""
     if not is_consecutive([item.index for item in items]):
-        # The name of such a task lists the positions of its items, and its length is limited.
+        # Such a task's name lists the positions of its items, as in `0-2,9`, and a name's length is limited.
         size = min(size, MAX_SCATTERED)
     batches = _pack(shipment, items, size)
     shared = shared_values(shipment, batches)
@@ -97,10 +112,11 @@ def shared_values(shipment: Shipment, batches: Sequence[Batch]) -> set[str]:
     """
     Returns the file names of the large values that several batches use.
 
-    All volunteers get these values. A `File` is never among them, because only the volunteers of its item may
-    receive it. In `shipment.values`, it is a path instead of bytes.
+    All volunteers get these values. An `askee.File` is never among them, because only the volunteers of its
+    item may receive it.
     """
     uses = collections.Counter(name for batch in batches for name in batch.parcel.values)
+    # An `askee.File` is stored as its path, and every other value as bytes.
     return {name for name, count in uses.items() if count > 1 and isinstance(shipment.values[name], bytes)}
 
 
@@ -120,7 +136,7 @@ def _split(shipment: Shipment, batch: Batch, shared: set[str]) -> list[Batch]:
         return [batch]
     parts = []
     for part in _pack(shipment, batch.items, size=math.ceil(len(batch.items) / count)):
-        # Files differ in size, so one part may have all the large ones.
+        # The parts have equally many items, but their files differ in size. One may have all the large ones.
         has_several_files = len(part.parcel.values - shared) > 1
         if has_several_files and _input_bytes(shipment, part, shared) > 2 * _BATCH_BYTES:
             parts.extend(_split(shipment, part, shared))
@@ -130,5 +146,6 @@ def _split(shipment: Shipment, batch: Batch, shared: set[str]) -> list[Batch]:
 
 
 def _input_bytes(shipment: Shipment, batch: Batch, shared: set[str]) -> int:
+    """Returns the size of what only this batch needs: its pickle, and its values that are not `shared`."""
     own_values = batch.parcel.values - shared
     return len(batch.parcel.pickled) + sum(size_of(shipment.values[name]) for name in own_values)

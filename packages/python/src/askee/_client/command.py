@@ -1,4 +1,8 @@
-"""Finds and runs the `askee` command."""
+"""
+Finds and runs the `askee` command, a Node.js program that is installed separately from this package.
+
+The client leaves some of its work to that command, such as providing the runtime and the local sandbox.
+"""
 
 from __future__ import annotations
 
@@ -22,25 +26,17 @@ def run_askee(
     words: Sequence[str], folder: Path | None, relays: bool = False
 ) -> subprocess.CompletedProcess[str]:
     """
-    Runs the `askee` command, and waits for it to end.
+    Runs the `askee` command, and waits for it to end. `checked_output` turns a failure into an exception.
 
+    :param words: its arguments
+    :param folder: its working folder, or None for the current one
     :param relays: whether to echo all of its standard error, instead of only the "Preparing ..." notices
+    :raises AskeeError: if there is no such command
     """
-    # The command downloads the runtime with pip. This PATH makes it use this environment's pip and settings.
-    env = {
-        **os.environ,
-        "NO_COLOR": "1",
-        "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
-    }
-    # Notebooks set it, and Node then warns about NO_COLOR.
-    env.pop("FORCE_COLOR", None)
-    # This requests messages as JSON, for `_spell_options`. Packages up to 0.5.0 set "1", for which the
-    # command selects their earlier runtime.
-    env["ASKEE_PHRASES"] = "2"
+    env = _environment()
     command = [*find_command(), *words]
-    flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
-    with contextlib.ExitStack() as cleanup:
-        stdout = cleanup.enter_context(tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace"))
+    # Standard output goes to a file, because a pipe could fill up while only standard error is being read.
+    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout:
         process = subprocess.Popen(
             command,
             cwd=folder,
@@ -48,28 +44,51 @@ def run_askee(
             stdin=subprocess.DEVNULL,
             stdout=stdout,
             stderr=subprocess.PIPE,
-            creationflags=flags,
+            creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
         )
-        cleanup.enter_context(process)
-        messages = []
-        try:
-            for line in process.stderr or ():
-                messages.append(_spell_options(line.decode(errors="replace")))
-                if relays or line.startswith(b"Preparing "):
-                    sys.stderr.write(messages[-1])
-        except BaseException:
-            process.terminate()
-            raise
-        process.wait()
+        with process:
+            messages = _read_and_echo_messages(process, echoes_all=relays)
+            process.wait()
         stdout.seek(0)
-        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
+        return subprocess.CompletedProcess(command, process.returncode, stdout.read(), messages)
+
+
+def _environment() -> dict[str, str]:
+    env = {
+        **os.environ,
+        "NO_COLOR": "1",
+        # The command downloads the runtime with pip. This makes it use this environment's pip and settings.
+        "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
+        # Any value requests messages in the form that `_spell_options` reads. It must not be "1": the command
+        # takes that for a package up to 0.5.0, and selects the earlier runtime of those.
+        "ASKEE_PHRASES": "2",
+    }
+    # Notebooks set it, and Node then warns about NO_COLOR.
+    env.pop("FORCE_COLOR", None)
+    return env
+
+
+def _read_and_echo_messages(process: subprocess.Popen[bytes], echoes_all: bool) -> str:
+    """Returns the command's whole standard error. An exception, such as Ctrl-C, terminates the command."""
+    messages = []
+    try:
+        for line in process.stderr or ():
+            message = _spell_options(line.decode(errors="replace"))
+            messages.append(message)
+            if echoes_all or line.startswith(b"Preparing "):
+                sys.stderr.write(message)
+    except BaseException:
+        process.terminate()
+        raise
+    return "".join(messages)
 
 
 def _spell_options(line: str) -> str:
     """
     Returns a line of the command's messages, with its options spelled as Python's keywords.
 
-    With `ASKEE_PHRASES`, the command prints such a message as JSON, after a record separator (RFC 7464).
+    The command prints a message that names options as JSON, after a record separator (RFC 7464). For example,
+    `["Set ", {"option": "memory-mb", "value": "512"}]` becomes "Set memory_mb=512". Other lines are kept.
     """
     before, separator, phrase = line.rpartition("\x1e")
     if not separator:
@@ -90,7 +109,11 @@ def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
 
 
 def find_command() -> list[str]:
-    """Finds `askee` in `ASKEE_COMMAND`, on the PATH, or beside the place that this package came from."""
+    """
+    Returns the start of a command line that runs `askee`, or raises `AskeeError`.
+
+    It looks in `ASKEE_COMMAND` if that is set, and else on the PATH and where this package came from.
+    """
     named = os.environ.get("ASKEE_COMMAND")
     if found := shutil.which(named or "askee"):
         return [os.path.abspath(found)]
@@ -109,7 +132,7 @@ def _find_beside_package() -> list[str] | None:
         # A checkout and an installed Askee both have `apps` beside `packages`.
         script = origin.parent.parent / "apps" / "cli" / "bin" / "askee.js"
         if origin.match("packages/python") and script.is_file():
-            # The script finds Askee's own Node, which is not on the PATH.
+            # Run directly, the script finds Askee's own Node, which is not on the PATH.
             if os.name != "nt" and os.access(script, os.X_OK):
                 return [str(script)]
             if node := shutil.which("node"):
@@ -118,8 +141,8 @@ def _find_beside_package() -> list[str] | None:
 
 
 def _origins() -> Iterator[Path]:
-    """Yields the project folder of this file, and then the folder whose sources or wheel pip installed."""
-    # This file is src/askee/_client/command.py in the project.
+    """Yields the folders that may be Askee's `packages/python`, from which this package came."""
+    # If it is imported from there, this file is packages/python/src/askee/_client/command.py.
     yield Path(__file__).parents[3]
     with contextlib.suppress(importlib.metadata.PackageNotFoundError, ValueError, KeyError):
         # pip records in this file where it has installed a package from (PEP 610).

@@ -1,7 +1,16 @@
 """
-Remembers a function's recent rounds of calls, as in an optimizer's loop, across `map` calls and executors.
+Remembers a function's recent rounds, across `map` calls and executors.
 
-The history decides how many tasks the next round gets, and whether it is compared with a native run.
+A round is one group of calls, such as one step of an optimizer's loop. The history of a function's rounds
+informs two decisions about its next one:
+
+- How many tasks it gets. Each task must first start an interpreter, so short calls are better off in few
+  tasks: `record` and `useful_tasks`.
+- Whether, and in which calls, it is compared with a native run. Integers overflow sooner in the sandbox, so
+  large inputs deserve a comparison most: `exceeds_range` and `largest`.
+
+Work is measured in fuel, the sandbox's count of executed instructions, because short tasks report no CPU
+time. The scale of a value is the largest number or length in it.
 """
 
 from __future__ import annotations
@@ -36,16 +45,17 @@ class _CostPerCall(NamedTuple):
 
 @dataclass
 class History:
-    """Describes one function's rounds. Work is measured in fuel, because short tasks report no CPU time."""
+    """Describes one function's rounds. The callers update `jobs` and `outcomes` themselves."""
 
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
-    #: The distinct answers so far to "did a result differ from that of the researcher's own Python?".
+    #: Contains True if a result has differed from that of a native run, and False if one has agreed.
     outcomes: frozenset[bool] = frozenset()
     #: The number of rounds that have ended.
     rounds: int = 0
+    #: The `time.monotonic()` at which the history was created, or its last round ended.
     used_at: float = 0.0
-    #: None if the last round did not run as planned.
+    #: None before the first round, and if the cost of the last one is unknown.
     _last_cost: _CostPerCall | None = None
     #: The fuel that a task uses before its first call, once two rounds with different batches have shown it.
     _start_fuel: float | None = None
@@ -61,6 +71,8 @@ class History:
         Records the scales of a round's values, and returns whether one is the largest so far at its position.
 
         Such a value may be the first to overflow.
+
+        :param values: the function's variables and sample arguments, in the same order in each round
         """
         scales = [_scale(value, numbers.Real, depth=3) for value in values]
         is_comparable = len(self._scales) == len(scales)
@@ -73,12 +85,13 @@ class History:
         """
         Adds a round that has ended.
 
-        :param fuel: 0 for a round that did not run as planned
+        :param fuel: the total of all tasks, or 0 if it is unknown, as when batches had to be sent again
         """
         self.rounds += 1
         earlier = self._last_cost
         latest = _CostPerCall(tasks / calls, fuel / calls) if fuel else None
         self._last_cost = latest
+        # The cost of a start shows only between two rounds with different numbers of calls per task.
         if earlier is None or latest is None or earlier.tasks == latest.tasks:
             return
         # If a call needs the same fuel in both rounds, only the starts of tasks explain the difference.
@@ -87,9 +100,14 @@ class History:
         self._start_fuel = min(max(0, fuel_per_added_task), earlier.fuel / earlier.tasks, fuel / tasks)
 
     def useful_tasks(self, calls: int) -> int:
-        """Returns how many tasks would each compute for longer than they take to start, by the last round."""
+        """
+        Estimates among how many tasks the calls can be divided, so that each computes longer than it starts.
+
+        Without a last round to estimate from, each call may have its own task.
+        """
         if self._last_cost is None:
             return calls
+        # This is what the calls would take in batches like those of the last round.
         tasks = calls * self._last_cost.tasks
         fuel = calls * self._last_cost.fuel
         start_fuel = self._start_fuel or 0
@@ -128,7 +146,7 @@ def largest(calls: Sequence[Sequence[object]], preferred: Sequence[int]) -> int:
     Returns the position of the call whose arguments have the largest integer or length.
 
     :param calls: the arguments of each call
-    :param preferred: the positions that win a tie
+    :param preferred: the positions that win a tie, such as those that are compared anyway
     """
     # Many calls may share one large argument, which is measured only once.
     distinct = {id(argument): argument for arguments in calls for argument in arguments}
@@ -146,7 +164,7 @@ def _scale(value: UserValue, number_type: type[UserValue], depth: int) -> float:
     """
     Returns the largest number or length in a user's value.
 
-    :param number_type: the numbers that count
+    :param number_type: `numbers.Real`, or `numbers.Integral` to ignore floats
     :param depth: how many levels of containers are searched
     """
     if is_a(value, "numpy", "timedelta64"):

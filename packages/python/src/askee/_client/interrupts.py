@@ -1,4 +1,12 @@
-"""Reports what becomes of this process's unfinished campaigns after Ctrl-C, and when the process exits."""
+"""
+Tells the researcher which campaigns go on after Ctrl-C or the end of the script, and how to cancel them.
+
+The agent runs a campaign whether or not this process waits for it. So each is tracked from its submission to
+its end, and those that still run are logged when Ctrl-C interrupts this package or a notebook's cell, and at
+exit. If Ctrl-C has ended the script, the campaigns of Python functions are cancelled instead.
+
+Messages to the researcher call a campaign a "job", as the `askee jobs` command does.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +30,7 @@ _SHORT_ID_LENGTH = 12
 class _Tracked(NamedTuple):
     id: str
     agent: Agent
+    #: False for a compiled program.
     runs_function: bool
 
 
@@ -30,7 +39,7 @@ _unfinished: dict[str, _Tracked] = {}
 
 
 def track(campaign: str, agent: Agent, runs_function: bool) -> None:
-    """Includes a campaign in the reports, until `untrack` is called."""
+    """Includes the campaign with this id in the reports until `untrack`, and installs their hooks."""
     _unfinished[campaign] = _Tracked(campaign, agent, runs_function)
     # This handler needs the tunnel to a remote agent, which another handler removes. Registering it again
     # makes it the newest handler, and `atexit` runs that one first.
@@ -47,7 +56,7 @@ def untrack(campaign: str) -> None:
 
 
 def cancel(campaign: str, agent: Agent, reason: str) -> None:
-    """Cancels a campaign, and reports that if Ctrl-C is the cause."""
+    """Cancels and untracks a campaign. Logs that if the caller is handling a `KeyboardInterrupt`."""
     agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
     _, handled_error, _ = sys.exc_info()
@@ -72,6 +81,7 @@ def has_uncaught_interrupt() -> bool:
 
 
 def _after_cell(result: object) -> None:
+    """IPython calls this with the `ExecutionResult` of each cell."""
     error = getattr(result, "error_in_exec", None)
     if isinstance(error, KeyboardInterrupt):
         _report(error)
@@ -107,6 +117,7 @@ def _try_to_cancel(campaign: _Tracked) -> bool:
 
 
 def _log_status(campaign: _Tracked, status: str) -> None:
+    """Logs a line such as "Job 1a2b goes on unless it is cancelled: askee jobs cancel 1a2b (with ...)"."""
     name = campaign.id[:_SHORT_ID_LENGTH]
     _LOG.warning(
         "Job %s %s unless it is cancelled: askee jobs cancel %s (with your --data or --host)",
@@ -117,7 +128,7 @@ def _log_status(campaign: _Tracked, status: str) -> None:
 
 
 def _list_running() -> Iterator[tuple[_Tracked, str]]:
-    """Yields each campaign that may have unfinished tasks, with its status as a part of a sentence."""
+    """Yields each campaign that may have unfinished tasks, with the words for `_log_status`."""
     # Other threads may track and untrack campaigns meanwhile.
     campaigns = list(_unfinished.values())
     summaries = _fetch_summaries(campaign.agent for campaign in campaigns)
@@ -126,8 +137,13 @@ def _list_running() -> Iterator[tuple[_Tracked, str]]:
         if summary is None:
             # Its agent has not responded, and may be stopped.
             yield campaign, "goes on whenever its agent runs,"
-        elif summary["state"] == "running" and summary["accepted"] + summary["undecided"] < summary["tasks"]:
+        elif _has_unfinished_tasks(summary):
             yield campaign, "stays held" if summary.get("held") else "goes on"
+
+
+def _has_unfinished_tasks(summary: CampaignSummary) -> bool:
+    # An undecided task has ended too, although without an accepted result.
+    return summary["state"] == "running" and summary["accepted"] + summary["undecided"] < summary["tasks"]
 
 
 def _fetch_summaries(agents: Iterable[Agent]) -> dict[str, CampaignSummary]:

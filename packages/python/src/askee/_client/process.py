@@ -1,6 +1,9 @@
 """
 Explains why an agent does not answer, from the record of its process in its data folder.
 
+The agent writes the record when it starts, and removes it when it stops in order. `find_agent` compares it
+with what the operating system knows of that process, and the `explain_` functions word the finding.
+
 packages/client/src/agent-process.ts defines the record, and gives the same explanations for the command.
 """
 
@@ -14,8 +17,14 @@ import sys
 from pathlib import Path
 from typing import Any, NamedTuple
 
-#: The fields of the record, and a `state`: starting, running, stopping, suspended or dead. It is empty if
-#: nothing is known. `_agent` handles it as a plain dictionary.
+#: What is known of an agent's process. It is empty if nothing is, and otherwise has:
+#: - `state`: the record's `phase` (starting, running or stopping), or else suspended or dead
+#: - `pid`, `identity`: the process, as in `_ProcessInfo`
+#: - `command`: "agent" or "serve", the subcommand that runs it
+#: - `directory`: the path of its data folder when it started, if that was absolute
+#: - `control`: its socket, if it was started with `--control`
+#: - `programs`: the files of its installation that it needs to start tasks
+#: - `hasLog`: whether its messages go to agent.log
 AgentProcess = dict[str, Any]
 
 _RECORD_FILE = "agent-process.json"
@@ -38,23 +47,27 @@ _ENDED = _ProcessInfo(state="", identity="")
 
 
 def find_agent(data: Path) -> AgentProcess:
-    """Returns the agent's process, which is empty if it has no record or cannot be inspected."""
+    """Returns the process of a data folder's agent. It is empty if it cannot be determined."""
     try:
         record = json.loads((data / _RECORD_FILE).read_bytes())
         if sys.platform == "win32" or _is_on_other_host(data):
             return {}
-        process = _inspect(int(record["pid"]))
-        has_ended = process.state in (_ENDED.state, _ZOMBIE)
-        # With another identity, the id now belongs to an unrelated process.
-        if has_ended or process.identity != record["identity"]:
-            state = "dead"
-        elif process.state == _STOPPED:
-            state = "suspended"
-        else:
-            state = record["phase"]
+        state = _current_state(record)
         return {**record, "state": state}
     except (OSError, ValueError, KeyError, TypeError, IndexError):
+        # The record is missing or malformed, or the process cannot be inspected.
         return {}
+
+
+def _current_state(record: AgentProcess) -> object:
+    process = _inspect(int(record["pid"]))
+    has_ended = process.state in (_ENDED.state, _ZOMBIE)
+    # With another identity, the id now belongs to an unrelated process.
+    if has_ended or process.identity != record["identity"]:
+        return "dead"
+    if process.state == _STOPPED:
+        return "suspended"
+    return record["phase"]
 
 
 def explain_absence(data: Path) -> str:
@@ -123,6 +136,7 @@ def _start_command(agent: AgentProcess) -> str:
 
 
 def _has_moved(agent: AgentProcess) -> bool:
+    """Whether the record is no longer in the folder in which the agent wrote it."""
     return "directory" in agent and _is_missing(Path(agent["directory"], _RECORD_FILE))
 
 
@@ -161,5 +175,6 @@ def _inspect_with_ps(pid: int) -> _ProcessInfo:
     words = subprocess.run(command, capture_output=True, text=True, env=env, check=False).stdout.split()
     if not words:
         return _ENDED
+    # The output is a line such as "Ss+ Mon Jan  4 19:09:52 2027".
     state_letters, *start_time = words
     return _ProcessInfo(state_letters[0], identity=" ".join(start_time))

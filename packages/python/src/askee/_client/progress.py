@@ -28,6 +28,7 @@ class Progress:
     """Counts the finished items of a job, and shows the count. Several threads may update it."""
 
     def __init__(self, total: int, is_wanted: bool = True) -> None:
+        """In a notebook, this displays the bar already, unless `is_wanted` is false."""
         self.total = total
         self.done = 0
         self._started = time.monotonic()
@@ -35,6 +36,7 @@ class Progress:
         self._lock = threading.Lock()
         #: The text that the terminal's current line shows.
         self._line = ""
+        #: What `conclude` has last shown.
         self._summary = ""
         #: None outside of a notebook.
         self._display: _Display | None = None
@@ -43,6 +45,7 @@ class Progress:
         if is_wanted and is_notebook:
             # Created at once, so that it appears in the cell that started the work.
             self._display = sys.modules["IPython.display"].display(self._bundle(), raw=True, display_id=True)
+        #: Whether there is a bar. If not, it is up to the caller to log the progress.
         self.is_shown = is_wanted and (is_terminal or self._display is not None)
 
     def update(self, done: int = 0, added: int = 0) -> None:
@@ -69,7 +72,7 @@ class Progress:
                 self._write(f"\r{' ' * len(self._line)}\r", visible_line="")
 
     def conclude(self, summary: str) -> None:
-        """Shows a summary in place of the bar, or beside it in a notebook."""
+        """Shows a summary in place of the bar, or beside it in a notebook. Without a bar, logs it."""
         if summary == self._summary:
             return
         self._summary = summary
@@ -82,6 +85,7 @@ class Progress:
             logging.getLogger("askee").info("%s", summary)
 
     def _write(self, text: str, visible_line: str) -> None:
+        """Writes to the terminal, whose current line then shows `visible_line`."""
         self._line = visible_line
         sys.stderr.write(text)
         sys.stderr.flush()
@@ -96,6 +100,7 @@ class Progress:
         return text
 
     def _text(self) -> str:
+        """Returns text such as "askee [######--] 3/4, 1m30s, about 30s left"."""
         filled = _WIDTH * self.done // max(1, self.total)
         return f"askee [{'#' * filled}{'-' * (_WIDTH - filled)}] {self._counts()}"
 

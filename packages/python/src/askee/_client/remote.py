@@ -40,15 +40,24 @@ _tunnels: dict[str, _Tunnel] = {}
 def select_socket(
     host: str | None, data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None
 ) -> Path:
-    """Returns the socket of the agent that the arguments select. Without any, `ASKEE_HOST` applies."""
+    """
+    Returns the socket of the agent that the arguments select. Without any, `ASKEE_HOST` applies.
+
+    :param host: an agent on another machine, such as "user@server". Its first use opens a tunnel
+    :param data: the data folder of an agent on this machine
+    :param control: the socket of an agent on this machine
+    """
     if data is None and control is None:
         host = host or os.environ.get("ASKEE_HOST")
     elif host:
         raise ValueError(
             "host= cannot be combined with data= or control=. Write host='user@server/data/directory'"
         )
-    if not host:
-        return control_socket(data, control)
+    return _connect(host) if host else control_socket(data, control)
+
+
+def _connect(host: str) -> Path:
+    """Returns the local end of the tunnel to a host, and opens one if there is none or it has ended."""
     with _lock:
         is_open = host in _tunnels and _tunnels[host].process.poll() is None
         if not is_open:
@@ -57,7 +66,11 @@ def select_socket(
 
 
 def _open_tunnel(host: str) -> _Tunnel:
-    """Starts a tunnel. It ends with this process, because its standard input then closes."""
+    """
+    Starts a tunnel, and waits until it has connected. Raises `AskeeError` if it cannot.
+
+    The tunnel ends with this process, because its standard input then closes.
+    """
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
     command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
@@ -75,6 +88,7 @@ def _open_tunnel(host: str) -> _Tunnel:
     report: _TunnelReport = json.loads(line) if line else {}
     if "socket" in report:
         return _Tunnel(process, socket)
+    # This waits for the failed command to end, and closes its pipes.
     process.communicate()
     if "error" in report:
         raise AskeeError(report["error"]["code"], report["error"]["message"])
@@ -85,6 +99,7 @@ def _start_relay(process: subprocess.Popen[bytes]) -> None:
     """Hands the standard error of the process to a thread, which copies it to `sys.stderr`."""
     # Unbuffered, because a thread that holds a buffer's lock at exit aborts the interpreter.
     messages = cast(io.BufferedReader, process.stderr).detach()
+    # Otherwise `communicate` would try to read the detached stream.
     process.stderr = None
     threading.Thread(target=_relay, args=(messages,), name="askee-tunnel", daemon=True).start()
 

@@ -2,7 +2,12 @@
 Rebuilds the exceptions and warnings that an answer describes.
 
 The description comes from an untrusted volunteer. It can therefore choose only among harmless classes that
-are already loaded, and none of their constructors runs.
+are already loaded, and none of their constructors runs. `codec.expect(value, kind)` guards each of its
+fields: it returns the value, or raises `TypeError` if that has another type.
+
+A description names the original class and its bases by keys, such as `numpy.linalg:LinAlgError`. The first
+one that is allowed is used. It is either among `classes`, the researcher's own classes that the job has sent,
+or belongs to one of a few libraries.
 """
 
 from __future__ import annotations
@@ -82,12 +87,20 @@ def rebuild_exception(
         error = RemoteError("task/exception", message)
     else:
         error = _remote_subclass(base)(message)
-        for name, encoded in codec.expect(description["attributes"], dict).items():
-            # The attribute may be read-only, or its value may need a package that is not installed.
-            with contextlib.suppress(AttributeError, ImportError):
-                _set_attribute(error, base, name, codec.loads(codec.expect(encoded, bytes), classes))
+        _restore_attributes(error, base, description["attributes"], classes)
+    # This comes last, so that no attribute of the original replaces it.
     vars(error)["traceback"] = traceback
     return error
+
+
+def _restore_attributes(
+    error: RemoteError, base: type, attributes: object, classes: Mapping[str, type]
+) -> None:
+    """Decodes the attributes of the original exception, and sets those that can be set."""
+    for name, encoded in codec.expect(attributes, dict).items():
+        # The attribute may be read-only, or its value may need a package that is not installed.
+        with contextlib.suppress(AttributeError, ImportError):
+            _set_attribute(error, base, name, codec.loads(codec.expect(encoded, bytes), classes))
 
 
 def _set_attribute(error: RemoteError, base: type, name: str, value: object) -> None:
@@ -102,21 +115,24 @@ def _set_attribute(error: RemoteError, base: type, name: str, value: object) -> 
 
 
 def rebuild_warning(description: WarningDescription, classes: Mapping[str, type]) -> tuple[Warning, str, int]:
-    """Returns a warning with its file and line."""
+    """Returns a warning, a file name such as `<model.py>`, and a line number."""
     allowed = _allowed_classes(description.bases, classes)
     category = next((kind for kind in allowed if issubclass(kind, Warning)), UserWarning)
-    message = printable(description.message)
-    if category.__str__ is Warning.__str__:
-        warning = Warning.__new__(category, message)
-    else:
-        # The category's own `__str__` may need attributes that only its constructor sets.
-        base: type = category
-        warning = cast(Warning, _remote_subclass(base)(message))
+    warning = _create_warning(category, printable(description.message))
     base_name = printable(description.filename).rpartition("/")[2]
     # The line must fit into a C integer.
     line = codec.expect(description.line, int) % 2**31
     # Python prints a line of the file that a warning names, unless the name is in angle brackets.
     return warning, f"<{base_name}>", line
+
+
+def _create_warning(category: type[Warning], message: str) -> Warning:
+    """Returns an instance of the category that shows the message, without running its constructor."""
+    if category.__str__ is Warning.__str__:
+        return Warning.__new__(category, message)
+    # The category's own `__str__` may need attributes that only its constructor sets.
+    base: type = category
+    return cast(Warning, _remote_subclass(base)(message))
 
 
 def _allowed_classes(keys: tuple[str, ...], classes: Mapping[str, type]) -> Iterator[type[Exception]]:
@@ -154,6 +170,7 @@ def _remote_subclass(base: type) -> Callable[[str], RemoteError]:
     """Returns a subclass of `RemoteError` and `base` that takes only a message, and shows it unchanged."""
 
     def initialize(error: RemoteError, message: str) -> None:
+        # An answer cannot overwrite `_text_`, because `codec.may_set` refuses names of this form.
         vars(error).update(code="task/exception", _text_=message)
 
     members = {"__module__": "askee.remote", "__init__": initialize, "__str__": lambda error: error._text_}

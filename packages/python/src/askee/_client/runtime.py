@@ -1,7 +1,11 @@
 """
 The volunteers' Python, as the `askee` command provides it.
 
-The command downloads the runtime, stores it in the agent, runs it in the local sandbox, and compares results.
+`find_runtime` has the command download and describe the runtime. `Runtime.store` uploads it to the agent, and
+`Runtime.run_locally` runs one task in this machine's sandbox. Both hand the task's files to the command in a
+temporary folder, to which `staged` adds Askee's own code for the sandbox.
+
+`compare_values` asks the same command for its verdict on two results.
 """
 
 from __future__ import annotations
@@ -62,12 +66,13 @@ class Runtime:
     modules: frozenset[str] | None
     #: Versions, by distribution name.
     packages: Mapping[str, str]
-    #: The folder that caches its snapshots; None if it cannot start from one.
+    #: The folder that caches snapshots of its memory after imports; None if it cannot start from one.
     snapshots: str | None = None
-    #: None if the command is too old to compare results.
+    #: The rules for which calls are compared with a native run; None if the command is too old to compare.
     sampling: Sampling | None = None
-    #: None if `store` does not accept the options of `tailoring`.
+    #: The packages that `store` can leave out of its library; None if it cannot leave out any.
     omittable: OmittablePackages | None = None
+    #: What it cannot do, for warnings about the researcher's code.
     limits: LimitsTable | None = None
 
     def has(self, module: str) -> bool:
@@ -83,7 +88,10 @@ class Runtime:
         """
         Uploads the runtime and the files that all tasks share to the agent.
 
+        :param control: the agent's socket
+        :param memory_mb: the memory limit of a task
         :param refresh: whether to upload them even if this process has done so before
+        :param options: further options of `askee runtime --store`
         """
         command = ["runtime", "--json", *self.options, *options, "--store"]
         command += ["--control", str(control.absolute()), "--memory-mb", str(memory_mb)]
@@ -97,7 +105,12 @@ class Runtime:
             return _stored[key]
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> LocalRun:
-        """Runs one task in this machine's sandbox."""
+        """
+        Runs one task in this machine's sandbox.
+
+        :param options: further options of `askee run`
+        :raises AskeeError: if the command fails before the task has run. A task that fails raises nothing
+        """
         command = ["run", SCRIPT, "--local", "--no-compare", *self.options, *options]
         command += ["--each", "../input", "--output-dir", "../out"]
         with staged(files) as (folder, names):
@@ -141,7 +154,12 @@ def _load_runtime(path: str | None) -> Runtime:
 
 
 def compare_values(request: object, doubles: bytearray) -> object:
-    """Returns the verdict as parsed JSON. packages/jobs/src/comparison/values.ts defines both messages."""
+    """
+    Runs `askee compare-values`, and returns its verdict as parsed JSON.
+
+    :param request: the parts in which two results differ, as packages/jobs/src/comparison/values.ts defines
+    :param doubles: the 64-bit floats to which the request refers
+    """
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         Path(scratch, "request.json").write_text(json.dumps(request, separators=(",", ":")))
         Path(scratch, "doubles").write_bytes(doubles)
@@ -150,7 +168,13 @@ def compare_values(request: object, doubles: bytearray) -> object:
 
 @contextlib.contextmanager
 def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str]]]:
-    """Yields a temporary folder with the files as a task sees them, and their values for `--files`."""
+    """
+    Yields a temporary folder with `files` and `GUEST_FILES`, and the values of `--files` that name them all.
+
+    The folder's parent is temporary too, so callers may put other files beside it.
+
+    :param may_link: whether links may stand for the files, instead of copies
+    """
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
         links = lay_out({**files, **GUEST_FILES}, folder, may_link)

@@ -1,7 +1,10 @@
 """
 Makes and caches snapshots of the interpreter's memory after a job's imports, from which tasks start faster.
 
-docs/internals/execution.md describes snapshots and their file format.
+`snapshot_files` chooses the modules to preload, imports them once in the local sandbox, and encodes the
+memory that this has changed. The result is cached on disk, and is sent as one more file of the job.
+
+docs/internals/execution.md describes the file format.
 """
 
 from __future__ import annotations
@@ -29,7 +32,8 @@ from .runtime import CODE_FOLDER, GUEST_FILES, Runtime
 
 SNAPSHOT_FILE = f"{CODE_FOLDER}/snapshot"
 
-#: These three match packages/wasm/src/module/snapshot-entry.ts.
+#: These three match packages/wasm/src/module/snapshot-entry.ts, which saves and restores the memory. It saves
+#: only what lies above the stack, from this address on.
 _FIRST_ADDRESS = 16 * 1024 * 1024
 _PAGE_BYTES = 65_536
 _HEADER_BYTES = 65_536
@@ -44,6 +48,7 @@ _BLOCK_BYTES = 16_384
 _WITH_SUBPACKAGES = ("scipy", "statsmodels")
 #: The packages that are slow to import. Matplotlib is left out, because its import creates files.
 _SLOW_PACKAGES = (*_WITH_SUBPACKAGES, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
+#: Those of the slow packages that get no `_NUMPY_MODULES` with them.
 _WITHOUT_NUMPY = ("networkx", "sympy")
 _NUMPY_MODULES = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
 #: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and
@@ -60,7 +65,10 @@ _SKLEARN_SUBPACKAGES = (
     "pipeline",
 )
 _MAX_CACHED = 12
-#: What a write leaves free: `DISK_RESERVE` of packages/core/src/adapters/disk-space.ts.
+#: An empty file with this suffix shows that a snapshot was needed once, but not made.
+_NEEDED_SUFFIX = ".used"
+#: A write must leave this share of the disk free, but at most this many bytes. They match `DISK_RESERVE` of
+#: packages/core/src/adapters/disk-space.ts.
 _RESERVE_SHARE = 0.05
 _MAX_RESERVE_BYTES = 500_000_000
 
@@ -74,7 +82,9 @@ def snapshot_files(
     runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files, may_skip: bool = False
 ) -> Files:
     """
-    Returns the file that makes tasks start from a snapshot, or none if they must start without one.
+    Returns the file that makes tasks start from a snapshot, or no files if they must start without one.
+
+    It makes the snapshot if that is not cached. A failure to do so is logged, and not tried again.
 
     :param imports: the modules that the job imports
     :param names: the names that its code uses
@@ -93,22 +103,21 @@ def snapshot_files(
         if has_failed_before:
             return {}
         try:
-            # A single task gets a new snapshot only when that is needed for the second time.
-            if may_skip and not path.exists() and _mark_first_use(path):
+            if may_skip and _is_first_need(path):
+                _mark_as_needed(path)
                 return {}
             if not _is_cached(path):
                 _announce(modules)
                 _store(path, _make(runtime, source))
-            # Eviction goes by the access time. The modification time must stay, because `Runtime.store` would
-            # otherwise upload the file again.
-            os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
-            _is_usable[path] = True
+            _postpone_eviction(path)
         except (OSError, AskeeError) as error:
             _LOG.warning(
                 "Tasks start more slowly, because no snapshot of their imports could be made: %s", error
             )
             _is_usable[path] = False
-    return {SNAPSHOT_FILE: path} if _is_usable[path] else {}
+            return {}
+        _is_usable[path] = True
+        return {SNAPSHOT_FILE: path}
 
 
 def added_memory(files: Files) -> int:
@@ -166,16 +175,22 @@ def _modules_for(imported: str) -> list[str]:
     if package not in _WITHOUT_NUMPY:
         modules += _NUMPY_MODULES
     if package in _WITH_SUBPACKAGES and parts:
-        subpackage = parts[0]
-        member = parts[1] if len(parts) > 1 else None
-        # A name with a capital letter is a class, and no module.
-        if subpackage[0].islower():
-            # statsmodels has its public names in modules such as `statsmodels.formula.api`.
-            modules.append(f"{package}.{subpackage}.api" if member == "api" else f"{package}.{subpackage}")
-        elif subpackage.startswith("_") and member is not None:
-            # A private module, such as the one with which SciPy's optimizers wrap a function.
-            modules.append(f"{package}.{subpackage}.{member}")
+        modules += _submodules_for(package, parts)
     return modules
+
+
+def _submodules_for(package: str, parts: list[str]) -> list[str]:
+    """Returns what to preload below the package, such as `scipy.stats` for the parts of `stats.norm`."""
+    subpackage = parts[0]
+    member = parts[1] if len(parts) > 1 else None
+    if subpackage[0].islower():
+        # statsmodels has its public names in modules such as `statsmodels.formula.api`.
+        return [f"{package}.{subpackage}.api" if member == "api" else f"{package}.{subpackage}"]
+    if subpackage.startswith("_") and member is not None:
+        # A private module, such as `scipy._lib._util`, with which SciPy's optimizers wrap a function.
+        return [f"{package}.{subpackage}.{member}"]
+    # A name with a capital letter is a class, and no module.
+    return []
 
 
 # Making a snapshot
@@ -193,7 +208,8 @@ def _make(runtime: Runtime, source: bytes) -> bytes:
     """
     Returns a snapshot of what the source imports.
 
-    A task that finds the file `.askee-preload` runs it, and saves its memory before and after that.
+    If a task has the file `.askee-preload`, the runtime runs that instead of the task's script, and saves
+    its memory before and after that in two more files.
     """
     files, messages = runtime.run_locally({".askee-preload": source}, b"", [])
     if ".askee-after" not in files:
@@ -247,14 +263,20 @@ def _file_name(source: bytes) -> str:
     return f"{digest[:32]}.snapshot"
 
 
-def _mark_first_use(path: Path) -> bool:
-    """Records that the snapshot was needed, and returns whether this is the first time."""
-    marker = path.with_suffix(".used")
-    if marker.exists():
-        return False
+def _is_first_need(path: Path) -> bool:
+    """Whether no process has made the snapshot, or has put that off with `_mark_as_needed`."""
+    return not path.exists() and not path.with_suffix(_NEEDED_SUFFIX).exists()
+
+
+def _mark_as_needed(path: Path) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
-    marker.touch()
-    return True
+    path.with_suffix(_NEEDED_SUFFIX).touch()
+
+
+def _postpone_eviction(path: Path) -> None:
+    """Updates the access time, by which `_evict_oldest` goes."""
+    # The modification time must stay, because `Runtime.store` would otherwise upload the file again.
+    os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
 
 
 def _is_cached(path: Path) -> bool:
@@ -271,6 +293,7 @@ def _is_intact(snapshot: bytes) -> bool:
 
 
 def _store(path: Path, snapshot: bytes) -> None:
+    """Adds a snapshot to the cache atomically, and evicts old ones. Raises `OSError` if space is short."""
     folder = path.parent
     folder.mkdir(parents=True, exist_ok=True)
     disk = shutil.disk_usage(folder)
@@ -281,6 +304,10 @@ def _store(path: Path, snapshot: bytes) -> None:
         written = Path(scratch, path.name)
         written.write_bytes(snapshot)
         os.replace(written, path)
+    _evict_oldest(folder)
+
+
+def _evict_oldest(folder: Path) -> None:
     # Another process may be evicting or reading the same files.
     with contextlib.suppress(OSError):
         oldest_first = sorted(folder.glob("*.snapshot"), key=lambda file: file.stat().st_atime_ns)

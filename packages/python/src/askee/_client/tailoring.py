@@ -1,7 +1,14 @@
 """
 Chooses the packages and the initial memory of the default runtime for a job.
 
-docs/internals/execution.md explains why a job gets only a part of the runtime's library.
+Volunteers must download the runtime's library, so a job omits the packages that it should not need. There
+are two ways to choose them, both from a table that the `askee` command provides:
+
+- `unlikely_packages` guesses. If a task then imports an omitted package, this process sends it again with
+  the whole library.
+- `unreachable_packages` omits only what is safe, for a job that may have to finish without this process.
+
+`store_options` turns the choice into options of the command that uploads the runtime.
 """
 
 from __future__ import annotations
@@ -14,11 +21,13 @@ from .._shipping.files import Files
 from .api import OmittablePackages
 from .snapshot import added_memory, read_content
 
-#: With a larger snapshot, a task outgrows the default initial memory of 128 MiB. The interpreter takes 40.
+#: With a larger snapshot of its imports, a task outgrows the default initial memory of 128 MiB, of which the
+#: interpreter takes 40. A volunteer cannot reuse a sandbox whose memory has grown.
 _LARGE_SNAPSHOT_BYTES = 80 * 1024 * 1024
 _LARGE_INITIAL_MEMORY_MB = 256
 
-#: Set once a task has missed a package. Volunteers then have the whole library, so omitting saves nothing.
+#: `calls` sets it once a task has imported an omitted package. Volunteers then get the whole library, so
+#: omitting saves nothing for the rest of this process.
 missed_package = threading.Event()
 
 
@@ -27,6 +36,7 @@ def unlikely_packages(table: OmittablePackages, imports: Iterable[str], names: I
     if missed_package.is_set():
         return []
     used = {*names, *_top_level_names(imports)}
+    # A package's hints are the words that make an import of it likely, such as "sklearn" for SciPy.
     return [package for package, hints in table["likely"].items() if used.isdisjoint(hints)]
 
 
@@ -42,7 +52,7 @@ def unreachable_packages(
     """
     sources = {path: file for path, file in modules.items() if path.endswith(".py")}
     unsearched = [*files, *(path for path in modules if path not in sources)]
-    # Code that is not searched may import anything.
+    # Only the sources are searched. If the name of another file shows code, that may import anything.
     if any(re.search(table["codeFile"], path, re.IGNORECASE) for path in unsearched):
         return []
     texts = [*names, *(read_content(file).decode(errors="replace") for file in sources.values())]
@@ -59,7 +69,12 @@ def unreachable_packages(
 
 
 def store_options(omitted: list[str], imports: Iterable[str], files: Files) -> list[str]:
-    """Returns the options of `askee runtime --store`."""
+    """
+    Returns the options of `askee runtime --store` that omit packages and set the initial memory.
+
+    :param imports: the modules that the job imports
+    :param files: the files that its tasks share, which include its snapshot if it has one
+    """
     options = []
     if omitted:
         options += ["--omit", *omitted]

@@ -1,8 +1,10 @@
 """
 Compares a task's value with the native one, part by part.
 
-This module finds the parts that are not identical. The `askee` command has the rules for them, such as the
-tolerances, and returns the verdict.
+`judge` walks through up to three values in step: the remote one of the task, the native one of the
+researcher's own Python, and the repeated one of a second native run with other seeds. It collects the parts
+in which the first two are not identical, such as a number, a text or an array. The `askee` command has the
+rules for those parts, such as the tolerances, and returns the verdict.
 """
 
 from __future__ import annotations
@@ -24,7 +26,7 @@ from .verdict import Outcome, UnequalPart, Verdict
 #: A result of the user's function or a part of one, which may be an object of NumPy, pandas or SciPy.
 _Value = Any
 
-#: The durations that scikit-learn returns with its scores.
+#: The keys of the durations that scikit-learn returns with its scores. They are not compared.
 _TIMINGS = ("fit_time", "score_time")
 _DOUBLE_BYTES = 8
 #: NumPy's `dtype.kind` of real and complex floats.
@@ -33,6 +35,8 @@ _FLOAT_KINDS = "fc"
 
 @dataclass(frozen=True)
 class Difference:
+    """The place that a verdict concerns, and the two values there."""
+
     #: The place in the value, such as `['mean'][3]`.
     path: str
     remote: object
@@ -52,6 +56,9 @@ class _Place(NamedTuple):
     def values(self) -> tuple[_Value, _Value, _Value]:
         return self.remote, self.native, self.repeated
 
+    def difference(self) -> Difference:
+        return Difference(self.path, self.remote, self.native)
+
     def element(self, flat_index: int) -> _Place:
         """Returns the place of one element, where the values are NumPy arrays."""
         coordinates = sys.modules["numpy"].unravel_index(flat_index, self.remote.shape)
@@ -66,22 +73,21 @@ def judge(task: Outcome, native: Outcome, repetition: Outcome | None = None) -> 
     :param repetition: a native run with other seeds. The parts in which it differs too are ignored
     """
     outcomes = [task, native] if repetition is None else [task, native, repetition]
-    endings = tuple(outcome.ending for outcome in outcomes)
-    repeated = native if repetition is None else repetition
-    place = _Place("", remote=task.value, native=native.value, repeated=repeated.value)
+    endings = tuple(ending for ending, _ in outcomes)
+    values = [value for _, value in outcomes]
+    # Without a repetition, the last value is the native one.
+    whole = _Place("", remote=values[0], native=values[1], repeated=values[-1])
     unequal = _UnequalParts()
-    unequal.search(place)
+    unequal.search(whole)
     if not unequal.parts and endings == ("value", "value"):
-        verdict = Verdict(type="same")
-    else:
-        request = {"endings": endings, "parts": unequal.parts}
-        verdict = cast(Verdict, compare_values(request, unequal.doubles))
+        return Verdict(type="same"), whole.difference()
+    request = {"endings": endings, "parts": unequal.parts}
+    verdict = cast(Verdict, compare_values(request, unequal.doubles))
     # The verdict may narrow the place down to one part, and further to one element of an array.
-    if "part" in verdict:
-        place = unequal.places[verdict["part"]]
+    place = unequal.places[verdict["part"]] if "part" in verdict else whole
     if "element" in verdict:
-        place = place.element(verdict["element"])
-    return verdict, Difference(place.path, place.remote, place.native)
+        return verdict, place.element(verdict["element"]).difference()
+    return verdict, place.difference()
 
 
 class _UnequalParts:
@@ -99,15 +105,14 @@ class _UnequalParts:
         if all(map(_is_numeric_array, place.values)):
             self._search_arrays(place)
             return
-        # Each of these has the children of a container, and is None for a scalar.
+        # Each of these is a dictionary of children, or None if that run's value is no container.
         remote, native, repeated = map(_children, place.values)
         if native is None:
             if remote is not None or not _equals(place.remote, place.native):
                 self._add_scalar(place, is_repeated_scalar=repeated is None)
             return
-        # A dict with attribute access is a library's result, such as SciPy's `OptimizeResult`. Its fields
-        # depend on the version, so only those that both sides have are compared.
-        may_gain_fields = isinstance(place.native, dict) and hasattr(place.native, "__getattr__")
+        may_gain_fields = _may_gain_fields(place.native)
+        # A container is alike if its children can be paired with the native ones. Otherwise it is one part.
         is_remote_alike = remote is not None and (may_gain_fields or remote.keys() == native.keys())
         is_repeated_alike = repeated is not None and repeated.keys() == native.keys()
         if remote is None or repeated is None or not (is_remote_alike and is_repeated_alike):
@@ -134,21 +139,23 @@ class _UnequalParts:
             self._add_float_arrays(place)
 
     def _add_scalar(self, place: _Place, is_repeated_scalar: bool) -> None:
-        """Adds a place whose native value is no container."""
+        """Adds a place whose native value is no container, and which the remote value does not equal."""
         native = place.native
         is_inexact = isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational)
         if is_inexact:
             self._add_floats(place)
         elif isinstance(native, str):
-            # The command gets the texts, because it compares the numbers in them with a tolerance.
+            # The command gets the texts, because it compares the numbers in them with a tolerance. False
+            # marks a value of another type as unequal.
             self._add(place, {"values": [text if isinstance(text, str) else False for text in place.values]})
         else:
             is_reproducible = is_repeated_scalar and _equals(place.repeated, native)
             self._add_equality(place, is_remote_equal=False, is_repeated_equal=is_reproducible)
 
     def _add_equality(self, place: _Place, is_remote_equal: bool, is_repeated_equal: bool) -> None:
-        """Adds a part that states only whether each run equals the native one, as that itself does."""
-        self._add(place, {"values": [is_remote_equal, True, is_repeated_equal]})
+        """Adds a part that states only whether each of the three values equals the native one."""
+        is_native_equal = True
+        self._add(place, {"values": [is_remote_equal, is_native_equal, is_repeated_equal]})
 
     def _add_floats(self, place: _Place) -> None:
         """Adds single numbers, all as complex ones. A value that is no number is marked as unequal."""
@@ -186,12 +193,22 @@ class _UnequalParts:
         return start
 
 
+def _may_gain_fields(value: _Value) -> bool:
+    """
+    Whether the value is a library's result, such as SciPy's `OptimizeResult`: a dict with attribute access.
+
+    Its fields depend on the library's version, so only those that both sides have are compared.
+    """
+    return isinstance(value, dict) and hasattr(value, "__getattr__")
+
+
 def _is_numeric_array(value: _Value) -> bool:
     """Whether the value is an unmasked NumPy array of booleans, integers, floats or complex numbers."""
     return is_a(value, "numpy", "ndarray") and value.dtype.kind in "biufc" and not hasattr(value, "mask")
 
 
 def _float_width(value: _Value) -> int:
+    """Returns the bytes of one float in a number or an array, on which the tolerance depends."""
     return min(getattr(value.real, "itemsize", _DOUBLE_BYTES), _DOUBLE_BYTES)
 
 
@@ -220,7 +237,7 @@ def _children(value: _Value) -> dict[str, _Value] | None:
         return {"": value.to_numpy()}
     package = type(value).__module__.partition(".")[0]
     if package == "scipy":
-        # Of SciPy's objects, only sparse arrays and matrices get this far.
+        # Of SciPy's objects, only sparse arrays and matrices get this far. Their formats are made the same.
         sparse = value.tocsr().sorted_indices()
         return {f".{name}": getattr(sparse, name) for name in ("shape", "indptr", "indices", "data")}
     # Timestamps, paths and the like have attributes, but are compared as a whole.
@@ -244,7 +261,7 @@ def _portable(key: _Value) -> object:
 
 
 def _equals(value: object, native: object) -> bool:
+    """Like `==`, but two NaNs are equal, and a comparison that raises `TypeError` counts as unequal."""
     with contextlib.suppress(TypeError):
-        # Missing values are not equal to themselves.
         return bool(value is native or value == native or (value != value and native != native))  # noqa: PLR0124
     return False

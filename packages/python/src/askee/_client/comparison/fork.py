@@ -1,7 +1,11 @@
 """
 Makes a copy of the researcher's process, so that a native run has every setting that the script has made.
 
-Only Linux gets one. Windows has no `fork`, and the system libraries of macOS crash after it.
+`fork_process` makes the copy when the calls are submitted. The copy at once gives up the script's signal
+handlers and open files, and waits. If its calls are to be compared, `Fork.start` tells it where their batch
+is, and it continues as `native_main`. Otherwise it is killed.
+
+Only Linux gets a copy. Windows has no `fork`, and the system libraries of macOS crash after it.
 """
 
 from __future__ import annotations
@@ -20,13 +24,12 @@ import threading
 import warnings
 from collections.abc import Mapping
 from pathlib import Path
-from types import FrameType
-from typing import Any
+from types import FrameType, ModuleType
 
 from ..._shipping.library_variables import is_standard
 from .native_main import main
 
-#: The packages in which threads wait: those of the standard library, of notebooks and of progress bars.
+#: A thread that is in one of these packages is taken to be waiting or otherwise harmless, and permits a fork.
 _WAITING_PACKAGES = {
     "askee",
     "asyncio",
@@ -46,8 +49,9 @@ _WAITING_PACKAGES = {
     "zmq",
 }
 #: A line of /proc/self/maps for writable shared memory, except for the semaphores that tqdm and joblib map.
+#: For example: `7f3c1000-7f3c2000 rw-s 00000000 08:01 1234   /data/table.npy`.
 _SHARED_MEMORY = r"^\S+ rw.s [^/\n]* /(?!dev/shm/sem\.)"
-#: The path of GNU OpenMP in /proc/self/maps.
+#: The path of GNU OpenMP at the end of such a line, as in `/usr/lib/libgomp.so.1`.
 _OPENMP_LIBRARY = r"/.*/libgomp[^/\n]*$"
 #: The descriptors of stdin, stdout and stderr.
 _STANDARD_STREAMS = (0, 1, 2)
@@ -65,7 +69,14 @@ class Fork:
         self._lock = threading.RLock()
 
     def start(self, folder: Path, path: list[str], env: Mapping[str, str], seconds: float) -> None:
-        """Makes the copy run the batch in `folder`, with the folders of `path` added to `sys.path`."""
+        """
+        Makes the copy run a batch. Does nothing if the copy has ended.
+
+        :param folder: the working folder, which has the batch's files
+        :param path: the folders to put first on `sys.path`
+        :param env: additional environment variables
+        :param seconds: the time limit
+        """
         with self._lock:
             if self.poll() is None:
                 request = json.dumps([str(folder), path, dict(env), seconds])
@@ -83,6 +94,7 @@ class Fork:
                 self.wait()
 
     def wait(self, flags: int = 0) -> int | None:
+        """Returns the exit code. With `os.WNOHANG` as `flags`, returns None if the copy has not ended."""
         with self._lock:
             if self._exit_code is None:
                 try:
@@ -124,7 +136,8 @@ def fork_process() -> Fork | None:
 
 
 def _has_busy_thread() -> bool:
-    """A fork can hang both processes if another thread is inside OpenBLAS, or holds a library's lock."""
+    """Whether another thread may be inside OpenBLAS or hold a library's lock. A fork could then hang."""
+    # Despite its underscore, this is Python's documented way to see what other threads run.
     for thread, frame in sys._current_frames().items():
         if thread != threading.get_ident() and not _is_harmless(frame):
             return True
@@ -146,7 +159,11 @@ def _package_of(frame: FrameType) -> str:
 
 
 def _fork_with_pipe() -> tuple[int, int]:
-    """Returns the child's id, which is 0 in the child, and this process's end of a pipe to the child."""
+    """
+    Forks, and returns the child's id and the writing end of a pipe to it.
+
+    In the child, it returns 0 and the reading end, and exempts all existing objects from garbage collection.
+    """
     reader, writer = os.pipe()
     try:
         pid = os.fork()
@@ -165,11 +182,12 @@ def _fork_with_pipe() -> tuple[int, int]:
 
 def _run_copy(pipe: int, memory_maps: str) -> None:
     """Detaches the copy from the script, waits for `Fork.start`, and runs the batch."""
-    # In a session of its own, the copy survives a Ctrl-C after which the loop is resumed.
+    # Its own session shields the copy from Ctrl-C, after which the researcher may go on reading results.
     os.setsid()
     _remove_signal_handlers()
     _detach_files(pipe)
-    # If the script ends first, the pipe closes, and the error of parsing an empty line ends the copy.
+    # This waits for `Fork.start`. If the script ends first, the line is empty, and parsing it raises an
+    # error, upon which `fork_process` ends the copy.
     folder, path, env, seconds = json.loads(os.fdopen(pipe, "rb").readline())
     sys.path[:] = [*path, *map(os.path.abspath, sys.path)]
     os.chdir(folder)
@@ -216,30 +234,55 @@ def _is_readable_file(descriptor: int, link: str) -> bool:
 
 
 def _detach_libraries(memory_maps: str) -> None:
-    """Keeps libraries from using the script's threads, locks, windows and volunteers."""
-    # This detaches a debugger.
+    """Keeps libraries from using the script's debugger, output, volunteers, threads, locks and windows."""
     sys.settrace(None)
     sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115
-    # The modules of these libraries have no types.
-    loaded: dict[str, Any] = sys.modules
-    # In a task, `askee` has only `Model`. A function must not be able to submit a job from here either.
-    for name in set(loaded["askee"].__all__) - {"Model"}:
-        delattr(loaded["askee"], name)
+    _hide_askee()
+    _remove_log_handlers()
+    _limit_openmp(memory_maps)
+    if "joblib" in sys.modules:
+        _detach_joblib(sys.modules["joblib"])
+    if "tqdm" in sys.modules:
+        # Another thread may have held the old lock, and that thread does not exist in the copy.
+        sys.modules["tqdm"].tqdm.set_lock(threading.RLock())
+    _detach_matplotlib()
+
+
+def _hide_askee() -> None:
+    """Leaves only `askee.Model`, as in a task, so that a function cannot submit a job from here."""
+    askee = sys.modules["askee"]
+    for name in set(askee.__all__) - {"Model"}:
+        delattr(askee, name)
+
+
+def _remove_log_handlers() -> None:
     for logger in (logging.root, *logging.root.manager.loggerDict.values()):
+        # Some entries are placeholders, for which no `handlers` are declared.
         vars(logger)["handlers"] = []
-    # GNU OpenMP would wait forever for the threads that the script has started.
+
+
+def _limit_openmp(memory_maps: str) -> None:
+    """Makes GNU OpenMP use one thread. It would wait forever for the threads that the script has started."""
     for library in set(re.findall(_OPENMP_LIBRARY, memory_maps, re.MULTILINE)):
         import ctypes
 
         ctypes.CDLL(library).omp_set_num_threads(1)
-    if "joblib" in loaded:
-        # This makes joblib run its work in this process, and forget the backend that the script chose.
-        loaded["joblib"].parallel.mp = loaded["joblib"]._parallel_backends.mp = None
-        vars(loaded["joblib"].parallel._backend).clear()
-    if "tqdm" in loaded:
-        loaded["tqdm"].tqdm.set_lock(threading.RLock())
+
+
+def _detach_joblib(joblib: ModuleType) -> None:
+    """Makes joblib run its work in this process, and forget the backend that the script chose."""
+    # The public switch, JOBLIB_MULTIPROCESSING=0, is read only when joblib is imported. This is what it sets.
+    joblib.parallel.mp = joblib._parallel_backends.mp = None
+    # This thread-local object holds the settings of the script's `with parallel_config(...)`.
+    vars(joblib.parallel._backend).clear()
+
+
+def _detach_matplotlib() -> None:
+    """Makes Matplotlib draw without windows, if it is loaded."""
+    loaded = sys.modules
     if "matplotlib.pyplot" in loaded:
-        # Closing the script's figures would call its window system.
+        # This private registry is emptied first, because the public way to drop the script's figures,
+        # closing them, would call its window system.
         loaded["matplotlib._pylab_helpers"].Gcf.figs.clear()
         loaded["matplotlib.pyplot"].switch_backend("agg")
     elif "matplotlib" in loaded:

@@ -1,6 +1,9 @@
 """
 The child process that `native_run` starts or forks. It runs a batch in the researcher's own Python.
 
+The results are compared with those of the volunteers. No sandbox protects this computer here, so audit hooks
+stop a function that changes files outside of its folder, or loads a pickle.
+
 It reports through the scratch folder, which is the parent of its working folder:
 
 - `input`: the pickled batch, from the parent process
@@ -9,7 +12,7 @@ It reports through the scratch folder, which is the parent of its working folder
 - `reason`: why the process stopped early
 - `NAME.done`: marks the file `NAME` as complete
 
-The child's copy of the package has only this file and `_guest`.
+A new process gets a copy of the package without the rest of `_client`, so this file imports only `_guest`.
 """
 
 from __future__ import annotations
@@ -26,7 +29,8 @@ from ..._guest.isolation import SharedState
 from ..._guest.report import describe_exception
 from ..._guest.state import copy_call
 
-#: The code that may unpickle. It loads only what this computer has pickled.
+#: The functions that may unpickle, because they load only what this computer has pickled: the batch, and
+#: copies of its calls. Each must call the unpickler directly, for `_refuse_pickles` to recognize it.
 _TRUSTED_LOADERS = (wire.load_body.__code__, copy_call.__code__)
 
 
@@ -64,6 +68,7 @@ class _ScratchFolder:
             return file.read()
 
     def write(self, name: str, content: bytes) -> None:
+        """Writes a file, and then marks it as complete."""
         path = os.path.join(self.path, name)
         with open(path, "wb") as file:
             file.write(content)
@@ -77,7 +82,7 @@ class _ScratchFolder:
 
 
 class _MarkedBatch(Batch):
-    """A batch that leaves a marker if a call ends the process."""
+    """A batch that marks each call while it runs, so the parent sees which one ended the process."""
 
     def __init__(self, pickled: bytes, seed_offset: int, scratch: _ScratchFolder) -> None:
         super().__init__(pickled, seed_offset)

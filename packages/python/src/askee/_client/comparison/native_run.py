@@ -1,4 +1,14 @@
-"""Runs sampled calls in a child process of the researcher's own Python. The child runs `native_main`."""
+"""
+Runs a few of a job's calls in the researcher's own Python, for a comparison with the volunteers' results.
+
+A thread copies the task's files into a temporary folder, and starts a child process there: a new Python, or a
+`Fork` that was made earlier. The child runs `native_main`, and writes these files beside that folder, which
+the thread polls until the child ends or the time is up:
+
+- `INDEX.answer`: a call's answer, which is complete once `INDEX.answer.done` exists
+- `INDEX.running`: exists while a call runs
+- `reason`: why the child stopped early
+"""
 
 from __future__ import annotations
 
@@ -21,7 +31,7 @@ from .verdict import NotComparable, Outcome
 
 _Process = Union["subprocess.Popen[bytes]", Fork]
 
-#: The child gets copies of the files, so that it cannot change the originals.
+#: The child gets copies of the files, so that it cannot change the originals. With more, nothing is run.
 _MAX_COPIED_BYTES = 2**30
 _POLL_SECONDS = 0.02
 #: The program of a new process. Its arguments are the seed offset, the time limit and all of `sys.path`.
@@ -50,10 +60,13 @@ class NativeRun:
         """
         Starts the run.
 
+        :param pickled: the calls, as a task gets them
+        :param files: the files of that task
         :param seconds: the time limit
-        :param seed_offset: 0 for the task's own seeds
+        :param seed_offset: added to the seed of the calls' random numbers. 0 gives those of the task
         :param env: additional environment variables
-        :param fork: runs the batch instead of a new process
+        :param fork: runs the batch instead of a new process, always with the task's seeds. It is ended after
+            the run
         """
         #: Whether the run was stopped, or has reached its time limit.
         self.is_cut_short = False
@@ -70,7 +83,9 @@ class NativeRun:
         self._answers: dict[int, bytes] = {}
         #: Why a call has no answer. The time limit is the reason, unless the run ends in another way.
         self._why_unanswered = f"it needs more than {seconds:.3g} s here; compare_seconds= allows more"
+        #: Asks the thread to end the child.
         self._stopped = threading.Event()
+        #: Set by the thread once the child is gone, and no more answers can come.
         self._ended = threading.Event()
         atexit.register(self.stop)
         try:
@@ -92,10 +107,12 @@ class NativeRun:
         return self._answers.get(index) or self.crashes[index]
 
     def stop(self) -> None:
+        """Ends the child, and waits for that."""
         self._stopped.set()
         self._ended.wait()
 
     def _run(self) -> None:
+        """Does the work of the thread."""
         started = time.monotonic()
         try:
             self._run_child(deadline=started + self._max_seconds)
@@ -142,7 +159,7 @@ class NativeRun:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
-            # In a session of its own, the child survives a Ctrl-C after which the loop is resumed.
+            # This shields the child from Ctrl-C, after which the researcher may go on reading results.
             start_new_session=True,
             creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
         )
@@ -154,6 +171,7 @@ class NativeRun:
         Returns None if the run is stopped or the deadline passes first.
         """
         while not self._stopped.wait(_POLL_SECONDS) and time.monotonic() < deadline:
+            # The poll comes first, so that the last answers of a child that has exited are still read.
             exit_code = process.poll()
             self._read_new_answers(scratch)
             # After the deadline the child ends itself, which is no crash.
@@ -202,7 +220,7 @@ def _signal_name(exit_code: int) -> str | None:
 def _kill(process: _Process) -> None:
     process.kill()
     if sys.platform != "win32":
-        # The function may have started processes of its own.
+        # The function may have started processes. They are in the child's group, since it leads a session.
         with contextlib.suppress(OSError):
             os.killpg(process.pid, signal.SIGKILL)
     process.wait()

@@ -1,7 +1,12 @@
 """
 Names the data that is exchanged with `askee compare-values`, which has the rules of the comparison.
 
-packages/jobs/src/comparison/values.ts defines the request and the verdict.
+A call runs as a task in the sandbox, natively, and sometimes natively again with other seeds: the repetition.
+The request says how each `Outcome` ended, and lists each `UnequalPart` of their values. Its floats are in a
+separate array of doubles. The command replies with a `Verdict`.
+
+The field names are those of the JSON that packages/jobs/src/comparison/values.ts defines. Each dictionary has
+a private base class for its required field, because Python 3.9 has no `NotRequired`.
 """
 
 from __future__ import annotations
@@ -53,7 +58,7 @@ class Verdict(_VerdictType, total=False):
     part: int
     #: The flat index of the element that decided, if that part is an array.
     element: int
-    #: Whether both numbers are small enough to be a residual that should be 0.
+    #: Whether the task's number and the native one are both small enough to be a rounding error around 0.
     isTiny: bool
     #: The environment variables that switch off fused multiply-add (FMA). If a native run with them agrees
     #: with the task, FMA is the cause.
@@ -61,5 +66,5 @@ class Verdict(_VerdictType, total=False):
     #: Why the verdict is "unknown".
     reason: Literal["too-large", "killed", "both-failed", "nothing", "varies"]
     #: Whether the cause is state that was not sent: a new process agrees with the task, and only the copy of
-    #: the script's process differs. `Sample` adds this field.
+    #: the script's process differs. The command never sets this field: `sample.py` adds it.
     isUnsent: bool

@@ -1,8 +1,8 @@
 """
 Computes digests of calls, files and runtimes, by which a later run of a script recognizes the same work.
 
-A digest stays the same from one run to the next, unless the work changes. Ledgers store these digests, so any
-change to the bytes that they cover discards users' finished results.
+A digest stays the same from one run to the next, unless the work changes. Earlier runs have stored these
+digests on disk, so any change to the bytes that they cover discards users' finished results.
 """
 
 from __future__ import annotations
@@ -30,12 +30,14 @@ _CODE = (types.FunctionType, type, CACHED_FUNCTION)
 #: From these lengths on, a value is digested only once, however many calls refer to it.
 _LARGE_CONTAINER_LENGTH = 64
 _LARGE_TEXT_LENGTH = 1024
-#: Python refuses to print a very long integer.
+#: Longer integers are pickled instead of printed, because Python refuses to print a very long one.
 _MAX_PRINTED_BITS = 999
+
+_dump_tree = functools.lru_cache(maxsize=256)(ast.dump)
 
 
 def digest_of(*parts: object) -> str:
-    """Returns the digest of the parts' `ascii()`. A named tuple therefore differs from a plain one."""
+    """Returns the digest of the parts' `ascii()`, in which a named tuple differs from a plain one."""
     return hashlib.sha256(ascii(parts).encode()).hexdigest()[:32]
 
 
@@ -43,7 +45,8 @@ def digest_files(files: Files, remakes_estimators: bool = False) -> str:
     """
     Returns the digest of the files' paths and contents.
 
-    :param remakes_estimators: whether a call has an estimator of another version of scikit-learn
+    :param remakes_estimators: whether a call has an estimator of another version of scikit-learn than the
+        runtime's. Version 0.6.0 sent one more file for such a call, and the digest must stay as it was then
     """
     digests = {path: _digest_content(source) for path, source in files.items()}
     if remakes_estimators:
@@ -71,6 +74,8 @@ def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
     """
     Returns the digest of the interpreter, its library and the generation of Askee's code in the sandbox.
 
+    The generation is a number that is raised whenever a change to that code can alter results.
+
     :param with_paths: whether the location of a custom runtime counts. Without it, the digest is the same on
         other computers
     """
@@ -85,7 +90,11 @@ def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
 
 @functools.cache
 def _digest_custom_runtime(path: Path, with_paths: bool) -> str:
-    """Covers the places that `findRuntime` in packages/jobs/src/python/runtime.ts searches."""
+    """
+    Returns the digest of all files that may belong to the runtime at `path`, which is a file or a folder.
+
+    They are in the places that `findRuntime` in packages/jobs/src/python/runtime.ts searches.
+    """
     folder = path if path.is_dir() else path.parent
     home = folder.parent if folder.name == "bin" else folder
     candidates = [
@@ -118,6 +127,7 @@ class CallDigests:
 
     def __init__(self, shipment: Shipment, calls: list[Call]) -> None:
         self._shipment = shipment
+        #: All calls of the group. The pickler searches them for formulas, which may name global variables.
         self._calls = calls
         #: The cache of `of_shared`, by the value's `id`.
         self._shared: dict[int, _SharedDigest] = {}
@@ -145,12 +155,18 @@ class CallDigests:
 
 
 class _CanonicalPickler(CallPickler):
-    """Writes the same bytes for the same work, in every process."""
+    """
+    Writes the same bytes for the same work, in every process.
+
+    `pickle` calls `persistent_id` for each object. Its hook for external references serves here to replace
+    the objects whose pickles vary.
+    """
 
     def persistent_id(self, value: object) -> bytes | None:
         """Returns the bytes that replace a value in the pickle, or None to pickle it as usual."""
         if type(value) is str:
-            # A pickle shows whether equal strings are one object, which depends on cached bytecode.
+            # A pickle would show whether two equal strings are one object, and that depends on whether
+            # their module was compiled anew or loaded from cached bytecode.
             return b"text:%b" % value.encode(errors="surrogatepass")
         if (type(value) is set or type(value) is frozenset) and all(map(_is_plain, value)):
             # The order of a set changes from one process to the next.
@@ -159,7 +175,7 @@ class _CanonicalPickler(CallPickler):
 
     def _locate(self, source: Source) -> tuple[object, ...]:
         """Replaces a definition's text and position by its syntax tree, so that comments do not count."""
-        # Generated formulas can be nested too deeply to dump.
+        # Generated code can be nested too deeply for `ast.dump`. Its text and position then count after all.
         with contextlib.suppress(RecursionError, ValueError):
             return (_dump_tree(source.node),)
         return super()._locate(source)
@@ -183,14 +199,11 @@ class _ArgumentPickler(_CanonicalPickler):
         if not isinstance(value, _CODE) and not _is_large(value):
             return super().persistent_id(value)
         if kind in _ATOMS:
-            # Text is immutable, so its identity does not matter.
+            # The only large atoms are `str` and `bytes`. They are immutable, so their identity is irrelevant.
             number = 0
         else:
             number = self._object_numbers.setdefault(id(value), len(self._object_numbers))
         return b"%d:%b" % (number, self._digests.of_shared(value))
-
-
-_dump_tree = functools.lru_cache(maxsize=256)(ast.dump)
 
 
 def _is_large(value: object) -> bool:
