@@ -23,9 +23,11 @@ class PlainRuntime(runtime.Runtime):
     def run_locally(self, files, stdin, options):
         with runtime.staged(files) as (folder, _):
             link_bytecode(folder)
+            given = read_files(folder)
             command = [sys.executable, "-BSE", runtime.SCRIPT]
             subprocess.run(command, cwd=folder, input=stdin, env={"SANDBOX": "1"}, check=True)
-            return read_files(folder), "no answer"
+            made = {path: content for path, content in read_files(folder).items() if path not in given}
+            return made, "no answer"
 
 
 def link_bytecode(folder):

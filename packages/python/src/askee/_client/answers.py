@@ -14,12 +14,14 @@ from typing import cast
 from .._campaign import Result
 from .._guest import codec
 from .._guest.files import CALLS_FOLDER
+from .._guest.observation import MAX_PATH_LENGTH, MAX_PATHS
 from .._guest.wire import (
     ANSWER_FILE,
     CALL_RAISED,
     RUN_SEPARATELY,
     Answer,
     ExceptionDescription,
+    Report,
     WarningDescription,
 )
 from .remote_exceptions import printable, rebuild_exception, rebuild_warning
@@ -111,7 +113,8 @@ def _batch_failure(exception: ExceptionDescription, index: int) -> Answer:
 def _parse_answer(fields: object, index: int) -> Answer:
     """Names the fields of an answer and checks their types, except for the outcome's."""
     named = dict(zip(Answer._fields, codec.expect(fields, tuple)))
-    # The answers of releases up to 0.5.0 lack these.
+    # The answers of earlier releases lack these.
+    named.setdefault("report", None)
     named.setdefault("draws", 0)
     named.setdefault("call_index", index)
     if len(named) < len(Answer._fields):
@@ -126,7 +129,20 @@ def _parse_answer(fields: object, index: int) -> Answer:
         streams=codec.expect(unchecked.streams, list),
         draws=codec.expect(unchecked.draws, int),
         call_index=codec.expect(unchecked.call_index, int),
+        report=None if unchecked.report is None else _parse_report(unchecked.report),
     )
+
+
+def _parse_report(fields: object) -> Report:
+    has_read_date, missed_paths, listed_folders, *_later_fields = codec.expect(fields, tuple)
+    if has_read_date is not None:
+        codec.expect(has_read_date, bool)
+    return Report(has_read_date, _parse_paths(missed_paths), _parse_paths(listed_folders))
+
+
+def _parse_paths(field: object) -> list[str]:
+    paths = [codec.expect(path, str) for path in codec.expect(field, list)[:MAX_PATHS]]
+    return [path for path in paths if len(path) <= MAX_PATH_LENGTH]
 
 
 def _to_result(
@@ -137,6 +153,7 @@ def _to_result(
     classes: Mapping[str, type],
     advise: _Adviser,
 ) -> Result:
+    report = answer.report
     make_result = functools.partial(
         Result,
         index=index,
@@ -147,6 +164,9 @@ def _to_result(
         _warnings=tuple(rebuild_warning(warning, classes) for warning in answer.warnings),
         _streams=frozenset(answer.streams),
         _draws=answer.draws,
+        _read_date=None if report is None else report.has_read_date,
+        _missed_paths=() if report is None else tuple(report.missed_paths),
+        _listed_folders=() if report is None else tuple(report.listed_folders),
     )
     if type(answer.outcome) is dict:
         description = _add_advice(answer.outcome, advise)

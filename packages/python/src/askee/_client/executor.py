@@ -270,8 +270,9 @@ class Executor(concurrent.futures.Executor):
             )
             return
         progress.update(done=1)
-        if progress.done == progress.total or result._warnings:
+        if progress.done == progress.total or result._warnings or result.files:
             progress.clear()
+        self._job.mention_files([result])
         try:
             # A filter may turn a warning into an exception.
             result._warn(self._job.warned)

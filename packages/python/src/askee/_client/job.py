@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import logging
 import threading
+from collections.abc import Iterable
 from dataclasses import replace
 
 from .._campaign import Result
+from .._errors import ResultDiffersWarning
+from .._shipping.files import named_paths
 from .comparison.sampling import Comparison
+from .comparison.unsent import UnsentPaths
+from .remote_exceptions import printable
 from .request import Options, Submitter
 from .resume.continuation import Continuation
 
@@ -14,6 +20,9 @@ _SAME_NUMBERS = (
     "several items got a copy of one random generator, and drew the same numbers. Create it in the function, "
     "with a seed for each item"
 )
+#: Further paths that were not sent get no warning. The summary of the comparison counts their items.
+_MAX_NAMED_PATHS = 10
+_MAX_SHOWN_NAME_LENGTH = 200
 
 
 class Job:
@@ -34,6 +43,12 @@ class Job:
         #: For each state of a random generator, the index of the first call that drew from it.
         self._first_drawer: dict[int, int] = {}
         self._submitter: Submitter | None = None
+        #: The files and folders of the option `files`, by their names in a task.
+        self.named_paths = named_paths(options.files)
+        self._unsent_paths = UnsentPaths(self.named_paths)
+        #: The explanations of `_unsent_paths` that have become warnings.
+        self._warned_paths: set[str] = set()
+        self._has_mentioned_files = False
 
     def create_submitter(self) -> Submitter:
         """Returns a submitter for one group of calls. It reuses the last one's plan if that is recent."""
@@ -48,5 +63,37 @@ class Job:
         first_drawers = [self._first_drawer.setdefault(stream, result.index) for stream in result._streams]
         if all(index == result.index for index in first_drawers):
             return result
-        filename, line = "<askee>", 0
-        return replace(result, _warnings=(*result._warnings, (UserWarning(_SAME_NUMBERS), filename, line)))
+        return _with_warning(result, UserWarning(_SAME_NUMBERS))
+
+    def check_paths(self, result: Result) -> Result:
+        """Adds a warning to a result whose call has missed a path that exists on this computer."""
+        explanation = self._unsent_paths.explain(result)
+        if explanation is None:
+            # This result may correct an earlier one.
+            self.comparison.unsent.pop(result.index, None)
+            return result
+        self.comparison.unsent[result.index] = explanation
+        if len(self._warned_paths) < _MAX_NAMED_PATHS:
+            self._warned_paths.add(explanation)
+        if explanation not in self._warned_paths:
+            return result
+        return _with_warning(result, ResultDiffersWarning(f"a result may be wrong: {explanation}"))
+
+    def mention_files(self, results: Iterable[Result]) -> None:
+        """Logs once that calls have created files. It is for results of which the caller gets only values."""
+        with_files = next((result for result in results if result.files), None)
+        if with_files is None or self._has_mentioned_files:
+            return
+        self._has_mentioned_files = True
+        name = printable(repr(min(with_files.files)[:_MAX_SHOWN_NAME_LENGTH]))
+        remedy = "Loop over askee.map(...), and read each result.files"
+        if self.id is not None:
+            remedy += f", or run: askee results {self.id[:12]} --output-dir DIR"
+        logging.getLogger("askee").warning(
+            "The function created files, such as %s, which are not saved on this computer. %s", name, remedy
+        )
+
+
+def _with_warning(result: Result, warning: Warning) -> Result:
+    filename, line = "<askee>", 0
+    return replace(result, _warnings=(*result._warnings, (warning, filename, line)))

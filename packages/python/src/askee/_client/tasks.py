@@ -7,9 +7,10 @@ from dataclasses import dataclass
 
 from .._campaign import Campaign
 from .._errors import AskeeError
-from .._guest.wire import CALL_RAISED
+from .._guest import codec
+from .._guest.wire import ALIASES_FILE, CALL_RAISED
 from .._inputs import read_input
-from .._shipping.files import Files
+from .._shipping.files import Files, absolute_aliases, aliases_beside_modules
 from .._shipping.shipment import Parcel, Shipment
 from .api import Submission
 from .batches import Batch, shared_values
@@ -72,7 +73,7 @@ class Tasks:
 
     def run_locally(self, batch: Batch) -> LocalRun:
         options = [*self.job.options.for_command(), f"--ok-exit={CALL_RAISED}"]
-        files = self._sandbox_files(batch.parcel.values)
+        files = self._sandbox_files(batch.parcel.values, [batch])
         return self.runtime.run_locally(files, batch.parcel.pickled, options)
 
     def submit(
@@ -84,7 +85,7 @@ class Tasks:
         :param omitted: the packages to leave out of the library
         :param group: None if the job cannot be continued
         """
-        shared = self._sandbox_files(shared_values(self.shipment, batches))
+        shared = self._sandbox_files(shared_values(self.shipment, batches), batches)
         imports = self.shipment.modules.imports
         options = store_options(omitted, imports, shared) if self.runtime.omittable else []
         contents = _Contents(batches, omitted, shared, options)
@@ -155,11 +156,19 @@ class Tasks:
         runtime = digest_runtime(self.runtime, with_paths=False)
         return digest_of(runtime, contents.omitted, digest_files(files))
 
-    def _sandbox_files(self, values: Iterable[str]) -> Files:
-        """Returns `shared_files`, with a snapshot if one applies."""
-        files = self.shared_files(values)
+    def _sandbox_files(self, values: Iterable[str], batches: Sequence[Batch]) -> Files:
+        """Returns `shared_files`, with the aliases of paths and a snapshot if they apply."""
+        files = {**self.shared_files(values), **self._aliases_file(batches)}
         if not self.job.options.snapshot:
             return files
         imports = self.shipment.modules.imports
         snapshot = snapshot_files(self.runtime, imports, self.names, files, self.may_skip_snapshot)
         return {**files, **snapshot}
+
+    def _aliases_file(self, batches: Sequence[Batch]) -> Files:
+        """Lets the calls find the files of the option `files` at the absolute paths that they have here."""
+        named = self.job.named_paths
+        aliases = absolute_aliases(named, self.files, shown=[batch.parcel.pickled for batch in batches])
+        for path, name in aliases_beside_modules(named, self.shipment.modules.files).items():
+            aliases[f"/{CODE_FOLDER}/{path}"] = name
+        return {ALIASES_FILE: codec.dumps(aliases)} if aliases else {}

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
 import sys
 from collections.abc import Iterator
+from contextlib import redirect_stderr, redirect_stdout
 
 from . import call_process, wire
 from .call_generators import Draws
 from .isolation import Isolation
+from .observation import observer
 from .own_modules import OwnModules
 from .random import OWN_DRAWS, SHARED_DRAWS, Entropy
 from .report import CapturedStream, WarningLog, describe_exception, encode_result
@@ -33,6 +34,7 @@ class Batch:
         self._envelope = wire.load_envelope(pickled)
         if sys.platform == "wasi":
             call_process.advance_clock(self._envelope.start_time)
+        observer.start_setup()
         self._seed = self._envelope.seed + seed_offset
         self._entropy = Entropy(self._seed)
         self._modules = OwnModules()
@@ -53,6 +55,7 @@ class Batch:
             initializer, args = work.initializer
             initializer(*args)
         self._has_initializer_drawn = self._entropy.finish()
+        observer.finish(self._modules.is_own)
 
     def answers(self) -> Iterator[wire.Answer]:
         """
@@ -81,11 +84,7 @@ class Batch:
         stdout, stderr = CapturedStream(), CapturedStream()
         warnings = WarningLog()
         outcome: bytes | wire.ExceptionDescription
-        with (
-            contextlib.redirect_stdout(stdout.file),
-            contextlib.redirect_stderr(stderr.file),
-            warnings.recording(),
-        ):
+        with redirect_stdout(stdout.file), redirect_stderr(stderr.file), warnings.recording():
             try:
                 (function, args, kwargs), passed_generators = copy_call(call)
                 apply_filters(self._warning_filters)
@@ -93,9 +92,11 @@ class Batch:
                 self._entropy.start(index)
                 if sys.platform == "wasi":
                     self._imitate_own_process(index)
+                observer.start_call()
                 outcome = encode_result(function(*args, **kwargs))
             except BaseException as error:
                 outcome = describe_exception(error)
+        report = wire.Report(*observer.finish(self._modules.is_own))
         draws = self._isolation.finish_call(folder)
         has_drawn_unseeded = self._entropy.finish()
         for message in self._differences_from_loop(index, draws):
@@ -108,6 +109,7 @@ class Batch:
             streams=draws.fingerprints,
             draws=self._kind_of_draws(has_own_draws=has_drawn_unseeded or bool(draws.global_names)),
             call_index=index,
+            report=report,
         )
 
     def _imitate_own_process(self, index: int) -> None:

@@ -6,11 +6,12 @@ import atexit
 import os
 import sys
 
-from . import codec, stand_ins
+from . import codec, files, stand_ins
 from .batch import Batch
 from .isolation import SharedState
+from .observation import observer
 from .report import describe_exception
-from .wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, dump_answers
+from .wire import ALIASES_FILE, ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, dump_answers
 
 #: The sandbox's descriptors after the standard streams and the root folder.
 _FILE_DESCRIPTORS = range(4, 1024)
@@ -20,6 +21,7 @@ def main() -> None:
     # The initializer may change the working folder.
     path = os.path.abspath(ANSWER_FILE)
     stand_ins.install()
+    _install_observer()
     try:
         batch = Batch(sys.stdin.buffer.read())
         # A call may run twice, and then its later answer counts.
@@ -38,6 +40,15 @@ def main() -> None:
         file.write(content)
     if sys.platform == "wasi":
         _exit(exit_code)
+
+
+def _install_observer() -> None:
+    observer.install()
+    # It tests each path that a call is about to create.
+    observer.searchers.add(files.__name__)
+    if os.path.exists(ALIASES_FILE):
+        with open(ALIASES_FILE, "rb") as file:
+            observer.aliases = codec.expect(codec.loads(file.read()), dict)
 
 
 def _exit(code: int) -> None:

@@ -9,6 +9,7 @@ import sys
 
 from . import stand_ins
 from .main import has_open_files
+from .observation import observer
 from .random import Entropy
 
 
@@ -19,6 +20,8 @@ def preload(modules: list[str]) -> None:
     :raises OSError: if an import has left a file open, which a snapshot cannot hold
     """
     stand_ins.install()
+    # A library that imports a clock by its name must get the observed one.
+    observer.install()
     # Creating it installs hooks. They record the generators that the imports create, for each task to seed.
     Entropy(0)
     for name in modules:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from types import TracebackType
 from typing import TextIO
 
-from . import codec, rebuild
+from . import codec, observation, rebuild
 from .wire import ExceptionDescription, WarningDescription
 
 #: The number of different warnings that are recorded for one call.
@@ -22,6 +22,7 @@ _RUNNER_MODULES = (
     "askee._guest.call_process",
     "askee._guest.isolation",
     "askee._guest.main",
+    "askee._guest.observation",
     "askee._guest.own_modules",
     "askee._guest.report",
     "askee._guest.wire",
@@ -92,6 +93,7 @@ def describe_exception(error: BaseException) -> ExceptionDescription:
 
     _cache_sent_sources()
     frames = _without_runner_frames(error.__traceback__)
+    _drop_observer_frames(frames)
     try:
         summary = "".join(traceback.format_exception_only(type(error), error)).strip()
         text = "".join(traceback.format_exception(type(error), error, frames))
@@ -120,6 +122,16 @@ def _without_runner_frames(frames: TracebackType | None) -> TracebackType | None
     while frames is not None and frames.tb_frame.f_globals.get("__name__") in _RUNNER_MODULES:
         frames = frames.tb_next
     return frames
+
+
+def _drop_observer_frames(frames: TracebackType | None) -> None:
+    """Makes a replaced function, such as `open`, look like the built-in one."""
+    while frames is not None:
+        following = frames.tb_next
+        if following is not None and following.tb_frame.f_globals is vars(observation):
+            frames.tb_next = following.tb_next
+        else:
+            frames = following
 
 
 def _encode_attributes(error: BaseException) -> dict[str, bytes]:

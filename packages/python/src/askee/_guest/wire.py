@@ -33,6 +33,9 @@ Fields = tuple[Any, ...]
 
 # The input of a task
 
+#: An optional file with `Observer.aliases`, encoded by `codec`. Keys and seeds do not cover it.
+ALIASES_FILE = ".askee/aliases"
+
 
 class Envelope(NamedTuple):
     """A batch of calls, with the numbers that a task needs before it can unpickle them."""
@@ -218,8 +221,18 @@ class WarningDescription(NamedTuple):
     line: int
 
 
+class Report(NamedTuple):
+    """What a call took from its surroundings, as `observation` has found. It includes what the setup took."""
+
+    #: None if that is not known.
+    has_read_date: bool | None
+    #: The paths that it looked for in vain. A relative path starts at the task's folder.
+    missed_paths: list[str]
+    listed_folders: list[str]
+
+
 class Answer(NamedTuple):
-    """What one call did. The answers of releases up to 0.5.0 may end after `streams` or after `draws`."""
+    """What one call did. The answers of earlier releases may end after `streams` or any later field."""
 
     #: The return value, encoded by `codec`, or the exception that the function raised.
     outcome: bytes | ExceptionDescription
@@ -232,6 +245,8 @@ class Answer(NamedTuple):
     draws: int
     #: The index with which the call was sent. It names the folder of the files that the call created.
     call_index: int
+    #: None in the answers of releases up to 0.6.0, and for a call that never ran.
+    report: Report | None = None
 
     @property
     def has_raised(self) -> bool:
@@ -239,7 +254,8 @@ class Answer(NamedTuple):
 
     def to_fields(self) -> Fields:
         warnings = [tuple(warning) for warning in self.warnings]
-        return self.outcome, self.stdout, self.stderr, warnings, self.streams, self.draws, self.call_index
+        report = None if self.report is None else tuple(self.report)
+        return tuple({**self._asdict(), "warnings": warnings, "report": report}.values())
 
 
 def dump_answers(answers: Iterable[Answer]) -> bytes:

@@ -1,8 +1,7 @@
 """
-Recognizes code that reads the clock.
+Guesses from source text whether code reads the clock, for the results of releases up to 0.6.0.
 
-The sandbox's clock starts at the time of submission, so such code gives other results in each run, and its
-finished job is not continued.
+A later answer reports whether its call has read the date: see `_guest.observation`.
 """
 
 from __future__ import annotations

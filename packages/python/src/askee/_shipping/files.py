@@ -12,9 +12,10 @@ import hashlib
 import os
 import re
 import shutil
+import sys
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path, PurePosixPath
 from typing import Union
 
 from .._agent import local_path
@@ -26,6 +27,8 @@ Files = Mapping[str, Union[bytes, Path]]
 #: The digest of some content, or a file's path, size and time of change. It is digested as a plain tuple.
 FileState = Union[str, tuple[str, int, int]]
 
+#: The folder of a task that has each `File` among its items.
+ITEMS_FOLDER = ".askee-items"
 #: A larger file gets a symbolic link instead of a copy, if it cannot get a hard link.
 _MAX_COPIED_BYTES = 16 * 1024 * 1024
 #: A task's input has at most 256 MiB, which include the call.
@@ -57,7 +60,7 @@ def item_path(file: Path) -> str:
     """Returns the path of a `File` in a task. A digest stands for everything above its folder."""
     folder = file.parent.resolve() if ".." in file.parts else file.parent
     digest = hashlib.sha256(os.fsencode(_abbreviate(folder))).hexdigest()[:16]
-    return f".askee-items/{digest}/{_name_in_task(folder)}/{file.name}"
+    return f"{ITEMS_FOLDER}/{digest}/{_name_in_task(folder)}/{file.name}"
 
 
 def _abbreviate(folder: Path) -> str:
@@ -111,18 +114,69 @@ def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
 
     A path inside the current folder is named relative to that. Any other path gets its base name.
     """
-    absolute_paths = [Path(os.path.abspath(local_path(given))) for given in paths]
+    absolute_paths = [_absolute(given) for given in paths]
     allowed = {Path(os.path.realpath(path)) for path in absolute_paths}
     files: dict[str, Path] = {}
     for given, path in zip(paths, absolute_paths):
         if not path.exists():
             raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
-        root = Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
+        root = _root_of(path)
         for file in _walk(path, allowed, ancestors=()):
             name = file.relative_to(root).as_posix()
             if files.setdefault(name, file) != file:
                 raise same_name_error(name)
     return dict(sorted(files.items()))
+
+
+def named_paths(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
+    """Returns the given files and folders themselves, by their names in a task."""
+    return {path.relative_to(_root_of(path)).as_posix(): path for path in map(_absolute, paths)}
+
+
+def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[bytes]) -> dict[str, str]:
+    """
+    Returns the names of `named_paths` by their absolute paths, as far as that tells volunteers nothing new.
+
+    :param files: the result of `user_files`
+    :param shown: what volunteers can read anyway. A folder that does not occur in it stays private
+    """
+    roots = {_root_of(path) for path in named.values()}
+    shown_roots = {root for root in roots if _occurs_in(root, shown)}
+    # A task's folder is its root folder, so an alias such as `/app` would hide a sent folder `app`.
+    taken = {"/", "/tmp", *(f"/{parent}" for file in files for parent in PurePosixPath(file).parents)}
+    aliases = {path.as_posix(): name for name, path in named.items() if _root_of(path) in shown_roots}
+    return {alias: name for alias, name in aliases.items() if alias not in taken}
+
+
+def _occurs_in(folder: Path, contents: Sequence[bytes]) -> bool:
+    spellings = b"|".join(re.escape(os.fsencode(text)) for text in (folder, folder.as_posix()))
+    # The start of a longer name does not count.
+    pattern = re.compile(rb"(?:%b)(?![\w.-])" % spellings)
+    return any(map(pattern.search, contents))
+
+
+def aliases_beside_modules(named: Mapping[str, Path], module_files: Iterable[str]) -> dict[str, str]:
+    """
+    Returns the names of `named_paths` by their paths in the script's folder.
+
+    A task has the researcher's modules in another folder, where they look for data beside their `__file__`.
+
+    :param module_files: the paths in that folder, which must stay reachable
+    """
+    script_folder = _absolute(sys.path[0])
+    taken = {path for file in map(Path, module_files) for path in (file, *file.parents)} | {Path()}
+    inside = {name: path for name, path in named.items() if path.is_relative_to(script_folder)}
+    relative = {name: path.relative_to(script_folder) for name, path in inside.items()}
+    return {path.as_posix(): name for name, path in relative.items() if path not in taken}
+
+
+def _absolute(given: str | os.PathLike[str]) -> Path:
+    return Path(os.path.abspath(local_path(given)))
+
+
+def _root_of(path: Path) -> Path:
+    """Returns the folder that stands for the task's folder."""
+    return Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
 
 
 def _walk(path: Path, allowed: set[Path], ancestors: tuple[Path, ...]) -> Iterator[Path]:

@@ -1,4 +1,4 @@
-"""Guesses why a result differs, from the differing values and the names that the function's code uses."""
+"""Names the cause of a difference if the values show it, and otherwise suggests what to check."""
 
 from __future__ import annotations
 
@@ -43,23 +43,32 @@ _CLUES = (
 )
 
 
-def likely_cause(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
+def likely_cause(difference: Difference) -> str | None:
+    """Returns the cause with its remedy, if the two values show it."""
+    return _OVERFLOW if _are_equal_in_32_bits(difference.remote, difference.native) else None
+
+
+def suggest_checks(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
     """
-    Returns the cause with its remedy.
+    Returns what the researcher can check, for a difference whose cause is not known.
 
     :param names: the names that the function's code uses
     :param is_tiny: whether both numbers are close to 0
     """
-    if _are_equal_in_32_bits(difference.remote, difference.native):
-        return _OVERFLOW
+    suggestions = [clue.cause for clue in _CLUES if names & clue.names][:1]
     if isinstance(difference.native, (datetime.date, datetime.time)):
-        return _TIME_ZONE
+        suggestions = [_TIME_ZONE]
     if is_tiny:
-        return f"rounding, if this is a residual that should be 0; or {_OVERFLOW}"
-    for clue in _CLUES:
-        if names & clue.names:
-            return clue.cause
-    return f"other versions of Python or its packages; or {_OVERFLOW}"
+        suggestions = ["a residual that should be 0 differs by rounding"]
+    if not suggestions:
+        suggestions.append("`askee runtime` lists the versions of the sandbox's packages")
+    if _is_number(difference.remote) and _is_number(difference.native):
+        suggestions.append(_OVERFLOW)
+    return f"The cause is not known. To check: {'; '.join(suggestions)}"
+
+
+def _is_number(value: object) -> bool:
+    return isinstance(value, numbers.Number) and not isinstance(value, bool)
 
 
 def _are_equal_in_32_bits(remote: object, native: object) -> bool:

@@ -20,7 +20,7 @@ from ..._guest.wire import ANSWER_FILE
 from ..._shipping.files import Files
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
-from .causes import likely_cause
+from .causes import likely_cause, suggest_checks
 from .difference import Difference, judge
 from .fork import Fork
 from .native_run import NativeRun
@@ -82,6 +82,9 @@ class Sample:
             comparison.skipped[result.index] = printable(str(error))
             return result
         comparison.skipped.pop(result.index, None)
+        if result.index in comparison.unsent and verdict["type"] != "different":
+            # The native run has only the files that were sent, so it repeats the mistake.
+            return result
         comparison.outcomes[result.index] = verdict["type"] == "different"
         # The error of a task that died already names the cause.
         has_died = not (result._value or result._exception)
@@ -91,7 +94,11 @@ class Sample:
         if verdict["type"] == "doubtful":
             comparison.doubt = comparison.doubt or f" Taken for rounding noise in {text}"
             return result
-        text += f" Likely cause: {self._find_cause(result, verdict, difference)}"
+        cause = self._find_cause(result, verdict, difference)
+        if cause is not None:
+            text += f" Likely cause: {cause}"
+        elif result._value:
+            text += f" {suggest_checks(difference, self._parcel.names, verdict.get('isTiny', False))}"
         if comparison.options.compare == "error" and result._value:
             failure = ResultDiffers("askee/result-differs", text)
             return dataclasses.replace(result, error=text, _value=(), _exception=failure)
@@ -118,28 +125,30 @@ class Sample:
         forked = self._outcome_in_fork(result.index)
         native = forked or self._outcome_in_new_process(result.index, "plain")
         verdict, difference = judge(task, native)
-        last_ending = native.ending
+        native_runs = [native]
         if verdict["type"] == "repeat":
             plain = self._outcome_in_new_process(result.index, "plain") if forked else native
             reseeded = self._outcome_in_new_process(result.index, "reseeded")
             verdict, difference = judge(task, plain, reseeded)
             if forked and verdict["type"] != "different":
                 verdict, difference = _judge_unsent_state(forked, plain, reseeded)
-            last_ending = plain.ending if forked else reseeded.ending
+            native_runs += [plain, reseeded]
         if verdict["type"] == "unknown":
-            raise NotComparable(_why_unknown(verdict, result, last_ending))
+            raise NotComparable(_why_unknown(verdict, result, native_runs))
         if not forked and verdict["type"] in ("same", "doubtful"):
             self._comparison.lacks_state = True
         return verdict, difference
 
-    def _find_cause(self, result: Result, verdict: Verdict, difference: Difference) -> str:
+    def _find_cause(self, result: Result, verdict: Verdict, difference: Difference) -> str | None:
+        if result.index in self._comparison.unsent:
+            return self._comparison.unsent[result.index]
         if verdict.get("isUnsent"):
             return _UNSENT_CAUSE
         if self._agrees_without_fma(result, verdict):
             return _FMA_CAUSE
         if result.index in self._new_processes["plain"].crashes:
             return _CRASH_CAUSE
-        return likely_cause(difference, self._parcel.names, verdict.get("isTiny", False))
+        return likely_cause(difference)
 
     def _agrees_without_fma(self, result: Result, verdict: Verdict) -> bool:
         if env := verdict.get("withoutFma"):
@@ -201,11 +210,13 @@ def _judge_unsent_state(forked: Outcome, plain: Outcome, reseeded: Outcome) -> t
     return verdict, Difference(difference.path, remote=difference.native, native=difference.remote)
 
 
-def _why_unknown(verdict: Verdict, result: Result, native_ending: str) -> str:
+def _why_unknown(verdict: Verdict, result: Result, native_runs: list[Outcome]) -> str:
+    # The value of a run that a signal has ended is the description of that.
+    killed = [str(run.value) for run in native_runs if run.ending not in ("value", "nothing", "failure")]
     both_failed = "the function raises an exception" if result._exception else "the call fails on both sides"
     texts = {
         "both-failed": both_failed,
-        "killed": f"its process ended with {native_ending}",
+        "killed": killed[0] if killed else "its process was killed",
         "nothing": "the function returns nothing",
         "too-large": "the result is too large",
         "varies": "the results change from run to run",

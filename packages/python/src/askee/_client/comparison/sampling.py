@@ -29,6 +29,8 @@ class Comparison:
         self.outcomes: dict[int, bool] = {}
         #: Why each of the other sampled items was not compared, by index.
         self.skipped: dict[int, str] = {}
+        #: What each item has missed although this computer has it, by index. Every item is checked for that.
+        self.unsent: dict[int, str] = {}
         #: Describes the first difference that may be rounding noise.
         self.doubt = ""
         #: Whether an item was compared without a copy of the script's process.
@@ -92,7 +94,9 @@ class Comparison:
         """Returns the public `comparison` of a job that has `total` items."""
         compared = len(self.outcomes)
         differing = sum(self.outcomes.values())
-        if compared:
+        if self.unsent:
+            summary = self._summarize_unsent(total, differing)
+        elif compared:
             summary = self._summarize(total, differing)
         else:
             summary = f"Not compared with your own Python: {self._why_none_compared()}."
@@ -126,6 +130,12 @@ class Comparison:
         if reasons := self._reasons_for_skipping():
             summary += f" That is fewer items than planned: {reasons}."
         return summary
+
+    def _summarize_unsent(self, total: int, differing: int) -> str:
+        # Another thread may add an item meanwhile.
+        index, explanation = min(self.unsent.copy().items())
+        summary = f"{len(self.unsent)} of {total} results may be wrong. For item {index}, {explanation}."
+        return f"{summary} {differing} differed from your own Python." if differing else summary
 
     def _why_none_compared(self) -> str:
         if reasons := self._reasons_for_skipping():

@@ -1,0 +1,402 @@
+"""
+Observes what code takes from its surroundings: the paths that it misses, the folders that it lists, the date.
+
+It imports nothing of `askee`, so that a script's launcher can install it too. Python has no audit event for
+`stat` or for a clock, so `install` replaces those functions. Compiled code that opens a file is not observed.
+
+Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
+tick, so a tick that no replaced function accounts for comes from such code.
+"""
+
+from __future__ import annotations
+
+import _datetime  # type: ignore[import-not-found]
+import builtins
+import gc
+import io
+import os
+import sys
+import time
+
+# Importing `typing` would slow down the start of a small script.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+    from types import FrameType
+    from typing import Any
+
+    #: A function of the standard library, with whatever arguments it takes.
+    Function = Callable[..., Any]
+
+#: The limits of a report, for the missed paths and for the listed folders.
+MAX_PATHS = 100
+MAX_PATH_LENGTH = 1024
+
+#: These modules search for source code, settings or system data on their own account.
+_SEARCHERS = {
+    "dateutil",
+    "gettext",
+    "importlib",
+    "importlib_metadata",
+    "inspect",
+    "linecache",
+    "matplotlib.font_manager",
+    "mimetypes",
+    "pkgutil",
+    "platform",
+    "tempfile",
+    "zoneinfo",
+}
+_SETTINGS_SUFFIXES = ("rc", ".cfg", ".conf", ".ini", ".toml")
+#: These modules read the date only to measure durations, or for a log.
+_TIMEKEEPERS = {"joblib", "logging", "scipy", "sklearn", "tqdm"}
+_TIMERS = ("monotonic", "perf_counter", "process_time", "thread_time")
+#: Each of these functions of `time` reads the date if it lacks the argument at this position.
+_DATE_DEFAULTS = {
+    "time": 0,
+    "time_ns": 0,
+    "asctime": 0,
+    "ctime": 0,
+    "gmtime": 0,
+    "localtime": 0,
+    "strftime": 1,
+}
+#: The sandbox's clock advances only by sleeping, and by this much whenever any code reads it.
+_TICK_NANOSECONDS = 1000
+_STANDARD_LIBRARY = os.path.dirname(getattr(os, "__file__", "/usr/"))
+
+_clock = time.monotonic_ns
+_lstat = os.lstat
+
+
+class Findings:
+    """What some code did. A relative path starts at the task's folder."""
+
+    def __init__(self) -> None:
+        self.has_read_date = False
+        #: Whether compiled code has read a clock. The tick does not show which.
+        self.has_unknown_reading = False
+        #: The result of `_settings_searcher` for each path.
+        self.missed_paths: dict[str, str | None] = {}
+        #: An ordered set.
+        self.listed_folders: dict[str, None] = {}
+
+
+class Observer:
+    """Collects the findings of one call after another."""
+
+    def __init__(self) -> None:
+        #: For each absolute path that code may use, the path in the task that stands for it.
+        self.aliases: dict[str, str] = {}
+        #: The modules whose search for a path is not reported.
+        self.searchers = set(_SEARCHERS)
+        self._is_installed = False
+        self._task_folder = os.curdir
+        #: What imports and the setup did. They run once, so it counts for every later call.
+        self._lasting = Findings()
+        self._current = self._lasting
+        #: What the clock shows if only the replaced functions have read it, in nanoseconds.
+        self._expected_clock = 0
+        #: How much each garbage collection advances the clock, by timing itself.
+        self._collection_nanoseconds = 0
+
+    def install(self) -> None:
+        """Replaces the functions, once. A module that was imported earlier may still hold the originals."""
+        if self._is_installed:
+            return
+        self._is_installed = True
+        for name in ("access", "chdir", "listdir", "lstat", "open", "scandir", "stat"):
+            _replace(os, name, self._access_path)
+        for name in ("chmod", "mkdir", "remove", "rename", "replace", "rmdir", "unlink", "utime"):
+            _replace(os, name, self._change_paths)
+        _replace(io, "open", self._access_path)
+        vars(builtins)["open"] = io.open
+        for name in _DATE_DEFAULTS:
+            _replace(time, name, self._convert_time)
+        for name in _TIMERS:
+            _replace(time, name, self._read_timer)
+            _replace(time, f"{name}_ns", self._read_timer)
+        _replace(time, "sleep", self._sleep)
+        _replace_class_method(_datetime.date, "today", self._read_date)
+        _replace_class_method(_datetime.datetime, "now", self._read_date)
+        _replace_class_method(_datetime.datetime, "utcnow", self._read_date)
+        self._collection_nanoseconds = _measure_collection()
+
+    def start_setup(self) -> None:
+        """Forgets everything so far. What follows counts for every call."""
+        self._task_folder = os.getcwd()
+        self._lasting = Findings()
+        self._start(self._lasting)
+
+    def start_call(self) -> None:
+        self._start(Findings())
+
+    def finish(self, is_own: Callable[[str], bool]) -> tuple[bool | None, list[str], list[str]]:
+        """
+        Ends the setup or a call. Returns whether it read the date, its missed paths and its listed folders.
+
+        :param is_own: whether the researcher has written the module of that name
+        """
+        current, lasting = self._current, self._lasting
+        if sys.platform == "wasi" and self._read_clock() > self._expected_clock + _TICK_NANOSECONDS:
+            current.has_unknown_reading = True
+        self._current = Findings()
+        missed = [
+            path
+            for path, searcher in (lasting.missed_paths | current.missed_paths).items()
+            # A path that exists by now was only tested before the code created it.
+            if (searcher is None or is_own(searcher)) and not self._exists(path)
+        ]
+        listed = list(lasting.listed_folders | current.listed_folders)
+        return _has_read_date(lasting, current), missed[:MAX_PATHS], listed[:MAX_PATHS]
+
+    def _start(self, findings: Findings) -> None:
+        self._current = findings
+        self._expected_clock = self._read_clock()
+
+    def _read_clock(self) -> int:
+        """Returns the time without the ticks that Python causes for its own purposes."""
+        # No collection may happen between counting them and reading the clock.
+        was_enabled = gc.isenabled()
+        gc.disable()
+        collections = sum(generation["collections"] for generation in gc.get_stats())
+        now = _clock() - collections * self._collection_nanoseconds
+        if was_enabled:
+            gc.enable()
+        # The import of this module tries `poll`, which reads the clock once.
+        return now - _TICK_NANOSECONDS if "selectors" in sys.modules else now
+
+    def _findings_of_caller(self, ignored_modules: set[str]) -> Findings | None:
+        """Returns where to record what the running code does, or None if a library does it for itself."""
+        # An ignored module may call the researcher's code, as scikit-learn calls a scorer. That still counts.
+        is_within_library = True
+        for frame in _stack():
+            module = str(frame.f_globals.get("__name__"))
+            is_ignored = module in ignored_modules or module.partition(".")[0] in ignored_modules
+            # `realpath` tests each folder on the way, and works without them.
+            if is_within_library and (is_ignored or frame.f_code.co_name == "realpath"):
+                return None
+            if _is_module_body(frame):
+                return None if _is_library(frame) else self._lasting
+            is_within_library = is_within_library and _is_library(frame)
+        return self._current
+
+    # Paths
+
+    def _access_path(self, function: Function, *args: Any, **options: Any) -> Any:
+        """Calls a function that reads a path, or the path's alias. Records a listing, and a missing path."""
+        given = args[0] if args else options.pop("file" if "file" in options else "path", os.curdir)
+        alias = self._alias_of(given)
+        path = alias or given
+        try:
+            result = function(path, *args[1:], **options)
+        except FileNotFoundError:
+            self._record(path, options, is_missing=True)
+            raise
+        if function.__name__ == "access" and not result:
+            self._record(path, options, is_missing=True)
+        elif function.__name__ in ("listdir", "scandir"):
+            self._record(path, options, is_missing=False)
+        if alias and function.__name__ == "scandir":
+            return _AliasListing(result, os.fspath(given))
+        return result
+
+    def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
+        return function(*(self._alias_of(argument) or argument for argument in args), **options)
+
+    def _alias_of(self, given: object) -> str | None:
+        """Returns the task's own path for one that is in `aliases`, or below one that is."""
+        path = _as_text(given) if self.aliases else None
+        if path is None:
+            return None
+        # The researcher's computer may run Windows.
+        path = folder = os.path.normpath(path.replace("\\", "/"))
+        while folder and folder not in self.aliases:
+            folder = folder.rpartition("/")[0]
+        return os.path.join(self._task_folder, self.aliases[folder] + path[len(folder) :]) if folder else None
+
+    def _record(self, given: object, options: dict[str, object], is_missing: bool) -> None:
+        path = _as_text(given)
+        if not path or len(path) > MAX_PATH_LENGTH or options.get("dir_fd") is not None:
+            return
+        findings = self._findings_of_caller(self.searchers)
+        if findings is None:
+            return
+        working_folder = os.path.relpath(os.getcwd(), self._task_folder)
+        path = os.path.normpath(os.path.join(working_folder, path))
+        if is_missing and len(findings.missed_paths) < MAX_PATHS:
+            findings.missed_paths[path] = _settings_searcher(path)
+        elif not is_missing and len(findings.listed_folders) < MAX_PATHS:
+            findings.listed_folders[path] = None
+
+    def _exists(self, path: str) -> bool:
+        try:
+            _lstat(os.path.join(self._task_folder, path))
+        except OSError:
+            return False
+        return True
+
+    # Clocks
+
+    def _convert_time(self, function: Function, *args: Any) -> Any:
+        position = _DATE_DEFAULTS[function.__name__]
+        if len(args) > position and args[position] is not None:
+            return function(*args)
+        return self._read_date(function, *args)
+
+    def _read_date(self, function: Function, *args: Any, **options: Any) -> Any:
+        findings = self._findings_of_caller(_TIMEKEEPERS)
+        if findings is not None:
+            findings.has_read_date = True
+        return self._read_timer(function, *args, **options)
+
+    def _read_timer(self, function: Function, *args: Any, **options: Any) -> Any:
+        # One replaced function may call another, and the tick must count once.
+        expected = self._expected_clock + _TICK_NANOSECONDS
+        result = function(*args, **options)
+        self._expected_clock = expected
+        return result
+
+    def _sleep(self, function: Function, seconds: float) -> None:
+        before = self._read_clock()
+        function(seconds)
+        self._expected_clock += self._read_clock() - before + _TICK_NANOSECONDS
+
+
+class _Replacement:
+    """Stands for a built-in function. Like that, and unlike a Python function, it never becomes a method."""
+
+    def __init__(self, original: Function, handler: Function) -> None:
+        self.__wrapped__ = original
+        self.__name__ = self.__qualname__ = original.__name__
+        self._handler = handler
+
+    def __call__(self, /, *args: Any, **options: Any) -> Any:
+        return self._handler(self.__wrapped__, *args, **options)
+
+    def __reduce__(self) -> str:
+        return self.__name__
+
+    def __repr__(self) -> str:
+        return repr(self.__wrapped__)
+
+
+class _AliasListing:
+    """The result of `os.scandir` for an alias. Its entries have the path by which the code knows them."""
+
+    def __init__(self, entries: Iterable[os.DirEntry[str]], folder: str) -> None:
+        self._entries = iter([_AliasEntry(entry, folder) for entry in entries])
+
+    def __iter__(self) -> _AliasListing:
+        return self
+
+    def __next__(self) -> _AliasEntry:
+        return next(self._entries)
+
+    def __enter__(self) -> Iterator[_AliasEntry]:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self._entries = iter(())
+
+
+class _AliasEntry:
+    def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
+        self._entry = entry
+        self.path = os.path.join(folder, entry.name)
+
+    def __fspath__(self) -> str:
+        return self.path
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._entry, name)
+
+
+def _replace(module: Any, name: str, handler: Function) -> None:
+    original = getattr(module, name, None)
+    if original is None:
+        return
+    replacement = _Replacement(original, handler)
+    # Pickle finds a function by its module and its name.
+    replacement.__module__ = module.__name__
+    setattr(module, name, replacement)
+    for supported in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
+        if original in supported:
+            supported.add(replacement)
+
+
+def _replace_class_method(kind: type, name: str, handler: Function) -> None:
+    """Changes a built-in class in place. A subclass in its stead would fail every test for the exact type."""
+    # `vars` gives a read-only view, which refers to the class's real dictionary.
+    (members,) = gc.get_referents(vars(kind))
+    original = members[name]
+
+    def method(cls: type, /, *args: object, **options: object) -> object:
+        return handler(original, cls, *args, **options)
+
+    method.__name__ = name
+    members[name] = classmethod(method)
+    clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
+    clear_caches()
+
+
+def _measure_collection() -> int:
+    """Returns the nanoseconds by which a garbage collection advances this runtime's clock."""
+    before = _clock()
+    gc.collect(0)
+    return _clock() - before - _TICK_NANOSECONDS
+
+
+def _has_read_date(*findings: Findings) -> bool | None:
+    """Returns None if that is not known."""
+    if any(found.has_read_date for found in findings):
+        return True
+    if not any(found.has_unknown_reading for found in findings):
+        return False
+    # NumPy and SQLite read the date, as in `np.datetime64("today")`, but SciPy's solvers time themselves.
+    return None if "scipy" in sys.modules else True
+
+
+def _settings_searcher(path: str) -> str | None:
+    """Returns the imported module that is looking for a path, if that is named like a file of settings."""
+    name = os.path.basename(path)
+    if not name.startswith(".") and not name.endswith(_SETTINGS_SUFFIXES):
+        return None
+    callers = (frame.f_globals for frame in _stack() if not _is_library(frame))
+    # A script or a notebook has no specification.
+    specification = next(callers, {}).get("__spec__")
+    return None if specification is None else str(specification.name)
+
+
+def _as_text(path: object) -> str | None:
+    """Returns None for a descriptor, and for bytes."""
+    text = os.fspath(path) if isinstance(path, os.PathLike) else path
+    return text if isinstance(text, str) else None
+
+
+def _stack() -> Iterator[FrameType]:
+    """Yields the frames of other modules, from the innermost one."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None:
+        if frame.f_globals is not globals():
+            yield frame
+        frame = frame.f_back
+
+
+def _is_module_body(frame: FrameType) -> bool:
+    """Whether the frame runs an imported module, as opposed to a script or the text of an `exec`."""
+    caller = frame.f_back
+    is_imported = caller is not None and caller.f_code.co_name == "_call_with_frames_removed"
+    return is_imported and frame.f_code.co_name == "<module>"
+
+
+def _is_library(frame: FrameType) -> bool:
+    """Whether the frame's code is part of the runtime, and not sent with the job."""
+    origin = str(getattr(frame.f_globals.get("__spec__"), "origin", ""))
+    return origin.startswith((_STANDARD_LIBRARY, "frozen")) or "site-packages" in origin
+
+
+observer = Observer()

@@ -1,0 +1,50 @@
+"""
+Tests what a call reports in the real sandbox, for `npm run test:platform -- python`.
+
+They need the `askee` command, NumPy and pandas.
+"""
+
+import os
+import pathlib
+import tempfile
+import time
+import unittest
+
+import numpy as np
+import pandas as pd
+
+import askee
+
+LOCAL = {"local": True, "compare": "off"}
+
+
+class Observation(unittest.TestCase):
+    def test_compiled_code_reads_the_date_but_timers_and_garbage_collections_do_not(self):
+        ways = [
+            lambda: np.datetime64("today"),
+            lambda: pd.Timestamp("now"),
+            lambda: pd.Timestamp("3 March 2020"),
+            lambda: (time.perf_counter(), time.sleep(0.5), time.monotonic()),
+            lambda: len([[] for _ in range(100_000)]),
+        ]
+        for snapshot in (False, True):
+            results = askee.map(lambda way: way(), ways, batch_size=5, snapshot=snapshot, **LOCAL)
+            self.assertEqual([result._read_date for result in results], [True, True, False, False, False])
+
+    def test_a_sent_folder_is_found_and_written_at_its_absolute_path(self):
+        with tempfile.TemporaryDirectory() as folder:
+            data = pathlib.Path(folder, "data")
+            data.mkdir()
+            (data / "a.txt").write_text("1 2")
+
+            def use(path):
+                os.makedirs(path / "out", exist_ok=True)
+                (path / "out" / "b").write_text("b")
+                return [(file.relative_to(path).name, np.loadtxt(file).sum()) for file in path.rglob("*.txt")]
+
+            (result,) = askee.map(use, [data], files=[data], **LOCAL)
+        self.assertEqual((result.value, result.files), ([("a.txt", 3)], {"data/out/b": b"b"}))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,245 @@
+"""Tests that a call reports the paths that it missed and whether it read the date, and the use of that."""
+
+import os
+import pathlib
+import sys
+import tempfile
+import textwrap
+import unittest
+from unittest import mock
+
+from support.scripts import run_with_prelude
+
+from askee._campaign import Result
+from askee._client.answers import read_answers
+from askee._client.comparison.causes import likely_cause, suggest_checks
+from askee._client.comparison.difference import Difference
+from askee._client.comparison.sample import _why_unknown
+from askee._client.comparison.unsent import UnsentPaths
+from askee._client.comparison.verdict import Outcome
+from askee._guest import codec
+from askee._guest.observation import MAX_PATHS
+from askee._guest.wire import ANSWER_FILE
+from askee._shipping.files import absolute_aliases, aliases_beside_modules
+
+#: Lets the tasks of the fake sandbox import further standard modules.
+MORE_MODULES = """
+runtime = askee._client.runtime._runtimes[None]
+object.__setattr__(runtime, "modules", runtime.modules | {"contextlib", "genericpath", "glob", "logging"})
+"""
+
+
+def run(script, **modules):
+    return run_with_prelude(MORE_MODULES + textwrap.dedent(script), **modules)
+
+
+def read_answer(*later_fields):
+    fields = (codec.dumps(1), "", "", [], [], 0, 0, *later_fields)
+    (result,) = read_answers({ANSWER_FILE: codec.dumps([fields])}, [(0, None)], {})
+    return result
+
+
+class Reports(unittest.TestCase):
+    def test_each_way_to_look_for_a_path_is_reported_however_the_calls_are_batched(self):
+        script = """
+            import contextlib, glob
+            def create():
+                os.makedirs("made/here")
+                open("made/gone", "w").close()
+                os.remove("made/gone")
+            ways = [
+                lambda: open("a"),
+                lambda: os.path.isfile("b"),
+                lambda: glob.glob("c/*.txt"),
+                lambda: list(os.walk("d")),
+                lambda: pathlib.Path("e").read_text(),
+                lambda: os.access("../f", os.R_OK),
+                lambda: os.path.realpath("g/h"),
+                create,
+            ]
+            def attempt(way):
+                with contextlib.suppress(OSError):
+                    way()
+            for size in (1, 8):
+                setup = {"initializer": os.path.exists, "initargs": ["i"]}
+                results = unchecked(attempt, ways, batch_size=size, **setup)
+                print(*("+".join(result._missed_paths).replace(os.sep, "/") for result in results))
+        """
+        self.assertEqual(run(script), ["i+a i+b i+c i+d i+e i+../f i i"] * 2)
+
+    def test_the_date_counts_in_a_package_and_in_an_import_but_timers_and_logs_do_not(self):
+        script = """
+            import ages, datetime, logging, time
+            class Timed:
+                clock = time.perf_counter
+            ways = [
+                lambda: ages.now(),
+                lambda: datetime.datetime.now(),
+                lambda: datetime.date.today(),
+                lambda: time.strftime("%Y"),
+                lambda: time.gmtime(0)[0],
+                lambda: Timed().clock() + time.monotonic(),
+                lambda: logging.warning("logged"),
+            ]
+            print(*(int(result._read_date) for result in unchecked(lambda way: way(), ways, batch_size=7)))
+            def imports(_):
+                import started
+            print(*(int(result._read_date) for result in unchecked(imports, [0, 1], batch_size=2)))
+        """
+        modules = {"ages": "from time import time\ndef now(): return time()"}
+        modules["started"] = "import time\nAT = time.time()"
+        self.assertEqual(run(script, **modules), ["1 1 1 1 0 0 0", "1 1"])
+
+    def test_the_search_for_settings_counts_only_in_the_researchers_code(self):
+        script = """
+            import library, own
+            print(*next(unchecked(lambda _: library.f() or own.f(), [0]))._missed_paths)
+        """
+        source = (
+            "import os\ndef f(): return any(map(os.path.exists, [__name__ + '.toml', __name__ + '.csv']))"
+        )
+        lines = run(script, own=source, **{"site-packages/library": source})
+        self.assertEqual(lines, ["library.csv own.toml own.csv"])
+
+    def test_a_traceback_does_not_show_the_observer(self):
+        script = "print(next(unchecked(lambda name: open(name), ['a']))._exception.traceback)"
+        self.assertNotIn("observation", "".join(run(script)))
+
+    def test_a_report_is_optional_bounded_and_checked(self):
+        self.assertIsNone(read_answer()._read_date)
+        long = read_answer((True, ["a" * 2000, *["b"] * 1000], []))
+        self.assertEqual((long._read_date, len(long._missed_paths)), (True, MAX_PATHS - 1))
+        for malformed in ((True, [1], []), (True,), "text"):
+            self.assertIn("not valid data", read_answer(malformed).error)
+
+
+class Unsent(unittest.TestCase):
+    def test_an_item_outside_the_sample_gets_a_warning_and_no_agreement_is_reported(self):
+        script = """
+            names = ["none"] * 9
+            names[2] = "data/a.py"
+            results = askee.map(lambda name: os.path.exists(name), names, local=True)
+            results.values()
+            print(*warned, results.comparison["summary"], sep="\\n")
+        """
+        warning, summary = run(script, **{"data/a": ""})
+        self.assertIn("was not sent. Pass files=['data/a.py']", warning)
+        self.assertRegex(summary, r"^1 of 9 results may be wrong. For item 2, .*\]\.$")
+
+    def test_a_file_beside_that_of_an_item_is_named(self):
+        script = """
+            unchecked(lambda path: path.with_name("index.py").exists(), [askee.File("data/a.py")]).values()
+            print(*warned)
+        """
+        (warning,) = run(script, **{"data/a": "", "data/index": ""})
+        self.assertRegex(warning, "'data/index.py'.*askee.File")
+
+    def test_a_listing_counts_if_files_of_the_same_kind_stayed_behind(self):
+        script = """
+            os.mkdir("data")
+            for name in ("a.csv", "b.csv", "notes.txt"):
+                pathlib.Path("data", name).touch()
+            for files in (["data"], ["data/a.csv", "data/b.csv"], ["data/a.csv"]):
+                unchecked(lambda name: os.listdir(name), ["data"], files=files).values()
+                print(*warned)
+        """
+        whole, same_kind, part = run(script)
+        self.assertEqual([whole, same_kind], ["", ""])
+        self.assertIn("listed 'data', but 'data/b.csv' was not sent", part)
+
+    def test_paths_of_the_network_the_system_and_settings_are_not_even_tested(self):
+        paths = (
+            "//server/share/a",
+            "/net/server/a",
+            "/x/../proc/self/root/net/a",
+            "/etc/a",
+            "/tmp/.config/a",
+        )
+        with mock.patch("os.path.lexists", return_value=False) as lexists:
+            UnsentPaths({}).explain(Result(0, None, _missed_paths=paths))
+        tested = [call.args[0] for call in lexists.call_args_list]
+        elsewhere = [path.as_posix() for path in tested if not path.is_relative_to(pathlib.Path.cwd())]
+        self.assertEqual([path for path in elsewhere if not path.endswith("/tmp/.config/a")], [])
+
+    def test_a_sent_file_that_was_missed_is_named_by_its_relative_path(self):
+        with tempfile.TemporaryDirectory() as folder:
+            file = pathlib.Path(folder, "a\x7f.txt")
+            file.touch()
+            text = UnsentPaths({"data": file.parent}).explain(Result(0, None, _missed_paths=(str(file),)))
+        self.assertIn(r"Use the relative path 'data/a\x7f.txt'", text)
+
+
+class AbsolutePaths(unittest.TestCase):
+    def test_a_path_below_a_sent_folder_works(self):
+        script = """
+            DATA = pathlib.Path.cwd() / "data"
+            def read(_):
+                # The fake sandbox can see this computer's files.
+                os.rename.__wrapped__(DATA, f"{DATA}-hidden")
+                try:
+                    (entry,) = os.scandir(DATA)
+                    return entry.path == str(DATA / "a.py"), open(entry).read(), os.path.isdir(DATA)
+                finally:
+                    os.rename.__wrapped__(f"{DATA}-hidden", DATA)
+            print(*unchecked(read, [0], files=[DATA]).values(), *warned)
+        """
+        self.assertEqual(run(script, **{"data/a": "content"}), ["(True, 'content', True)"])
+
+    def test_a_folder_that_the_job_does_not_show_stays_private(self):
+        data = pathlib.Path(os.path.abspath("/private/study/data"))
+
+        def aliases(shown):
+            return absolute_aliases({"data": data}, {}, [os.fsencode(shown)])
+
+        self.assertEqual(aliases(data.parent), {data.as_posix(): "data"})
+        self.assertEqual(aliases(data.parent.parent), {})
+        self.assertEqual(aliases(f"{data.parent}2"), {})
+
+    def test_an_alias_hides_no_sent_folder(self):
+        self.assertEqual(absolute_aliases({"app": pathlib.Path("/app")}, {"app/a": b""}, [b"/ /app"]), {})
+
+    def test_data_beside_a_module_gets_an_alias_that_hides_no_code(self):
+        folder = pathlib.Path(os.path.abspath(sys.path[0]))
+        named = {name: folder / name for name in (".", "study", "study/data")}
+        self.assertEqual(aliases_beside_modules(named, ["study/model.py"]), {"study/data": "study/data"})
+
+
+class CreatedFiles(unittest.TestCase):
+    def test_they_are_mentioned_once_where_only_values_are_read(self):
+        script = """
+            import logging, sys
+            logging.basicConfig(stream=sys.stdout, format="%(message)s")
+            logging.getLogger("askee.advice").setLevel("ERROR")
+            def save(name):
+                open(name, "w").close()
+            list(unchecked(save, ["loop"]))
+            unchecked(save, ["a", "b"]).values()
+            with askee.Executor(local=True, compare="off") as executor:
+                list(executor.map(save, ["c", "d"]))
+        """
+        mapped, submitted = run(script)
+        self.assertRegex(mapped, "created files, such as 'a'.*result.files")
+        self.assertRegex(submitted, "created files, such as 'c'")
+
+
+class Causes(unittest.TestCase):
+    def test_an_overflow_is_suggested_only_if_two_numbers_differ(self):
+        for remote, native in (("FileNotFoundError", "text"), ([], [1]), (False, True), (None, 1)):
+            difference = Difference("", remote, native)
+            self.assertIsNone(likely_cause(difference))
+            self.assertNotIn("32 bits", suggest_checks(difference, frozenset(), is_tiny=False))
+        self.assertRegex(suggest_checks(Difference("", 1, 2), frozenset(), False), "not known.*32 bits")
+        self.assertIn("32 bits", likely_cause(Difference("", 1, 2**32 + 1)))
+
+    def test_the_signal_is_that_of_the_run_that_was_killed(self):
+        runs = [
+            Outcome("value", 1),
+            Outcome("SIGKILL", "its process ended with SIGKILL"),
+            Outcome("value", 1),
+        ]
+        reason = _why_unknown({"type": "unknown", "reason": "killed"}, Result(0, None), runs)
+        self.assertEqual(reason, "its process ended with SIGKILL")
+
+
+if __name__ == "__main__":
+    unittest.main()
