@@ -338,9 +338,12 @@ class Session(unittest.TestCase):
             except askee.AskeeError as error:
                 print(error.code)
             os.remove("data/up")
-            (result,) = unchecked(abs, [0], files=["data", "named"], modules=["package"])
+            def list_files(_):
+                return [path.as_posix() for path in pathlib.Path().rglob("*") if path.is_file()]
+            warnings.simplefilter("ignore", askee.ResultDiffersWarning)
+            (result,) = unchecked(list_files, [0], files=["data", "named"], modules=["package"])
             # The package's files would be in .askee.
-            paths = [path for path in result.files if not path.startswith(".askee") or "key" in path]
+            paths = [path for path in result.value if not path.startswith(".askee") or "key" in path]
             print("files:", sorted(paths))
             print("warnings:", len(warned))
         """

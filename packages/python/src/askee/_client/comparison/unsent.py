@@ -126,7 +126,8 @@ class UnsentPaths:
         with contextlib.suppress(OSError), os.scandir(folder) as listing:
             entries = sorted(folder / entry.name for entry in itertools.islice(listing, _MAX_ENTRIES))
         present = {entry for entry in entries if entry in self._names or entry in self._folders_above_sent}
-        suffixes = {entry.suffix for entry in present}
+        # Names without a suffix are mostly folders. They count only where nothing else was sent.
+        suffixes = {entry.suffix for entry in present if entry.suffix} or {""}
         for entry in entries:
             is_data = not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
             if is_data and entry not in present and (not present or entry.suffix in suffixes):
