@@ -9,6 +9,7 @@ import sys
 
 from . import stand_ins
 from .main import has_open_files
+from .observation import observer
 from .random import Entropy
 
 
@@ -19,6 +20,8 @@ def preload(modules: list[str]) -> None:
     :raises OSError: if an import has left a file open, which a snapshot cannot hold
     """
     stand_ins.install()
+    # A library that imports a clock by its name must get the observed one.
+    observer.install()
     # The constructor installs hooks that record the random generators which the imports create.
     # Each task seeds those again, so the seed here does not matter.
     Entropy(seed=0)
