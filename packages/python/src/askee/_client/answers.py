@@ -1,5 +1,9 @@
 """
-Turns the answers that a task wrote into results. `_guest.wire` defines their format.
+Turns the answers that a task wrote into results.
+
+A task leaves the file `ANSWER_FILE` among those that it created. It holds an encoded list with one `Answer`
+for each call, or a single exception if the whole batch has failed. `read_answers` decodes it, and gives each
+result its value or exception, its output, its warnings and its files.
 
 The answers come from untrusted volunteers, so the type of each field is checked before it is used.
 """
@@ -52,6 +56,7 @@ class _CreatedFiles:
                 self._common[path] = content
 
     def of_call(self, call_index: int) -> Mapping[str, bytes]:
+        """:param call_index: the index with which the call was sent, perhaps in an earlier run"""
         own = self._by_folder.get(str(call_index))
         return self._common if own is None else {**self._common, **own}
 
@@ -85,6 +90,7 @@ def read_answers(
     :param made: the files that the task created
     :param items: the index and the input of each item
     :param classes: the researcher's classes whose instances may come back, by their keys
+    :param advise: may return advice on a call's exception, which is appended to the error
     """
     files = _CreatedFiles(made)
     try:

@@ -3,7 +3,12 @@ Sends a group of function calls, and follows it to its results.
 
 A group is all calls of a `map`, or those that an executor has gathered. `preparation` packs it into batches.
 The results that an earlier run of the script has left come first. The other calls go out in a first round.
-When a round ends, further rounds repeat its batches that crashed, missed a package or must run separately.
+When a round ends, further rounds repeat the batches that it has set aside:
+
+- A batch that crashed or exceeded a limit is split, so that fewer calls fail with the guilty one.
+- To send less, packages that seem unneeded are omitted. A batch that needed one is sent with all of them.
+- A batch whose calls share state that cannot be reset gets a task for each call.
+- Calls that were expected to be short are merged into few tasks. If they take long, they are spread out.
 """
 
 from __future__ import annotations
@@ -84,10 +89,10 @@ class Calls:
         #: The positions of the items that have no result yet.
         self._open = set(self._items)
         self._is_cancelled = False
-        #: The changes of priority and hold, which later campaigns inherit.
+        #: What `schedule` has changed, which later campaigns inherit.
         self._scheduled: dict[str, int] = {}
 
-        #: None if the job cannot be continued.
+        #: How a later run of the script recognizes these calls. None if the job cannot be continued.
         self._group: Group | None = None
         #: The campaigns of earlier runs that are still to be read.
         self._reused: collections.deque[Reused] = collections.deque()
@@ -97,7 +102,9 @@ class Calls:
         #: The rounds that are still to be read, oldest first.
         self._rounds: collections.deque[_Round] = collections.deque()
         self._has_missed_package = False
+        #: The work of all tasks so far, in the sandbox's count of executed instructions.
         self._fuel = 0
+        #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
         self._is_history_due = bool(items)
 
         self._sample: Sample | None = None
@@ -106,12 +113,13 @@ class Calls:
         #: The results that are being compared, stored so that an interruption loses none.
         self._unchecked: list[Result] | None = None
 
-        # These steps check the options, so they apply to an empty group too.
+        # These steps check the options, so they apply to an empty group too. A local job has no submitter.
         self._submitter = None if job.options.local else job.create_submitter()
         self._runtime = find_runtime(job.options.runtime)
         files = user_files(job.options.files)
         self._shipment = create_shipment(items, job.options, self._runtime, files)
         if items:
+            # An empty group lacks `_prepared`, but has nothing to send or to record either.
             self._prepared, batches = prepare(
                 items, job, self._submitter, self._runtime, files, self._shipment
             )
@@ -133,13 +141,7 @@ class Calls:
             return None
         results = [self._check(result) for result in self._unchecked]
         self._unchecked = None
-        self._open.difference_update(result.index for result in results)
-        if self._group is not None:
-            self._job.continuation.note_results(self._group, results)
-        has_all_results = bool(results) and not self._open
-        if has_all_results and self._group is not None and not self._is_cancelled:
-            with self._job.submitting:
-                self._job.continuation.finish()
+        self._note_delivery(results)
         return results
 
     def cancel(self, reason: str) -> None:
@@ -155,7 +157,7 @@ class Calls:
                 campaign.cancel(reason)
 
     def schedule(self, change: dict[str, int]) -> None:
-        """Changes the priority or the hold of all campaigns, including later ones."""
+        """Changes the priority of all campaigns, including later ones, or whether they are on hold."""
         for campaign in self.campaigns:
             campaign._schedule(change)
         self._scheduled.update(change)
@@ -163,7 +165,7 @@ class Calls:
     # Sending
 
     def _join_earlier_runs(self, items: Sequence[Item]) -> None:
-        """Finds the campaigns in which earlier runs of the script have sent some of the items."""
+        """Finds the campaigns in which earlier runs of the script have sent items, and queues them."""
         job = self._job
         if self._submitter is None or not job.continuation.applies(self._submitter):
             return
@@ -291,6 +293,7 @@ class Calls:
         self._fuel += task._fuel
         omittable = self._runtime.omittable
         if current.omits_packages and omittable and task._exit_code == omittable["exitCode"]:
+            # The event tells later groups of this process, and the attribute this group's later rounds.
             missed_package.set()
             self._has_missed_package = True
             current.incomplete.append(batch)
@@ -317,6 +320,7 @@ class Calls:
             self._rounds.popleft()
             unsent = [item for batch in (*ended.failed, *ended.incomplete) for item in batch.items]
             return _cancellations([*ended.separate, *unsent])
+        # Each list is emptied only after it is sent, since this method runs again after an interruption.
         self._resend_failed(ended)
         ended.failed = []
         if ended.incomplete:
@@ -331,6 +335,7 @@ class Calls:
         return []
 
     def _resend_failed(self, ended: _Round) -> None:
+        """Sends the failed batches in smaller parts. Spreading out an overdue round counts as no split."""
         parts: list[Batch] = []
         for batch in ended.failed:
             size = self._prepared.spread_size if ended.is_overdue else math.ceil(len(batch.items) / _PARTS)
@@ -351,6 +356,17 @@ class Calls:
             result = self._sample.check(result)
         return self._job.check_streams(result)
 
+    def _note_delivery(self, results: list[Result]) -> None:
+        """Tracks the results that the script gets. After the last one, records that for a later run."""
+        self._open.difference_update(result.index for result in results)
+        if self._group is None:
+            return
+        self._job.continuation.note_results(self._group, results)
+        has_all_results = bool(results) and not self._open
+        if has_all_results and not self._is_cancelled:
+            with self._job.submitting:
+                self._job.continuation.finish()
+
     def _finish(self) -> None:
         if self._sample is not None:
             self._sample.finish()
@@ -365,6 +381,7 @@ class Calls:
         history.record(
             calls=len(self._items),
             tasks=len(self.campaigns[0]) if self.campaigns else 0,
+            # 0 stands for an unknown cost.
             fuel=self._fuel if ran_as_planned else 0,
         )
         history.outcomes |= set(self._job.comparison.outcomes.values())

@@ -30,7 +30,7 @@ from .request import RESTART_ERRORS, Options
 
 _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
-#: A campaign collects calls until none has arrived for `_QUIET_SECONDS`, but for at most `_GATHER_SECONDS`.
+#: A group collects calls until none has arrived for `_QUIET_SECONDS`, but for at most `_GATHER_SECONDS`.
 _QUIET_SECONDS = 0.1
 _GATHER_SECONDS = 2.0
 #: Replaces `_QUIET_SECONDS` once a caller waits for a result, because only other threads can then submit.
@@ -86,7 +86,7 @@ class Executor(concurrent.futures.Executor):
     :param initializer: called with `initargs` once in each task, before its calls
     """
 
-    #: How many calls Dask submits at once.
+    #: Dask reads this private attribute of the standard executors: it submits that many calls at once.
     _max_workers = 10_000
 
     def __init__(
@@ -216,7 +216,8 @@ class Executor(concurrent.futures.Executor):
             for calls, pending in sent:
                 self._follow(calls, pending, progress)
         finally:
-            # The copy of the process is left over if its call was cancelled or could not be sent.
+            # Only the first call can have a copy of the process, which `submit` made for the comparison.
+            # It is left over if that call was cancelled or could not be sent.
             fork = gathered[0].item.fork if gathered else None
             if fork is not None:
                 fork.kill()
@@ -298,6 +299,7 @@ def _group_by_settings(pending: list[_Pending]) -> list[list[_Pending]]:
     """Divides calls where the libraries' settings have changed, because a group has one set of them."""
     groups: dict[int, list[_Pending]] = {}
     for call in pending:
+        # `Executor._update_settings` keeps the same object for as long as the settings are equal.
         groups.setdefault(id(call.item.settings), []).append(call)
     return list(groups.values())
 
@@ -347,6 +349,7 @@ def _find_executor_thread() -> threading.Thread | None:
     return None
 
 
-# The standard executors use this hook too. It runs before the handlers of `atexit`, which remove tunnels and
-# temporary folders.
+# The standard executors use this private hook too. The public `atexit` would not do: this must run before its
+# handlers, which remove tunnels and temporary folders that pending calls still need. It is covered by
+# `test_pending_calls_finish_before_the_script_exits` in tests/test_pool.py.
 threading._register_atexit(_finish_pending_calls)  # type: ignore[attr-defined]

@@ -1,4 +1,8 @@
-"""The state that the groups of calls of one `map` or `Executor` share."""
+"""
+The state that the groups of calls of one `map` or `Executor` share, such as the options, the id and the seed.
+
+`Job` also has the checks of results whose warnings depend on the job's other results.
+"""
 
 from __future__ import annotations
 
@@ -26,10 +30,13 @@ _MAX_SHOWN_NAME_LENGTH = 200
 
 
 class Job:
+    """One `map` or `Executor`. An executor's threads share it, each with its own groups of calls."""
+
     def __init__(self, options: Options, is_whole_job: bool = False) -> None:
         self.options = options
         #: Whether all calls are known at once, as in `map`.
         self.is_whole_job = is_whole_job
+        #: Finds the campaigns of earlier runs of the script, and records new ones for later runs.
         self.continuation = Continuation(options, is_whole_job)
         self.comparison = Comparison(options)
         #: The id of the first campaign, which stands for all of them in the queue.
@@ -51,7 +58,7 @@ class Job:
         self._has_mentioned_files = False
 
     def create_submitter(self) -> Submitter:
-        """Returns a submitter for one group of calls. It reuses the last one's plan if that is recent."""
+        """Returns a submitter for one group of calls. It skips asking the agent if the last one just did."""
         submitter = None if self._submitter is None else self._submitter.for_next_round()
         if submitter is None:
             submitter = Submitter(self.options)
@@ -67,7 +74,11 @@ class Job:
         return _with_warning(result, UserWarning(_SAME_NUMBERS))
 
     def check_paths(self, result: Result) -> Result:
-        """Adds a warning to a result whose call has missed a path that exists on this computer."""
+        """
+        Adds a warning to a result whose call has missed a path that exists on this computer.
+
+        It also records that in `comparison.unsent`, where `Sample.check` looks, so it must run before that.
+        """
         explanation = self._unsent_paths.explain(result)
         if explanation is None:
             # This result may correct an earlier one.

@@ -42,13 +42,18 @@ class Prepared:
     is_merged: bool
     #: Identifies the function's code, and is the key of its history.
     code: Hashable
+    #: What the function's earlier groups have shown about its cost and its results.
     history: History
     #: The items whose results are compared with a native run.
     sampled: list[Item]
 
 
 def create_shipment(items: Sequence[Item], options: Options, runtime: Runtime, files: Files) -> Shipment:
-    """Returns a shipment with the modules and the initializer that the options name, but no calls yet."""
+    """
+    Returns the group's shipment, which pickles calls and collects the code and the values that they need.
+
+    It starts with the modules and the initializer that the options name, but has no calls yet.
+    """
     provided = [path.removesuffix(".py") for path in files if path.endswith(".py")]
     modules = Modules(runtime, provided)
     for module in options.exclude_modules:
@@ -73,6 +78,7 @@ def prepare(
 
     :param submitter: None for calls that run locally
     :param files: the files of the option `files`
+    :param shipment: gets the job's seed, and collects what the calls need
     :raises AskeeError: if a call cannot be sent
     """
     _seed(shipment, items, job)
@@ -92,6 +98,7 @@ def prepare(
     tasks = Tasks(job, runtime, shipment, files, names, may_skip_snapshot)
 
     arguments = [_list_arguments(item) for item in items]
+    # These steps need the packed batches, because pickling is what finds the modules and the items' files.
     shipment.modules.announce()
     shipment.modules.check_types([*variables, *arguments[0]])
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
@@ -141,7 +148,7 @@ def start_sample(items: Sequence[Item], prepared: Prepared) -> Sample | None:
         return None
     parcel = shipment.pack({item.index: item.call for item in prepared.sampled})
     if job.is_whole_job:
-        # `map` has made no copy yet.
+        # This is a `map`, whose items bring no copy of the process.
         fork = fork_process()
     files = prepared.tasks.shared_files(parcel.values)
     return Sample(job.comparison, parcel, files, shipment.classes, fork)
@@ -157,7 +164,7 @@ def _seed(shipment: Shipment, items: Sequence[Item], job: Job) -> None:
 
 
 def _may_merge(job: Job, history: History) -> bool:
-    """Whether the function's earlier rounds may decide that fewer tasks suffice."""
+    """Whether the function's earlier groups may decide that fewer tasks suffice."""
     if job.options.batch_size is not None or job.options.local:
         return False
     # A first `map` call is often a short trial, which says little about the real job that follows it.

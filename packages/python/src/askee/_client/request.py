@@ -1,7 +1,10 @@
 """
 A job's `Options`, and the `Submitter` that sends its campaigns to the agent with them.
 
-The agent resolves all defaults and limits, encodes the inputs and words the advice.
+The agent resolves all defaults and limits, encodes the inputs and words the advice. A `Submitter` first asks
+it for a plan: the options as it resolves them, and the limits of a submission. The caller then passes each
+input through `content` or `upload`, and ends with `submit`. Each submission has an idempotency key, by which
+the agent recognizes a repeated request, so that a retry creates no second campaign.
 """
 
 from __future__ import annotations
@@ -153,7 +156,7 @@ class Options:
         return sorted(defining.items()), sorted(limits.items())
 
     def for_command(self) -> list[str]:
-        """Returns the limits as options of `askee run`."""
+        """Returns the limits as options of `askee run`, such as `["--time=90s", "--memory-mb=512"]`."""
         words = []
         for name, value in self.limits().items():
             unit = "s" if name == "time" and not isinstance(value, str) else ""
@@ -243,6 +246,7 @@ class Submitter:
         :param record: called with the idempotency key, before the request
         :param fields: the program, the tasks and the other fields of `POST /v1/runs`
         """
+        # Any further content belongs to the next submission.
         self._inline_bytes = 0
         self._uploaded.clear()
         body = {"options": self._options, **fields}
@@ -319,6 +323,7 @@ def _without_none(options: Mapping[str, object]) -> dict[str, object]:
 
 
 def _in_camel_case(options: Mapping[str, object]) -> dict[str, object]:
+    """Turns a name such as `memory_mb` into `memoryMb`."""
     return {re.sub("_(.)", lambda match: match[1].upper(), name): value for name, value in options.items()}
 
 

@@ -27,6 +27,7 @@ class Results(Iterator[Result], Queued):
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:
         self._job = Job(options, is_whole_job=True)
+        # This sends the calls, or raises `AskeeError`.
         self._calls = Calls(items, self._job)
         self._progress = Progress(len(items), options.progress)
         self._calls.progress = self._progress
@@ -49,9 +50,9 @@ class Results(Iterator[Result], Queued):
     @property
     def confidence(self) -> dict[str, Any] | None:
         """
-        See `Campaign.confidence`. It covers the tasks whose results have arrived. None with `local=True`.
+        How far the results that have arrived can be trusted. None with `local=True`.
 
-        Its `summary` includes that of `comparison`.
+        It has the keys of `Campaign.confidence`, and counts tasks. Its `summary` includes the comparison's.
         """
         confidence = sum_confidence(self._calls.suppliers)
         if confidence is None:
@@ -100,6 +101,7 @@ class Results(Iterator[Result], Queued):
         self._calls.cancel(reason)
 
     def _schedule(self, change: dict[str, int]) -> None:
+        """Carries out the public methods that `Queued` adds."""
         self._calls.schedule(change)
 
     def _receive_until_end(self) -> None:

@@ -1,4 +1,10 @@
-"""Turns batches into tasks with their files, and submits them to the agent or runs them locally."""
+"""
+Turns batches into tasks with their files, and submits them to the agent or runs them locally.
+
+A task gets its batch's pickled calls as standard input. The files that all tasks of a campaign need are
+stored in the agent together with the runtime: the option `files`, the researcher's modules, shared large
+values, and perhaps a snapshot, which spares each task its imports. Any other large value goes with its task.
+"""
 
 from __future__ import annotations
 
@@ -51,6 +57,7 @@ class Tasks:
     files: Files
     #: The names that the researcher's code uses.
     names: set[str]
+    #: Whether the group is so small that making a new snapshot would cost more time than it saves.
     may_skip_snapshot: bool
 
     def shared_files(self, values: Iterable[str]) -> Files:
@@ -84,7 +91,7 @@ class Tasks:
         Submits one campaign, with a task for each batch.
 
         :param omitted: the packages to leave out of the library
-        :param group: None if the job cannot be continued
+        :param group: how a later run of the script recognizes the calls. None if the job cannot be continued
         """
         shared = self._sandbox_files(shared_values(self.shipment, batches), batches)
         imports = self.shipment.modules.imports
@@ -110,7 +117,7 @@ class Tasks:
         self, contents: _Contents, submitter: Submitter, group: Group | None, refresh: bool
     ) -> Submission:
         """
-        Uploads a campaign's data, and submits the campaign.
+        Uploads a campaign's data, and submits the campaign. The first campaign gives the job its id.
 
         :param refresh: whether to upload the runtime even if this process has done so before
         """
@@ -120,6 +127,7 @@ class Tasks:
             submitter.agent.control, memory_mb, contents.shared, refresh, contents.store_options
         )
         tasks = [self._describe_task(submitter, batch.parcel, contents.shared) for batch in batches]
+        # The idempotency key is derived from this.
         work = [self._identify_program(contents), [batch.parcel.digest for batch in batches]]
         positions = [[item.index for item in batch.items] for batch in batches]
         task_names = [format_positions(task) for task in positions]

@@ -1,4 +1,8 @@
-"""Names the cause of a difference if the values show it, and otherwise suggests what to check."""
+"""
+Explains why a result in the sandbox (`remote`) differs from that of the researcher's own Python (`native`).
+
+`likely_cause` names the cause if the two values show it. Otherwise `suggest_checks` guesses what to check.
+"""
 
 from __future__ import annotations
 
@@ -52,19 +56,26 @@ def suggest_checks(difference: Difference, names: frozenset[str], is_tiny: bool)
     """
     Returns what the researcher can check, for a difference whose cause is not known.
 
+    For example: "The cause is not known. To check: the sandbox's clock is simulated".
+
     :param names: the names that the function's code uses
     :param is_tiny: whether both numbers are close to 0
     """
-    suggestions = [clue.cause for clue in _CLUES if names & clue.names][:1]
-    if isinstance(difference.native, (datetime.date, datetime.time)):
-        suggestions = [_TIME_ZONE]
-    if is_tiny:
-        suggestions = ["a residual that should be 0 differs by rounding"]
-    if not suggestions:
-        suggestions.append("`askee runtime` lists the versions of the sandbox's packages")
+    suggestions = [_best_guess(difference, names, is_tiny)]
     if _is_number(difference.remote) and _is_number(difference.native):
         suggestions.append(_OVERFLOW)
     return f"The cause is not known. To check: {'; '.join(suggestions)}"
+
+
+def _best_guess(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
+    if is_tiny:
+        return "a residual that should be 0 differs by rounding"
+    if isinstance(difference.native, (datetime.date, datetime.time)):
+        return _TIME_ZONE
+    for clue in _CLUES:
+        if names & clue.names:
+            return clue.cause
+    return "`askee runtime` lists the versions of the sandbox's packages"
 
 
 def _is_number(value: object) -> bool:

@@ -1,8 +1,15 @@
 """
 Compares the results of sampled calls with those of the researcher's own Python.
 
-`Sample.check` is where a volunteer's result is compared. It obtains the native outcomes, passes them to
-`difference.judge`, and turns a difference into a warning or a failure.
+`Sample.check` compares a volunteer's result in up to three steps, and turns a difference into a warning or a
+failure. In each step, `judge` returns a verdict on the outcomes that it is given.
+
+1. The first native run is in a fork: a copy of the script's process, with all of its state. Without a fork,
+   it is in a new process, which has only what a task gets. Unless the outcomes clearly differ, that is all.
+2. Otherwise two new processes decide: a "plain" one with the task's seeds, and a "reseeded" one. What differs
+   between those two is random or a timing, and is ignored.
+3. If the task does not differ from the plain process, but did from the fork, the fork is judged in the task's
+   place. A difference then shows that the script has state which the task did not get.
 """
 
 from __future__ import annotations
@@ -11,7 +18,7 @@ import contextlib
 import dataclasses
 import reprlib
 from collections.abc import Mapping
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
@@ -46,13 +53,15 @@ _SHORT = reprlib.Repr()
 _SHORT.maxstring = _SHORT.maxother = 160
 
 
-class Sample:
-    """
-    Some calls of a campaign, which also run natively while the volunteers work.
+class _Judgement(NamedTuple):
+    verdict: Verdict
+    difference: Difference
+    #: The native outcomes that were obtained for the verdict.
+    native_runs: list[Outcome]
 
-    The constructor starts the first run, in a copy of the script's process if there is one. New processes,
-    which have only what a task gets, explain a difference.
-    """
+
+class Sample:
+    """Some calls of a group, which also run natively while the volunteers work."""
 
     def __init__(
         self,
@@ -62,6 +71,14 @@ class Sample:
         classes: Mapping[str, type],
         fork: Fork | None,
     ) -> None:
+        """
+        Starts the first native run.
+
+        :param comparison: receives the verdicts, for the job's summary
+        :param parcel: the sampled calls, pickled as for a task
+        :param files: the files that such a task would get
+        :param classes: the researcher's classes whose instances may come back, by their keys
+        """
         self._comparison = comparison
         self._parcel = parcel
         self._files = files
@@ -71,7 +88,11 @@ class Sample:
         self._new_processes: dict[_Variant, NativeRun] = {} if fork else {"plain": self._first_run}
 
     def check(self, result: Result) -> Result:
-        """Returns the result, with a warning or as a failure if it differs from the native one."""
+        """
+        Waits for the native outcome of a sampled call, and records the verdict in the job's `Comparison`.
+
+        Returns the result, with a warning or as a failure if it differs from the native one.
+        """
         comparison = self._comparison
         if result.index not in self._parcel.indexes:
             return result
@@ -81,29 +102,22 @@ class Sample:
             # A failure to compare must not cost the result.
             comparison.skipped[result.index] = printable(str(error))
             return result
+        # This result may correct an earlier one, which was skipped.
         comparison.skipped.pop(result.index, None)
-        if result.index in comparison.unsent and verdict["type"] != "different":
+        has_missed_file = result.index in comparison.unsent
+        if has_missed_file and verdict["type"] != "different":
             # The native run has only the files that were sent, so it repeats the mistake.
             return result
         comparison.outcomes[result.index] = verdict["type"] == "different"
         # The error of a task that died already names the cause.
-        has_died = not (result._value or result._exception)
+        has_died = not (_has_returned(result) or result._exception)
         if verdict["type"] == "same" or has_died:
             return result
-        text = _describe(result, difference)
+        description = _describe(result, difference)
         if verdict["type"] == "doubtful":
-            comparison.doubt = comparison.doubt or f" Taken for rounding noise in {text}"
+            comparison.doubt = comparison.doubt or f" Taken for rounding noise in {description}"
             return result
-        cause = self._find_cause(result, verdict, difference)
-        if cause is not None:
-            text += f" Likely cause: {cause}"
-        elif result._value:
-            text += f" {suggest_checks(difference, self._parcel.names, verdict.get('isTiny', False))}"
-        if comparison.options.compare == "error" and result._value:
-            failure = ResultDiffers("askee/result-differs", text)
-            return dataclasses.replace(result, error=text, _value=(), _exception=failure)
-        warning = (ResultDiffersWarning(text), "<askee>", 0)
-        return dataclasses.replace(result, _warnings=(*result._warnings, warning))
+        return self._mark_as_different(result, description + self._explain(result, verdict, difference))
 
     def stop(self) -> None:
         # Another thread may start a process meanwhile, so this iterates over a copy.
@@ -116,36 +130,71 @@ class Sample:
         self._comparison.seconds_left -= self._first_run.elapsed_seconds
 
     def _compare(self, result: Result) -> tuple[Verdict, Difference]:
-        """Returns the verdict "same", "doubtful" or "different", or raises `NotComparable`."""
-        if not result._is_own_failure:
-            raise NotComparable("a sampled item has no result")
-        if not result.error and isinstance(result.value, Model):
-            raise NotComparable("the function returns only a model")
+        """
+        Returns the verdict "same", "doubtful" or "different". Notes in the `Comparison` if it lacked a fork.
+
+        :raises NotComparable: if there is no such verdict
+        """
+        _require_comparable(result)
         task = _outcome_of(result)
         forked = self._outcome_in_fork(result.index)
-        native = forked or self._outcome_in_new_process(result.index, "plain")
-        verdict, difference = judge(task, native)
-        native_runs = [native]
-        if verdict["type"] == "repeat":
-            plain = self._outcome_in_new_process(result.index, "plain") if forked else native
-            reseeded = self._outcome_in_new_process(result.index, "reseeded")
-            verdict, difference = judge(task, plain, reseeded)
-            if forked and verdict["type"] != "different":
-                verdict, difference = _judge_unsent_state(forked, plain, reseeded)
-            native_runs += [plain, reseeded]
+        if forked is None:
+            verdict, difference, native_runs = self._judge_without_fork(result.index, task)
+        else:
+            verdict, difference, native_runs = self._judge_with_fork(result.index, task, forked)
         if verdict["type"] == "unknown":
             raise NotComparable(_why_unknown(verdict, result, native_runs))
-        if not forked and verdict["type"] in ("same", "doubtful"):
+        if forked is None and verdict["type"] in ("same", "doubtful"):
             self._comparison.lacks_state = True
         return verdict, difference
 
+    def _judge_without_fork(self, index: int, task: Outcome) -> _Judgement:
+        plain = self._outcome_in_new_process(index, "plain")
+        verdict, difference = judge(task, plain)
+        if not _needs_reseeded_run(verdict):
+            return _Judgement(verdict, difference, [plain])
+        reseeded = self._outcome_in_new_process(index, "reseeded")
+        return _Judgement(*judge(task, plain, reseeded), [plain, reseeded])
+
+    def _judge_with_fork(self, index: int, task: Outcome, forked: Outcome) -> _Judgement:
+        verdict, difference = judge(task, forked)
+        if not _needs_reseeded_run(verdict):
+            return _Judgement(verdict, difference, [forked])
+        plain = self._outcome_in_new_process(index, "plain")
+        reseeded = self._outcome_in_new_process(index, "reseeded")
+        native_runs = [forked, plain, reseeded]
+        verdict, difference = judge(task, plain, reseeded)
+        if verdict["type"] == "different":
+            return _Judgement(verdict, difference, native_runs)
+        return _Judgement(*_judge_unsent_state(forked, plain, reseeded), native_runs)
+
+    def _mark_as_different(self, result: Result, message: str) -> Result:
+        """Adds a warning to the result. With `compare="error"`, a returned value becomes a failure."""
+        if self._comparison.options.compare == "error" and _has_returned(result):
+            failure = ResultDiffers("askee/result-differs", message)
+            return dataclasses.replace(result, error=message, _value=(), _exception=failure)
+        filename, line = "<askee>", 0
+        warning = (ResultDiffersWarning(message), filename, line)
+        return dataclasses.replace(result, _warnings=(*result._warnings, warning))
+
+    def _explain(self, result: Result, verdict: Verdict, difference: Difference) -> str:
+        """Returns what follows the description of a difference, with a leading space. It may be empty."""
+        cause = self._find_cause(result, verdict, difference)
+        if cause is not None:
+            return f" Likely cause: {cause}"
+        if _has_returned(result):
+            return f" {suggest_checks(difference, self._parcel.names, verdict.get('isTiny', False))}"
+        return ""
+
     def _find_cause(self, result: Result, verdict: Verdict, difference: Difference) -> str | None:
+        """Returns the cause of the verdict "different", if it is known. This may take another native run."""
         if result.index in self._comparison.unsent:
             return self._comparison.unsent[result.index]
         if verdict.get("isUnsent"):
             return _UNSENT_CAUSE
         if self._agrees_without_fma(result, verdict):
             return _FMA_CAUSE
+        # The plain process exists, because only a verdict with a reseeded run can be "different".
         if result.index in self._new_processes["plain"].crashes:
             return _CRASH_CAUSE
         return likely_cause(difference)
@@ -159,7 +208,11 @@ class Sample:
         return False
 
     def _outcome_in_fork(self, index: int) -> Outcome | None:
-        """Returns None if there is no copy of the script's process, or if a new process may do better."""
+        """
+        Returns None if there is no fork, or if the call crashed or could not run there.
+
+        :raises NotComparable: if the fork was stopped or ran out of time, so that no new process is tried
+        """
         if not self._has_fork:
             return None
         try:
@@ -173,7 +226,7 @@ class Sample:
     def _outcome_in_new_process(
         self, index: int, variant: _Variant, env: Mapping[str, str] | None = None
     ) -> Outcome:
-        """Starts the variant's process on first use."""
+        """Waits for the call's outcome, which may be a crash. Starts the variant's process on first use."""
         if variant not in self._new_processes:
             self._new_processes[variant] = NativeRun(
                 self._parcel.pickled,
@@ -186,10 +239,29 @@ class Sample:
         return self._decode(index, answer) if isinstance(answer, bytes) else answer
 
     def _decode(self, index: int, answer: bytes) -> Outcome:
+        """:raises NotComparable: if the answer cannot be read, or the call failed because of this computer"""
         (result,) = read_answers({ANSWER_FILE: answer}, [(index, None)], self._classes)
         if result.error and (result._exception is None or isinstance(result._exception, _ENVIRONMENT_ERRORS)):
             raise NotComparable(result.error)
         return _outcome_of(result)
+
+
+def _require_comparable(result: Result) -> None:
+    # Despite its name, this flag is also true for a success. It is false if a failure may not be this call's.
+    if not result._is_own_failure:
+        raise NotComparable("a sampled item has no result")
+    if not result.error and isinstance(result.value, Model):
+        raise NotComparable("the function returns only a model")
+
+
+def _has_returned(result: Result) -> bool:
+    # The tuple holds the return value, even if that is None, and is empty after a failure.
+    return bool(result._value)
+
+
+def _needs_reseeded_run(verdict: Verdict) -> bool:
+    """Whether two outcomes clearly differ. `judge` says "different" only once it has a reseeded run too."""
+    return verdict["type"] == "repeat"
 
 
 def _outcome_of(result: Result) -> Outcome:
@@ -200,13 +272,13 @@ def _outcome_of(result: Result) -> Outcome:
 
 def _judge_unsent_state(forked: Outcome, plain: Outcome, reseeded: Outcome) -> tuple[Verdict, Difference]:
     """
-    Judges a task that differs from the copy of the script's process, but not from a new process.
+    Judges a task that differs from the fork, but not from a new process.
 
-    If the copy differs from the new process too, the script has state that the task did not get.
+    If the fork differs from the new process too, the script has state that the task did not get.
     """
     verdict, difference = judge(forked, plain, reseeded)
     verdict["isUnsent"] = True
-    # The new process stands for the sandbox here, and the copy for the researcher's own Python.
+    # The new process stands for the sandbox here, and the fork for the researcher's own Python.
     return verdict, Difference(difference.path, remote=difference.native, native=difference.remote)
 
 
@@ -225,6 +297,7 @@ def _why_unknown(verdict: Verdict, result: Result, native_runs: list[Outcome]) -
 
 
 def _describe(result: Result, difference: Difference) -> str:
+    """For example: item 3 (40): result['n'] is 0 in the sandbox, but 4294967296 in your own Python."""
     return printable(
         f"item {result.index} ({_SHORT.repr(result.input)}): result{difference.path[:_MAX_PATH_LENGTH]} "
         f"is {_SHORT.repr(difference.remote)} in the sandbox, "

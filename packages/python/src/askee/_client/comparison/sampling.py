@@ -1,4 +1,15 @@
-"""Chooses the calls of a job that are compared with the researcher's own Python, and reports on them."""
+"""
+Chooses the calls of a job that are compared with the researcher's own Python, and reports on them.
+
+A comparison costs time on this computer, so two independent schedules thin it out. Both use a factor from the
+`askee` command, which is 4 in these examples:
+
+- Within a job, each function's groups 1, 4, 16 and so on are sampled. Only an executor has several groups.
+- Across jobs, a loop may call `map` with one function again and again. While the results agree and the values
+  do not grow, the first group is sampled only in the jobs 1 to 3, and 4, 16 and so on.
+
+Of a sampled group, only a few calls are compared.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +30,30 @@ _MAX_REPORTED_REASONS = 3
 _TOO_OLD = "the askee command is too old for that: update Askee"
 
 
+class _GroupSchedule:
+    """Counts each function's groups within one job, and knows which of them is sampled next."""
+
+    def __init__(self) -> None:
+        self._counts: collections.Counter[object] = collections.Counter()
+        #: The number of each function's next group to sample, from 1.
+        self._next_sampled: dict[object, int] = {}
+
+    def is_next_due(self, function: object) -> bool:
+        key = _identify(function)
+        return self._counts[key] + 1 >= self._next_sampled.get(key, 1)
+
+    def count(self, function: object) -> None:
+        self._counts[_identify(function)] += 1
+
+    def is_at_first(self, function: object) -> bool:
+        return self._counts[_identify(function)] == 1
+
+    def postpone(self, function: object, factor: int) -> None:
+        """Makes the next sample wait until the function has had `factor` times as many groups as now."""
+        key = _identify(function)
+        self._next_sampled[key] = self._counts[key] * factor
+
+
 class Comparison:
     """The time budget and the counts of one `map` or `Executor`. Each `Sample` records its verdicts here."""
 
@@ -29,9 +64,10 @@ class Comparison:
         self.outcomes: dict[int, bool] = {}
         #: Why each of the other sampled items was not compared, by index.
         self.skipped: dict[int, str] = {}
-        #: What each item has missed although this computer has it, by index. Every item is checked for that.
+        #: By index, a message about a path that the item has missed although this computer has it.
+        #: `Job.check_paths` fills it for all items, whether they are sampled or not.
         self.unsent: dict[int, str] = {}
-        #: Describes the first difference that may be rounding noise.
+        #: A sentence, with a leading space, about the first difference that may be rounding noise.
         self.doubt = ""
         #: Whether an item was compared without a copy of the script's process.
         self.lacks_state = False
@@ -39,17 +75,13 @@ class Comparison:
         self._obstacle = ""
         #: Whether a group was left out because earlier jobs of its function were compared.
         self._is_repetition = False
-        #: The number of groups that each function has had.
-        self._groups: collections.Counter[object] = collections.Counter()
-        #: The number of each function's next group to sample, from 1.
-        self._next_group: dict[object, int] = {}
+        self._groups = _GroupSchedule()
 
     def is_due(self, function: object) -> bool:
         """Whether `select` may sample the function's next group."""
         if self.options.compare == "off" or self._obstacle:
             return False
-        key = _identify(function)
-        return self._groups[key] + 1 >= self._next_group.get(key, 1)
+        return self._groups.is_next_due(function)
 
     def select(
         self,
@@ -62,36 +94,31 @@ class Comparison:
         """
         Counts a group of calls, and returns the positions of those to compare.
 
-        :param has_larger_values: whether the group has larger values than the function's earlier rounds
+        :param history: what the function's earlier jobs have shown. A job's first group is counted there too
+        :param has_larger_values: whether the group has larger values than the function's earlier groups
         :param arguments: those of each call
         :param sampling: the rules of the `askee` command, or None if it is too old to have them
+        :raises AskeeError: if `compare="error"` demands a comparison, but the command is too old
         """
-        key = _identify(function)
+        # `is_due` looks at the next group, so it is asked before this one is counted.
         is_due = self.is_due(function)
-        self._groups[key] += 1
+        self._groups.count(function)
         if not is_due:
             return []
         if sampling is None:
-            self._report_old_command()
+            self._give_up_on_old_command()
             return []
         if self.seconds_left <= 0:
             self._obstacle = "compare_seconds= is used up"
             return []
         factor = sampling["groupFactor"]
-        # The gaps between sampled groups grow: with a factor of 4, those are the groups 1, 4, 16 and so on.
-        self._next_group[key] = self._groups[key] * factor
-        is_first_group = self._groups[key] == 1
-        if is_first_group:
+        self._groups.postpone(function, factor)
+        if self._groups.is_at_first(function):
             history.jobs += 1
             if not has_larger_values and self._may_skip_job(history, factor):
                 self._is_repetition = True
                 return []
-        last = len(arguments) - 1
-        # Each fraction selects the nearest call: 0 the first one, and 1 the last.
-        positions = [int(fraction * last + 0.5) for fraction in sampling["positions"]]
-        # The call with the largest value is the most likely to overflow.
-        positions.append(largest(arguments, positions))
-        return list(dict.fromkeys(positions))
+        return _choose_calls(arguments, sampling["positions"])
 
     def report(self, total: int) -> dict[str, Any]:
         """Returns the public `comparison` of a job that has `total` items."""
@@ -105,7 +132,8 @@ class Comparison:
             summary = f"Not compared with your own Python: {self._why_none_compared()}."
         return {"compared": compared, "differing": differing, "summary": summary}
 
-    def _report_old_command(self) -> None:
+    def _give_up_on_old_command(self) -> None:
+        """Warns and ends the job's sampling, or raises `AskeeError` with `compare="error"`."""
         if self.options.compare == "error":
             raise AskeeError(
                 "askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}"
@@ -117,9 +145,9 @@ class Comparison:
 
     def _may_skip_job(self, history: History, factor: int) -> bool:
         """
-        Whether the job needs no sample, because it is a round of a loop whose results have agreed so far.
+        The schedule across jobs: whether this job repeats earlier ones, whose results have all agreed.
 
-        Such a loop is still sampled in its first jobs, and in each job whose number is a power of `factor`.
+        A loop is still sampled in its first jobs, and in each job whose number is a power of `factor`.
         """
         is_power = any(history.jobs == factor**exponent for exponent in range(32))
         if history.jobs <= _SAMPLED_JOBS or is_power or self.options.compare == "error":
@@ -127,6 +155,7 @@ class Comparison:
         return history.has_always_agreed()
 
     def _summarize(self, total: int, differing: int) -> str:
+        """For example: Compared 3 of 100 items with your own Python: none differed."""
         summary = (
             f"Compared {len(self.outcomes)} of {total} items with your own Python: "
             f"{differing or 'none'} differed.{self.doubt}"
@@ -138,6 +167,7 @@ class Comparison:
         return summary
 
     def _summarize_unsent(self, total: int, differing: int) -> str:
+        """For example: 2 of 100 results may be wrong. For item 7, the function looked for 'a.csv', ..."""
         # Another thread may add an item meanwhile.
         index, explanation = min(self.unsent.copy().items())
         summary = f"{len(self.unsent)} of {total} results may be wrong. For item {index}, {explanation}."
@@ -156,6 +186,16 @@ class Comparison:
         distinct = list(dict.fromkeys(self.skipped.values()))
         reasons = [*distinct[:_MAX_REPORTED_REASONS], self._obstacle]
         return "; ".join(reason for reason in reasons if reason)
+
+
+def _choose_calls(arguments: Sequence[Sequence[object]], fractions: Sequence[float]) -> list[int]:
+    """Returns the positions in a group of the calls to compare, given the arguments of each call."""
+    last = len(arguments) - 1
+    # Each fraction selects the nearest call: 0 the first one, and 1 the last.
+    positions = [int(fraction * last + 0.5) for fraction in fractions]
+    # The call with the largest value is the most likely to overflow.
+    positions.append(largest(arguments, positions))
+    return list(dict.fromkeys(positions))
 
 
 def _identify(function: object) -> object:

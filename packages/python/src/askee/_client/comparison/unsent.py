@@ -1,6 +1,11 @@
 """
 Finds the paths that a call has missed although this computer has them.
 
+A task has only the files that were sent. A function that tests for a file, or lists a folder, may therefore
+return a wrong result without any error. So each answer reports the paths that its call looked for in vain,
+and the folders that it listed. `UnsentPaths.explain` translates those into paths on this computer, and words
+a warning if it finds something there that the task lacked.
+
 The paths come from volunteers. They are only tested and listed, never opened, and never on a network.
 """
 
@@ -43,21 +48,28 @@ class UnsentPaths:
         self._working_folder = Path.cwd()
         self._home = Path(os.path.expanduser("~"))
         self._script_folder = Path(os.path.abspath(sys.path[0]))
-        #: An entry that was not sent, for each folder that was examined.
+        #: For each folder that was examined, an entry that was not sent, or None if it has none.
         self._unsent_entries: dict[Path, Path | None] = {}
 
     def explain(self, result: Result) -> str | None:
-        """Describes the first such path of a call, with the remedy."""
+        """
+        Describes the first path that a call lacked although it exists here. Returns None if there is none.
+
+        For example: "the function looked for 'a.csv', which exists on this computer but was not sent. Pass
+        files=['a.csv']".
+        """
         return self._explain_missed(result) or self._explain_listed(result)
 
     def _explain_missed(self, result: Result) -> str | None:
         for missed in result._missed_paths:
-            # `lexists` does not follow a link, which may lead anywhere.
-            for path in filter(os.path.lexists, self._local_paths(missed)):
-                return self._describe_missed(path)
-            for path in filter(os.path.lexists, _paths_beside_item(missed, result.input)):
-                start = f"the function looked for {self._quote(path)}, which was not sent"
-                return f"{start}. Add it to the item as an askee.File"
+            for path in self._local_paths(missed):
+                # `lexists` does not follow a link, which may lead anywhere.
+                if os.path.lexists(path):
+                    return self._describe_missed(path)
+            for path in _paths_beside_item(missed, result.input):
+                if os.path.lexists(path):
+                    start = f"the function looked for {self._quote(path)}, which was not sent"
+                    return f"{start}. Add it to the item as an askee.File"
         return None
 
     def _explain_listed(self, result: Result) -> str | None:
@@ -81,29 +93,35 @@ class UnsentPaths:
         return f"{start} not at that path in a task. Use the relative path {name!r}, and name it in files="
 
     def _local_paths(self, reported: str) -> Iterator[Path]:
-        """Yields what a task's path may stand for here."""
-        # A task works in the root folder, so `Path("data").resolve()` is `/data` there.
-        relative = reported.lstrip("/") or "."
-        first, _, rest = relative.partition("/")
-        candidates = [self._working_folder / reported]
-        if first == CODE_FOLDER:
-            # A module has looked beside its own file.
-            candidates = [self._script_folder / rest] if rest else []
-        elif reported == _TASK_HOME:
-            candidates = []
-        elif reported.startswith(f"{_TASK_HOME}/"):
-            candidates.append(self._home / rest)
-        elif first in self._sent:
-            candidates.append(self._sent[first] / rest)
-        elif reported.startswith("/"):
-            candidates.append(self._working_folder / relative)
-        for candidate in candidates:
+        """Yields what a task's path may stand for here, without the paths that must not be touched."""
+        for candidate in self._translate(reported):
             path = Path(os.path.normpath(candidate))
             if self._may_test(path):
                 yield path
 
+    def _translate(self, reported: str) -> list[Path]:
+        """Returns the paths on this computer that the function may have meant by a path in its task."""
+        relative = reported.lstrip("/") or "."
+        first, _, rest = relative.partition("/")
+        # An absolute path stays as it is.
+        literal = self._working_folder / reported
+        if first == CODE_FOLDER:
+            # A module that was sent has looked beside its own file.
+            return [self._script_folder / rest] if rest else []
+        if reported == _TASK_HOME:
+            return []
+        if reported.startswith(f"{_TASK_HOME}/"):
+            # `~/data` is `/tmp/data` in a task.
+            return [literal, self._home / rest]
+        if first in self._sent:
+            return [literal, self._sent[first] / rest]
+        if reported.startswith("/"):
+            # A task works in the root folder, so `Path("data").resolve()` is `/data` there.
+            return [literal, self._working_folder / relative]
+        return [literal]
+
     def _may_test(self, path: Path) -> bool:
-        """Judges the path by its text alone."""
+        """Whether the path is outside the system, settings and networks, judged without accessing it."""
         # Any other anchor is another drive, a share or a device.
         if path.anchor not in (self._working_folder.anchor, self._home.anchor):
             return False
@@ -119,23 +137,27 @@ class UnsentPaths:
 
         A report does not show the pattern of a `glob`. If `a.csv` was sent, `b.csv` counts, but `b.txt` not.
         """
-        is_in_task = folder == self._working_folder or folder in self._folders_above_sent
-        if not is_in_task or not folder.is_relative_to(self._working_folder) or self._name_in_task(folder):
+        if not self._is_partly_sent(folder):
             return None
         entries: list[Path] = []
         with contextlib.suppress(OSError), os.scandir(folder) as listing:
             entries = sorted(folder / entry.name for entry in itertools.islice(listing, _MAX_ENTRIES))
-        present = {entry for entry in entries if entry in self._names or entry in self._folders_above_sent}
-        # Names without a suffix are mostly folders. They count only where nothing else was sent.
-        suffixes = {entry.suffix for entry in present if entry.suffix} or {""}
+        sent = {entry for entry in entries if entry in self._names or entry in self._folders_above_sent}
+        # Names without a suffix are mostly folders. They count only where nothing with a suffix was sent.
+        suffixes = {entry.suffix for entry in sent if entry.suffix} or {""}
         for entry in entries:
             is_data = not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
-            if is_data and entry not in present and (not present or entry.suffix in suffixes):
+            if is_data and entry not in sent and (not sent or entry.suffix in suffixes):
                 return entry
         return None
 
+    def _is_partly_sent(self, folder: Path) -> bool:
+        """Whether a task has the folder, as the working folder or one below it, without getting all of it."""
+        is_in_task = folder == self._working_folder or folder in self._folders_above_sent
+        return is_in_task and folder.is_relative_to(self._working_folder) and not self._name_in_task(folder)
+
     def _name_in_task(self, path: Path) -> str | None:
-        """Returns None unless the path is in `files`, or below a folder in it."""
+        """Returns a task's name for a path that the option `files` covers, and otherwise None."""
         for sent in (path, *path.parents):
             if sent in self._names:
                 return (self._names[sent] / path.relative_to(sent)).as_posix()
@@ -147,7 +169,11 @@ class UnsentPaths:
 
 
 def _paths_beside_item(reported: str, item: object) -> Iterator[Path]:
-    """Yields what a task's path stands for if it is in the folder of a `File` that the item is or lists."""
+    """
+    Yields what a task's path stands for if it is in the folder of a `File` that the item is or lists.
+
+    For the item `File("scans/a.png")`, the task's `.askee-items/DIGEST/scans/a.json` is `scans/a.json` here.
+    """
     folder, _, name = reported.lstrip("/").rpartition("/")
     # On Windows, a name could also hold a drive or further folders.
     if not folder.startswith(ITEMS_FOLDER) or not name or Path(name).name != name:
@@ -159,10 +185,11 @@ def _paths_beside_item(reported: str, item: object) -> Iterator[Path]:
 
 @functools.cache
 def _avoided_folders(working_folder: Path) -> tuple[str, ...]:
-    """Returns the folders of the system and the network as lowercase prefixes, but none above this one."""
+    """Returns lowercase prefixes for the system's and network's folders, unless they hold the working one."""
     folders = list(_FOREIGN_FOLDERS)
     with contextlib.suppress(OSError), open("/proc/self/mounts", errors="replace") as mounts:
         for _device, folder, kind, *_ in map(str.split, mounts):
             if kind.startswith(_NETWORK_TYPES):
+                # The table of mounts writes a space as an octal escape.
                 folders.append(folder.replace("\\040", " "))
     return tuple(f"{folder.lower()}/" for folder in folders if not working_folder.is_relative_to(folder))
