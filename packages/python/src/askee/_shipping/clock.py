@@ -1,7 +1,9 @@
 """
-Guesses from source text whether code reads the clock, for the results of releases up to 0.6.0.
+Guesses from source text whether code reads the clock, so that its results depend on when it ran.
 
-A later answer reports whether its call has read the date: see `_guest.observation`.
+The guess matters when a job reuses results of releases up to 0.6.0. In later releases, each answer reports
+whether its call has read the date (`_guest.observation`). The guess goes by names alone, without resolving
+them, so any `now()` counts.
 """
 
 from __future__ import annotations

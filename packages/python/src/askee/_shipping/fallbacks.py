@@ -1,6 +1,13 @@
 """
 Finds the modules that some code can do without, because it handles the failure of their import.
 
+Askee need not send such a module. Here, the *fallback* for `ujson` is the handler, which needs `json`:
+
+    try:
+        import ujson as json
+    except ImportError:
+        import json
+
 The `askee` command loads this module too, so it imports only the standard library and `syntax`.
 """
 
@@ -33,11 +40,13 @@ class _Attempt(NamedTuple):
 def find_fallbacks(tree: ast.AST) -> dict[str, list[str]]:
     """Returns each top-level module that has a fallback, with those that the fallback itself imports."""
     fallbacks: dict[str, list[str]] = {}
+    # This walks the whole tree, so it runs only if it is needed, and at most once.
     defined_names = functools.cache(lambda: _defined_names(tree))
     for attempt in filter(None, map(_read_attempt, ast.walk(tree))):
         if any(map(_ends_program, _walk(attempt.fallback))):
             continue
-        # After `except ImportError: print("Install it")`, the code still needs the module.
+        # After `except ImportError: print("Install it")`, the code still needs the module, unless the
+        # imported variables get a value elsewhere.
         if _only_imports_and_reports(attempt) and not _imported_variables(attempt.body) <= defined_names():
             continue
         needed = _imported_tops(
@@ -49,6 +58,7 @@ def find_fallbacks(tree: ast.AST) -> dict[str, list[str]]:
 
 
 def _read_attempt(node: ast.AST) -> _Attempt | None:
+    """Returns None unless the node is a `try` or `with suppress` that is there for a missing module."""
     if isinstance(node, ast.Try):
         for handler in node.handlers:
             caught = handler.type or ast.Name("BaseException")

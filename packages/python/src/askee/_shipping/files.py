@@ -3,6 +3,9 @@ The files that travel with a job: their paths in a task, and the checks before t
 
 `user_files` lists those of the option `files=`, which every task gets. A `File` goes only to the task of its
 item. `lay_out` creates such files in a folder, as a task sees them.
+
+An *alias* is a further path at which a task finds a file of `files=`, so that code which uses the file's path
+on this computer still works. `absolute_aliases` and `aliases_beside_modules` choose them.
 """
 
 from __future__ import annotations
@@ -57,7 +60,7 @@ class File(os.PathLike[str]):
 
 
 def item_path(file: Path) -> str:
-    """Returns the path of a `File` in a task. A digest stands for everything above its folder."""
+    """Returns the path of a `File` in a task: `.askee-items/DIGEST/b/c.csv` for `/a/b/c.csv`."""
     folder = file.parent.resolve() if ".." in file.parts else file.parent
     digest = hashlib.sha256(os.fsencode(_abbreviate(folder))).hexdigest()[:16]
     return f"{ITEMS_FOLDER}/{digest}/{_name_in_task(folder)}/{file.name}"
@@ -78,7 +81,7 @@ def _abbreviate(folder: Path) -> str:
 
 
 def _name_in_task(folder: Path) -> str:
-    # The command skips the folders of version control, so `.git` becomes `_git`.
+    # The `askee` command skips the folders of version control, so `.git` becomes `_git`.
     name = re.sub(r"^\.(git|hg|svn)$", r"_\1", folder.name)
     return _FORBIDDEN_CHARACTERS.sub("_", name) or "_"
 
@@ -136,8 +139,9 @@ def named_paths(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
 
 def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[bytes]) -> dict[str, str]:
     """
-    Returns the names of `named_paths` by their absolute paths, as far as that tells volunteers nothing new.
+    Returns aliases such as `{"/home/me/study/data": "data"}`, as far as they tell volunteers nothing new.
 
+    :param named: the result of `named_paths`
     :param files: the result of `user_files`
     :param shown: what volunteers can read anyway. A folder that does not occur in it stays private
     """
@@ -150,19 +154,20 @@ def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[by
 
 
 def _occurs_in(folder: Path, contents: Sequence[bytes]) -> bool:
+    """Whether one of the contents has the folder's path. `/a/b` occurs in `/a/b/c`, but not in `/a/bc`."""
     spellings = b"|".join(re.escape(os.fsencode(text)) for text in (folder, folder.as_posix()))
-    # The start of a longer name does not count.
     pattern = re.compile(rb"(?:%b)(?![\w.-])" % spellings)
     return any(map(pattern.search, contents))
 
 
 def aliases_beside_modules(named: Mapping[str, Path], module_files: Iterable[str]) -> dict[str, str]:
     """
-    Returns the names of `named_paths` by their paths in the script's folder.
+    Returns aliases from each path relative to the script's folder to the file's name in a task.
 
     A task has the researcher's modules in another folder, where they look for data beside their `__file__`.
 
-    :param module_files: the paths in that folder, which must stay reachable
+    :param named: the result of `named_paths`
+    :param module_files: the paths in that other folder, which no alias may hide
     """
     script_folder = _absolute(sys.path[0])
     taken = {path for file in map(Path, module_files) for path in (file, *file.parents)} | {Path()}
@@ -176,7 +181,7 @@ def _absolute(given: str | os.PathLike[str]) -> Path:
 
 
 def _root_of(path: Path) -> Path:
-    """Returns the folder that stands for the task's folder."""
+    """Returns the folder from which a path's name in a task starts: the current one, or the path's parent."""
     return Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
 
 
@@ -214,7 +219,11 @@ def stays_inside(path: Path, allowed: set[Path]) -> bool:
 
 
 def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
-    """Creates the files in `folder`. Returns the paths of those that became symbolic links."""
+    """
+    Creates the files in `folder`. Returns the paths of those that became symbolic links.
+
+    :param may_link: whether a link to a file of this machine may take the place of a copy
+    """
     for path, source in files.items():
         target = folder / path
         target.parent.mkdir(parents=True, exist_ok=True)

@@ -1,6 +1,8 @@
 """
 Lists the files of the researcher's own modules and packages, which `Modules` sends.
 
+It also tells whether such a package needs a compiled extension, which no task can load.
+
 The *roots* of a top-level module are its file, or the folders of its package.
 """
 
@@ -11,7 +13,7 @@ import contextlib
 import re
 import sys
 import warnings
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from .files import stays_inside
@@ -38,7 +40,7 @@ def module_name_of(path: str) -> str:
 
 def sendable_files(name: str, roots: list[Path], suffix: str = "") -> dict[str, Path]:
     """
-    Returns the files of the package `name` with this suffix, by their path below a site in a task.
+    Returns the files of the package `name` with this suffix, by their path below `sys.path` in a task.
 
     A link that leads out of the package is left out with a warning, unless the session has imported it.
     """
@@ -94,21 +96,24 @@ def _is_optional(extension: Path, files: Collection[Path]) -> bool:
         return True
     # An extension that no source file imports may be loaded in another way, so it counts as required.
     is_imported = False
+    for tree in _parse_files_that_mention(name, files):
+        imports = {node for node in ast.walk(tree) if _is_import_of(node, name)}
+        if not imports <= _guarded_statements(tree):
+            return False
+        if imports:
+            is_imported = True
+    return is_imported
+
+
+def _parse_files_that_mention(word: str, files: Collection[Path]) -> Iterator[ast.Module]:
+    """Yields the trees of the valid `.py` files that have this word."""
     for file in files:
         if file.suffix != ".py":
             continue
         source = file.read_bytes()
-        if name.encode() not in source:
-            continue
-        with contextlib.suppress(SyntaxError):
-            tree = ast.parse(source)
-            imports = {node for node in ast.walk(tree) if _is_import_of(node, name)}
-            unguarded_imports = imports - _guarded_statements(tree)
-            if unguarded_imports:
-                return False
-            if imports:
-                is_imported = True
-    return is_imported
+        if word.encode() in source:
+            with contextlib.suppress(SyntaxError):
+                yield ast.parse(source)
 
 
 def _is_import_of(node: ast.AST, name: str) -> bool:

@@ -1,8 +1,17 @@
 """
 Decides how each module that a function needs reaches its tasks.
 
-A module is provided by the runtime, sent as the researcher's own (see `local_packages`), sent as an installed
-package (chosen in `packages`), or missing. `Modules.require` makes that decision.
+`Modules.require` makes that decision for one import. The module is either
+
+- in the runtime, or *provided*, which means that the researcher has listed its file in `files=`;
+- the researcher's *own*, which is neither installed nor standard. All its source files are sent, and what
+  they import is required in turn;
+- installed, in which case `Packages` chooses what to send;
+- or missing, which is an error unless the import is *optional*, that is, may never run.
+
+The code that is read on the way is also checked for pitfalls, which become warnings.
+
+A *top* is a top-level module, and its *roots* are its file or the folders of its package.
 """
 
 from __future__ import annotations
@@ -52,7 +61,7 @@ class RuntimeContents(Protocol):
 
     @property
     def limits(self) -> Mapping[str, Any] | None:
-        """The table for `Limits`."""
+        """What it cannot do, and advice about that: the table that `Limits` applies."""
 
     def has(self, module: str) -> bool:
         """Whether it has this top-level module."""
@@ -67,13 +76,14 @@ class Modules:
     """
     The Python modules that one campaign's function calls need.
 
-    Where a method takes a `user`, that names the code which needs the module, for messages.
+    Where a method takes a `user`, that names the code which needs the module in messages, such as "the
+    function" or "study/model.py".
     """
 
     def __init__(self, runtime: RuntimeContents, provided: list[str]) -> None:
         """Starts with no modules but those in `provided`, which are already among the tasks' files."""
         #: The files to send, by their path below a folder of `sys.path`. The researcher's own source files
-        #: and those with stand-ins are bytes, and all others are paths.
+        #: and the installed ones whose imports `Packages` has rewritten are bytes. All others are paths.
         self.files: dict[str, bytes | Path] = {}
         #: The top-level names of the researcher's own modules.
         self.own: list[str] = []
@@ -81,6 +91,7 @@ class Modules:
         self.loaded: list[LoadedModule] = []
         #: The full names that the code imports. Those from `from a import b` may be no modules.
         self.imports: set[str] = set()
+        #: Whether the code seems to read the date or time. The pickler sets this too.
         self.reads_clock = False
         #: Whether an estimator of another version of scikit-learn is sent by its parameters.
         self.remakes_estimators = False
@@ -107,6 +118,7 @@ class Modules:
         self._copied_count = 0
 
     def is_available(self, name: str) -> bool:
+        """Whether tasks have a module's top, given what was required so far."""
         top = top_of(name)
         return top in self._settled_tops or top in self._packages.tops or self._runtime.has(top)
 
@@ -128,14 +140,7 @@ class Modules:
             self._add_separate_parts(name)
         if top in self._settled_tops or name in self._settled_imports:
             return
-        roots = self._all_roots(name)
-        is_in_runtime = self._runtime.has(top)
-        if self._is_own(top, roots) and (not is_in_runtime or _can_replace_runtime_module(roots)):
-            self._add_local(name)
-        elif is_in_runtime and top not in self._packages.tops:
-            self._settled_tops.add(top)
-        else:
-            self._add_installed(name, user, is_optional)
+        self._add_new(name, user, is_optional)
 
     def require_attribute(self, submodule: str) -> None:
         """
@@ -157,17 +162,8 @@ class Modules:
         else:
             for advice in advise_on_time(tree, user):
                 warnings.warn(advice, stacklevel=2)
-        replaceable = self._find_replaceable(tree)
-        for imported in list_imports(tree):
-            if imported.is_conditional and top_of(imported.name) in replaceable:
-                with contextlib.suppress(Unavailable):
-                    self._packages.leave_to_fallback(imported.name)
-            else:
-                self.require(imported.name, user, is_optional or imported.is_conditional)
-        for name in _imported_by_name(tree):
-            top = top_of(name)
-            if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
-                self.require(name, user, is_optional=True)
+        self._require_statements(tree, user, is_optional)
+        self._require_imported_by_name(tree, user)
         if not is_optional:
             self._check_code(tree, user)
 
@@ -234,8 +230,25 @@ class Modules:
     def _is_own(self, top: str, roots: list[Path]) -> bool:
         return is_local(roots) and not self._packages.is_excluded(top)
 
+    def _require_statements(self, tree: ast.AST, user: str, is_optional: bool) -> None:
+        """Requires what import statements name, except installed packages for which there is a fallback."""
+        replaceable = self._find_replaceable(tree)
+        for imported in list_imports(tree):
+            if imported.is_conditional and top_of(imported.name) in replaceable:
+                with contextlib.suppress(Unavailable):
+                    self._packages.leave_to_fallback(imported.name)
+            else:
+                self.require(imported.name, user, is_optional or imported.is_conditional)
+
+    def _require_imported_by_name(self, tree: ast.AST, user: str) -> None:
+        """Requires, as optional, the installed packages in calls such as `import_module("a")`."""
+        for name in _imported_by_name(tree):
+            top = top_of(name)
+            if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
+                self.require(name, user, is_optional=True)
+
     def _find_replaceable(self, tree: ast.AST) -> set[str]:
-        """Returns the installed top-level modules for which some code has a fallback that needs none."""
+        """Returns the installed top-level modules for which the code has a fallback that needs no others."""
 
         def needs_package(top: str) -> bool:
             return not self.is_available(top) and not self._is_own(top, roots_of(top))
@@ -246,6 +259,7 @@ class Modules:
         }
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
+        """Warns once about the pitfalls of some code, and records whether it reads the clock."""
         if tree in self._checked_trees:
             return
         self._checked_trees.add(tree)
@@ -254,6 +268,18 @@ class Modules:
             warn_without_raising(advice)
         for advice in advise_on_methods(tree, user, self.limits, self.is_available):
             warn_without_raising(advice)
+
+    def _add_new(self, name: str, user: str, is_optional: bool) -> None:
+        """Takes a module from the researcher's own, from the runtime, or from the installed packages."""
+        top = top_of(name)
+        roots = self._all_roots(name)
+        is_in_runtime = self._runtime.has(top)
+        if self._is_own(top, roots) and (not is_in_runtime or _can_replace_runtime_module(roots)):
+            self._add_local(name)
+        elif is_in_runtime and top not in self._packages.tops:
+            self._settled_tops.add(top)
+        else:
+            self._add_installed(name, user, is_optional)
 
     def _add_installed(self, name: str, user: str, is_optional: bool) -> None:
         try:
@@ -283,6 +309,7 @@ class Modules:
         submodules = [name for name in list(sys.modules) if name.startswith(f"{top}.")]
         for name in submodules:
             obstacle = self._packages.obstacle(name)
+            # Without a chain of import statements, the submodule itself is at fault, as a compiled one is.
             if obstacle and obstacle.chain:
                 return f"a task fails if it imports {name}{obstacle}"
             self._add_installed(name, _MODULES_OPTION, is_optional=True)
@@ -290,7 +317,7 @@ class Modules:
 
     def _copy_from_packages(self) -> None:
         """Updates `imports` and `files` with what `_packages` has chosen."""
-        # Each task would otherwise import the packages' libraries, which a snapshot can hold.
+        # `imports` decides what a snapshot of the interpreter has loaded, which saves each task that work.
         self.imports |= self._packages.imports
         if len(self._packages.files) > self._copied_count:
             self._copied_count = len(self._packages.files)
@@ -323,17 +350,21 @@ class Modules:
         if part == top:
             self.own.append(top)
         for path, file in sendable_files(part, roots, ".py").items():
-            name = module_name_of(path)
-            source = self._read_source(name, file)
-            self.files[path] = source
-            # A package may have modules, such as plots or tests, that this program never loads.
-            is_optional = name != top and name not in sys.modules
-            with contextlib.suppress(SyntaxError):
-                self.require_imports(ast.parse(source), path, is_optional)
-            # Unlike `require_imports`, this follows relative imports, which may lead to a separate part too.
-            for imported in imports_of(file, name):
-                if top_of(imported) == top:
-                    self._add_separate_parts(imported)
+            self._add_source_file(top, path, file)
+
+    def _add_source_file(self, top: str, path: str, file: Path) -> None:
+        """Sends one file of the researcher's own package `top`, and requires what it imports."""
+        name = module_name_of(path)
+        source = self._read_source(name, file)
+        self.files[path] = source
+        # A package may have modules, such as plots or tests, that this program never loads.
+        is_optional = name != top and name not in sys.modules
+        with contextlib.suppress(SyntaxError):
+            self.require_imports(ast.parse(source), path, is_optional)
+        # Unlike `require_imports`, this follows relative imports, which may lead to a separate part too.
+        for imported in imports_of(file, name):
+            if top_of(imported) == top:
+                self._add_separate_parts(imported)
 
     def _add_data_files(self, part: str, roots: list[Path]) -> None:
         code_suffixes = (".py", *COMPILED_SUFFIXES)
@@ -356,7 +387,11 @@ class Modules:
                         self.require(imported.name, top)
 
     def _read_source(self, name: str, file: Path) -> bytes:
-        """Returns a module's source text. Raises `askee/no-source` if the session has loaded other code."""
+        """
+        Returns a module's source text, and adds the module to `loaded` if the session has imported it.
+
+        :raises AskeeError: `askee/no-source` if the session has loaded other code than the file has now
+        """
         source = file.read_bytes()
         if module := sys.modules.get(name):
             refuse_edited(module, file, source)
@@ -379,6 +414,7 @@ def _imported_by_name(tree: ast.AST) -> Iterator[str]:
 
 
 def _missing(name: str, user: str, reason: Unavailable) -> AskeeError:
+    """For example: `the function needs a, which you have named in exclude_modules. Nothing was sent`."""
     return AskeeError("askee/missing-module", f"{user} needs {top_of(name)}{reason}. Nothing was sent")
 
 

@@ -1,4 +1,9 @@
-"""Chooses a script's packages for packages/jobs/src/python/installed.ts, which describes each field."""
+"""
+Chooses the installed packages of a script, for `askee run`.
+
+packages/jobs/src/python/installed.ts runs `main` in the researcher's Python. It reads a `Request` as JSON
+from standard input, adds each import to one `Packages`, and prints an `Answer` as its last line.
+"""
 
 from __future__ import annotations
 
@@ -15,20 +20,29 @@ _NAMING = 'add the line "# askee: modules={}" to the script'
 
 class PackageImport(TypedDict):
     name: str
+    #: An "excluded" package is never sent, and a "named" one is sent whole. The script may never import an
+    #: "optional" one, and has a fallback for a "replaceable" one.
     need: Literal["excluded", "named", "required", "optional", "replaceable"]
 
 
 class Request(TypedDict):
     imports: list[PackageImport]
+    #: The top-level modules that tasks have already.
     available: list[str]
+    #: The runtime's Python version, and advice about the packages that it lacks.
     limits: dict[str, object]
+    #: The versions of the runtime's packages, by distribution name.
     versions: dict[str, str]
 
 
 class Answer(TypedDict):
+    #: Each file's path below a folder of `sys.path` in a task, and its path here.
     files: list[tuple[str, str]]
+    #: The paths of those whose content is replaced, each with the new content in base64.
     rewritten: list[tuple[str, str]]
+    #: For each import of the request, None or the message of `Unavailable`.
     problems: list[str | None]
+    #: The runtime's packages that the sent ones may import.
     libraries: list[str]
     summary: str | None
     warnings: list[str]

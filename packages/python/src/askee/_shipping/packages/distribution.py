@@ -1,4 +1,9 @@
-"""Reads an installed project's metadata, and lists the files of it that can be sent."""
+"""
+Reads an installed project's metadata, and lists the files of it that can be sent.
+
+A *site* is a folder of `sys.path`, such as `site-packages`. A *root* is a package's folder, or the file of a
+module. A project's files are those in its `RECORD`, or without one those below its roots.
+"""
 
 from __future__ import annotations
 
@@ -27,11 +32,13 @@ _SENT_METADATA = re.compile(
 )
 #: The names of the main metadata file. The empty one stands for an `.egg-info` that is itself that file.
 _MAIN_METADATA = ("METADATA", "PKG-INFO", "")
-#: A requirement or a project's address with a password or token.
+#: Matches a line of metadata whose URL has a password or token, such as
+#: `Requires-Dist: a @ https://token@host/a.zip` or `Home-page: https://user:password@host`.
 _CREDENTIAL = re.compile(
     r"""
+    # A requirement, which has no header in requires.txt. The user `git` of an SSH address is no secret.
     ^(?:Requires-Dist:.* | \S+[ ]?@[ ]?\S+) :// (?!git@) [^/\s@]+ @
-    # An address that was copied from Bitbucket has a mere user name.
+    # A project's address. A short word before the `@` is a mere user name, as in one copied from Bitbucket.
     | ^(?:Project-URL|Home-page|Download-URL):.* :// (?![^/\s@:]{1,19}@) [^/\s@]+ @
     """,
     re.MULTILINE | re.VERBOSE,
@@ -53,9 +60,15 @@ class Distribution:
         root_name: str = "",
         is_editable: bool = False,
     ) -> None:
+        """
+        An ordinary installation needs only `site` and `info`.
+
+        An editable one, and a package without metadata, also need their `root`, and as `root_name` the name
+        under which that is imported.
+        """
         #: The folder that has its top-level modules.
         self.site = site
-        #: Its `.dist-info` or `.egg-info`.
+        #: Its `.dist-info` or `.egg-info`. None if it has no metadata.
         self.info = info
         self.is_editable = is_editable
         #: Its only package, if the metadata does not list its files.
@@ -165,9 +178,7 @@ class Distribution:
         # Some installers link every file.
         if is_installed(self.site) and self._is_all_linked:
             return True
-        package = self.site / path.partition("/")[0]
-        if self._root is not None and self.site / self._root_path != self._root:
-            package = self._root
+        package = self._package_of(path)
         # Debian links data files to /usr/share.
         shared_data = Path(sys.base_prefix, "share")
         target = Path(os.path.realpath(self.locate(path)))
@@ -184,7 +195,7 @@ class Distribution:
 
     @functools.cached_property
     def entries(self) -> list[str]:
-        """Its outermost modules, which lie deeper in a namespace package."""
+        """Its outermost modules: usually the top-level ones, but `a.b` if `a` is a namespace package."""
         names = set(map(module_name, self._sources))
         return sorted(name for name in names if names.isdisjoint(_parents(name)))
 
@@ -211,13 +222,23 @@ class Distribution:
                 loaded[enclosing[-1]] = path
         return loaded
 
+    def _package_of(self, path: str) -> Path:
+        """Returns the top-level package with this path, or the root if that is not where its name implies."""
+        if self._root is not None and self.site / self._root_path != self._root:
+            return self._root
+        return self.site / path.partition("/")[0]
+
     def _header(self, name: str) -> str:
         text = next(filter(None, map(self.read, _MAIN_METADATA)), "")
         match = re.search(rf"^{name}: *(.*)", text.partition("\n\n")[0], re.MULTILINE)
         return match[1].strip() if match else ""
 
     def _libraries_without_source(self) -> dict[str, str]:
-        """Returns the module name of each library that no `.py` file replaces, by path."""
+        """
+        Returns the module name of each library that no `.py` file replaces, by path.
+
+        mypyc's shared library is left out: only its compiled modules need it, and their sources replace them.
+        """
         libraries = {}
         for path in sorted(self.compiled):
             name = module_name(path)

@@ -1,4 +1,12 @@
-"""Finds the modules on `sys.path` and the distributions that own them, without importing anything."""
+"""
+Finds the modules on `sys.path` and the distributions that own them, without importing anything.
+
+`Environment.find` repeats Python's own search, since `importlib` would import a submodule's parents.
+`Environment.owners` then tells to which installed project the module's file belongs.
+
+A *site* is a folder of `sys.path`. A module's *roots* are its file, or the folders of its package. A module
+is *relocated* if its file is not where its name implies, so that only an import hook finds it.
+"""
 
 from __future__ import annotations
 
@@ -34,10 +42,11 @@ class Environment:
         self._distributions_by_site: dict[Path, list[Distribution]] = {}
         #: The distributions that may have a top-level module, by its site and its name.
         self._candidates: dict[tuple[Path, str], list[Distribution]] = {}
-        #: The distributions of the packages that no metadata lists, by their root.
+        #: The distributions of the packages that no metadata lists, by their root. None if it has no owner.
         self._unlisted: dict[Path, Distribution | None] = {}
         #: By normalized name. None until it is first needed.
         self._projects: dict[str, Distribution] | None = None
+        # These caches belong to the instance, so that a new environment reads the disk again.
         self._list_folder = functools.cache(_list_folder)
         self._extends_path = functools.cache(_extends_path)
 
@@ -78,11 +87,7 @@ class Environment:
         if any(init_path in candidate.paths for candidate in candidates):
             return []
         if root not in self._unlisted:
-            root_name = module_name(root.relative_to(site).as_posix())
-            if is_installed(root):
-                self._unlisted[root] = Distribution(site, None, root, root_name)
-            else:
-                self._unlisted[root] = self._find_editable(site, root, root_name)
+            self._unlisted[root] = self._owner_of_unlisted(site, root)
         owner = self._unlisted[root]
         return [] if owner is None else [owner]
 
@@ -97,6 +102,13 @@ class Environment:
             self._projects = projects
         found = self._projects.get(normalize_project(name))
         return None if found is None or found.editable_folder else found
+
+    def _owner_of_unlisted(self, site: Path, root: Path) -> Distribution | None:
+        """An installed package without metadata is its own distribution. Any other may be an editable one."""
+        name = module_name(root.relative_to(site).as_posix())
+        if is_installed(root):
+            return Distribution(site, None, root, name)
+        return self._find_editable(site, root, name)
 
     def _owners_of_relocated(self, name: str, file: Path) -> list[Distribution]:
         """Returns the editable installation of the innermost part that has the file, if there is one."""
@@ -132,6 +144,7 @@ class Environment:
         namespace_portions = []
         for folder in folders:
             subfolder = folder / name
+            # The entries are grouped by stem. This looks for one without a suffix.
             may_be_package = name in self._list_folder(folder).get(name, [])
             if may_be_package and (init_file := self._code_file(subfolder, "__init__")):
                 return Module(init_file, (subfolder,))

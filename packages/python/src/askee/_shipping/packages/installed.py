@@ -15,13 +15,15 @@ from dataclasses import dataclass
 from importlib.machinery import ModuleSpec
 from pathlib import Path
 
-#: The suffix of an extension or a shared library.
+#: The suffix of an extension or a shared library, as in `a.abi3.so`, `liba.so.1.2` or `a.dll`.
 LIBRARY = re.compile(r"\.(?:so(?:\.\d+)*|pyd|dylib|dll)$")
 _STANDARD_FOLDERS = Path(sysconfig.get_path("stdlib")), Path(sys.base_prefix, "DLLs")
 
 
 @dataclass(frozen=True)
 class Module:
+    """Where a module lies on this computer."""
+
     #: Its source or extension. None for a namespace package.
     file: Path | None
     #: The folders of a package.
@@ -47,7 +49,7 @@ def find_top(top: str) -> Module | None:
 
 
 def module_of(spec: ModuleSpec) -> Module:
-    """Prefers a source file to the extension that was compiled from it."""
+    """Returns where a module lies. A source file is preferred to the extension that was compiled from it."""
     entries = list(spec.submodule_search_locations or ())
     folders = tuple(Path(os.path.abspath(entry)) for entry in entries if os.path.isdir(entry))
     if not (spec.has_location and spec.origin):
@@ -88,11 +90,16 @@ def site_of(name: str, file: Path) -> Path:
 
 
 def path_of(name: str, file: Path) -> str:
-    """Returns the path below a site at which a module's file or folder is imported under this name."""
+    """
+    Returns the path below a site at which a module's file or folder is imported under this name.
+
+    For `a.b`, that is `a/b/__init__.py`, `a/b` for a folder, or `a/b` with the file's suffixes.
+    """
     path = name.replace(".", "/")
     if file.name.startswith("__init__."):
         return f"{path}/{file.name}"
-    return path if file.is_dir() else path + "".join(file.name.partition(".")[1:])
+    _stem, dot, suffixes = file.name.partition(".")
+    return path if file.is_dir() else path + dot + suffixes
 
 
 def is_relocated(name: str, file: Path) -> bool:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-#: Matches the end of a path.
+#: Matches the end of a path such as `/server.key`, `/aws_credentials.json`, `/secrets/prod.yaml`,
+#: `/auth.token` or `/keys.txt`, but not `/secrets.html` or `/tokens.txt`.
 _KEY_LIKE_NAME = re.compile(
     r"""
     \.(?:env|jks|kdbx|key|keystore|keytab|p12|pfx|ppk)$
@@ -20,7 +21,7 @@ _KEY_LIKE_NAME = re.compile(
     """,
     re.IGNORECASE | re.VERBOSE,
 )
-#: The line ends are escaped in a JSON file.
+#: Matches `-----BEGIN RSA PRIVATE KEY-----` and the start of the key. In JSON, the line end is escaped.
 _PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[\w+/]{4}")
 #: A key is near the beginning of its file.
 _SEARCHED_BYTES = 16 * 1024
@@ -40,6 +41,6 @@ def is_private(path: str, file: Path) -> bool:
 
 
 def has_private_name(path: str) -> bool:
-    """The top-level folder's name does not count, since it is that of the package."""
+    """Whether a path is hidden or named like a key. Its first part, the package's name, does not count."""
     below_top = "/" + path.partition("/")[2]
     return "/." in below_top or _KEY_LIKE_NAME.search(below_top) is not None

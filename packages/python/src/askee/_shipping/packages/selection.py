@@ -3,6 +3,9 @@ Chooses the installed packages that a job sends. `Packages.add` does so for one 
 
 It sends the distribution of each module that the import always loads, the projects that those require, and
 small packages that their code may import. The chosen files are part of the keys of users' results.
+
+A module is *named* if the researcher lists it in `modules=`. An *extra* is one of those small packages. A
+*top* is a top-level module, and a *path* is a file's name below a folder of `sys.path` in a task.
 """
 
 from __future__ import annotations
@@ -70,7 +73,8 @@ class Packages:
         Starts with no packages.
 
         :param has: whether tasks have a top-level module already
-        :param limits: the table of packages/jobs/src/python/limits.ts
+        :param limits: the runtime's `pythonVersion`, and advice about `compiled` and other (`alternatives`)
+            packages that it lacks, from packages/jobs/src/python/limits.ts
         :param naming: how the researcher names a package, as a format for messages
         :param versions: those of the runtime's packages, by distribution name
         """
@@ -131,16 +135,10 @@ class Packages:
         name = name.removesuffix(".*")
         if is_optional and (top_of(name) in _TOOLS or self.is_excluded(top_of(name))):
             return
+        has_failed = self._outcomes.get(name) is not None
         # An import that has failed while it was optional may succeed with stand-ins.
-        if name not in self._outcomes or (self._outcomes[name] is not None and not is_optional):
-            try:
-                sources, stand_ins = self._tracer.trace_with_stand_ins(name, may_replace=not is_optional)
-                self._choose(name, sources, self._with_requirements(self._owners(sources)), MAX_BYTES)
-                self._add_stand_ins(stand_ins)
-                self._add_extras(sources)
-                self._outcomes[name] = None
-            except Unavailable as error:
-                self._outcomes[name] = error
+        if name not in self._outcomes or (has_failed and not is_optional):
+            self._outcomes[name] = self._try_to_add(name, is_optional)
         if (problem := self._outcomes[name]) is not None:
             raise problem
 
@@ -163,19 +161,19 @@ class Packages:
         self._add_folders(top, folders)
 
     def separate_parts(self, name: str) -> dict[str, list[Path]]:
-        """See `Environment.separate_parts`."""
+        """Locates those among a module and its parents that lie outside of their own parent's folder."""
         return self._environment.separate_parts(name)
 
     def add_own(self, name: str, is_named: bool = False) -> None:
         """Adds the metadata and recorded data files of a researcher's own module, if it was installed."""
         module = self._environment.find(name)
         owners = self._owners({name: module.file}) if module and module.file else []
+        if is_named:
+            self._named.update(owners)
+            self._choose_named({}, self._with_requirements(owners, is_named=True))
+            return
         with contextlib.suppress(Unavailable):
-            if is_named:
-                self._named.update(owners)
-                self._choose(name, {}, self._with_requirements(owners, is_named=True), max_bytes=None)
-            else:
-                self._choose(name, {}, owners, MAX_BYTES)
+            self._choose(name, {}, owners, MAX_BYTES)
 
     def add_named_files(self, files: _Files) -> None:
         """Adds files from the folder of a named module, even those that may hold a secret."""
@@ -243,6 +241,17 @@ class Packages:
             details += ", without its compiled code"
         return f"{distribution.label} ({details})"
 
+    def _try_to_add(self, name: str, is_optional: bool) -> Unavailable | None:
+        """Does the work of `add`, and returns its error instead of raising it."""
+        try:
+            sources, stand_ins = self._tracer.trace_with_stand_ins(name, may_replace=not is_optional)
+            self._choose(name, sources, self._with_requirements(self._owners(sources)), MAX_BYTES)
+        except Unavailable as error:
+            return error
+        self._add_stand_ins(stand_ins)
+        self._add_extras(sources)
+        return None
+
     def _add_folders(self, top: str, folders: list[Distribution]) -> None:
         """Adds a named module with all files of its folders, whether or not any metadata lists them."""
         self._tracer.named.add(top)
@@ -255,13 +264,8 @@ class Packages:
         owners = self._owners(modules) or folders
         self._named.update(owners)
         distributions = self._with_requirements([*owners, *self._owners(sources)], is_named=True)
-        self._choose(top, sources, distributions, max_bytes=None)
-        # A link may leave an installed folder, but no other.
-        allowed: set[str] = set()
-        for folder in folders:
-            allowed.update(
-                folder.paths if is_installed(folder.site) else filter(folder.contains, folder.paths)
-            )
+        self._choose_named(sources, distributions)
+        allowed = {path for folder in folders for path in _paths_without_stray_links(folder)}
         self.add_named_files({path: files[path] for path in paths if path in allowed})
         self._add_stand_ins(stand_ins)
         self._add_extras(sources)
@@ -311,7 +315,8 @@ class Packages:
         """
         Returns a required project, and the distributions that its import loads.
 
-        Returns nothing if the runtime has the project, or if a task can import none of its modules.
+        Returns nothing if the runtime has the project, or if a task can import none of its modules. In the
+        latter case it records the project in `_unusable`.
         """
         tops = {top_of_path(path) for path in project.paths if path.endswith(".py")}
         # PyYAML has a private top-level module that the runtime's copy lacks.
@@ -330,30 +335,30 @@ class Packages:
             needed += self._owners(sources)
         return needed
 
-    def _choose(
-        self, name: str, sources: Sources, distributions: list[Distribution], max_bytes: int | None
-    ) -> None:
-        """
-        Adds modules and distributions for the import of `name`. Raises `Unavailable`, and then adds nothing.
+    def _choose(self, name: str, sources: Sources, distributions: list[Distribution], max_bytes: int) -> None:
+        """Adds what the import of `name` needs, unless a check raises `Unavailable`."""
+        files_of = {new: self._files_to_send(new) for new in distributions if new not in self._chosen}
+        sizes = _sizes(files_of)
+        self._check_credentials(name, files_of)
+        self._check_size(name, sizes, max_bytes)
+        self._unnamed_bytes += sum(sizes.values())
+        self._record_choice(sources, files_of, sizes)
 
-        :param max_bytes: None for what the researcher has named, which is sent without checks
-        """
-        is_named = max_bytes is None
-        # Naming a distribution that is already chosen adds its private files.
-        wanted = [candidate for candidate in distributions if is_named or candidate not in self._chosen]
-        files_of = {distribution: self._files_to_send(distribution) for distribution in wanted}
-        sizes = {distribution: _total_size(files) for distribution, files in files_of.items()}
-        if max_bytes is not None:
-            self._check_credentials(name, files_of)
-            self._check_size(name, sizes, max_bytes)
-            self._unnamed_bytes += sum(sizes.values())
+    def _choose_named(self, sources: Sources, distributions: list[Distribution]) -> None:
+        """Adds without checks. A named distribution that is already chosen gains its private files."""
+        files_of = {distribution: self._files_to_send(distribution) for distribution in distributions}
+        self._record_choice(sources, files_of, _sizes(files_of))
+
+    def _record_choice(
+        self, sources: Sources, files_of: Mapping[Distribution, _Files], sizes: Mapping[Distribution, int]
+    ) -> None:
         self._chosen.update(sizes)
         for distribution, files in files_of.items():
             self._record_left_out(distribution)
             self._include(files)
             if files:
                 self._private |= distribution.private
-        # These may be in a folder of tests, or shared by the projects of a namespace.
+        # A traced module may be missing above: in a folder of tests, or shared by a namespace's projects.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
 
@@ -429,6 +434,7 @@ class Packages:
         Follows all imports of these modules, including the optional ones, through the files that are sent.
 
         It yields each import that leaves those files, and records the imports of the runtime's packages.
+        It must stay lazy: what the caller adds for one import counts as sent when the next is examined.
         """
         # The loop appends to this queue.
         queue = [(name, file) for name, file in sources.items() if name not in self._explored]
@@ -466,9 +472,18 @@ def _is_sent_if_named(path: str) -> bool:
     return not LIBRARY.search(path) and "tests" not in below_top
 
 
+def _paths_without_stray_links(folder: Distribution) -> Iterable[str]:
+    """A link may leave an installed folder, but no other."""
+    return folder.paths if is_installed(folder.site) else filter(folder.contains, folder.paths)
+
+
 def _list(paths: list[str]) -> str:
     omitted_count = len(paths) - _MAX_LISTED
     return ", ".join(paths[:_MAX_LISTED]) + (f" and {omitted_count} more" if omitted_count > 0 else "")
+
+
+def _sizes(files_of: Mapping[Distribution, _Files]) -> dict[Distribution, int]:
+    return {distribution: _total_size(files) for distribution, files in files_of.items()}
 
 
 def _total_size(files: _Files) -> int:

@@ -1,4 +1,12 @@
-"""Follows the imports that always run from one module to the next, and explains why a task would fail."""
+"""
+Finds the modules that an import loads in a task, or explains why the import would fail there.
+
+`Tracer.trace` starts at one of the job's imports, and follows the imports that always run from file to file.
+It returns the files for `selection` to send, or raises `Unavailable`. `trace_with_stand_ins` then tries again
+with the failing import statement replaced by a *stand-in*, an object that ends the task only if it is used.
+
+A *top* is a top-level module. The *owners* of a file are the distributions that have it.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +28,8 @@ Sources = dict[str, Path]
 
 
 class _Import(NamedTuple):
+    """One step of a trace: the import of the module `name`."""
+
     name: str
     #: The module with the import statement. None for the job's own import and its parent packages.
     importer: str | None
@@ -38,14 +48,28 @@ class _Import(NamedTuple):
 
     @property
     def subject(self) -> str:
-        """The beginning of a sentence about the imported module."""
+        """The beginning of a clause about the imported module: `a imports b, which`, `a.b` or `it`."""
         if self.importer:
             return f"{self.importer} imports {self.name}, which"
         return self.name if "." in self.name else "it"
 
 
+class _Loaded(NamedTuple):
+    """A module that a trace has reached, and whose file must be sent."""
+
+    step: _Import
+    file: Path
+    #: What `_describe_loaded_library` says about it.
+    library_problem: str | None
+
+
 class Unavailable(Exception):
-    """A task cannot import a module. The message continues a sentence that ends with the module's name."""
+    """
+    A task cannot import a module. The message continues a sentence that ends with the module's name.
+
+    For example, the caller puts "the function needs a" before ", which cannot run on volunteers: a imports
+    b, which needs compiled code. `askee runtime` lists the volunteers' packages".
+    """
 
     def __init__(self, message: str, chain: Sequence[_Import] = ()) -> None:
         super().__init__(message)
@@ -75,10 +99,12 @@ class Tracer:
         naming: str,
     ) -> None:
         """
-        Takes `has` and `naming` as `Packages` does.
+        Starts with no module named, excluded or sent. The caller fills these three attributes.
 
+        :param has: whether tasks have a top-level module already
         :param compiled: advice for each well-known package that needs compiled code
         :param alternatives: advice for other packages that tasks lack
+        :param naming: how the researcher asks for a package to be sent, such as `pass modules=[{!r}]`
         """
         #: The top-level modules that the researcher has named. They are sent even if the runtime has them.
         self.named: set[str] = set()
@@ -105,7 +131,11 @@ class Tracer:
         return top in getattr(sys, "stdlib_module_names", sys.builtin_module_names)
 
     def trace_with_stand_ins(self, wanted: str, may_replace: bool = True) -> tuple[Sources, StandIns]:
-        """Like `trace`, but replaces the failing imports that pure packages do not need in order to load."""
+        """
+        Like `trace`, but replaces the failing imports that pure packages do not need in order to load.
+
+        After each failure it replaces one statement, as near to the failure as possible, and starts again.
+        """
         stand_ins = StandIns()
         while True:
             try:
@@ -141,40 +171,61 @@ class Tracer:
         :param skipped: the imports not to follow, each as its module and the imported top-level module
         :raises Unavailable: if a task cannot load one of them
         """
-        sources: Sources = {}
-        # This is raised only at the end, because an import statement would be the better explanation.
-        library_refusal = None
+        loaded = self._follow_imports(wanted, skipped)
+        # Libraries are refused only now, because a failing import statement is the better explanation.
+        for module in loaded:
+            if module.library_problem:
+                raise self._refusal(wanted, module.step, module.library_problem)
+        if not loaded and not self._exists(wanted):
+            raise _absence(f"The missing part is {wanted}")
+        return {module.step.name: module.file for module in loaded}
+
+    def _follow_imports(self, wanted: str, skipped: Container[tuple[str, str]]) -> list[_Loaded]:
+        """Visits the imports breadth first. The first one that `_load` refuses ends the search."""
+        loaded = []
         seen = set(prefixes(wanted))
         # The loop appends to this queue.
         queue = [_Import(name, importer=None) for name in prefixes(wanted)]
         for step in queue:
             if step.name in self.sent or self.is_provided(top_of(step.name)):
                 continue
-            if top_of(step.name) in self.excluded:
-                raise _exclusion(step)
-            module = self._environment.find(step.name)
-            file = module.file if module else None
-            owners = self._environment.owners(step.name, file) if file else []
-            if reason := self._why_not_loadable(step.name, file, owners):
-                raise self._refusal(wanted, step, reason)
-            if reason := _describe_loaded_library(step.name, owners):
-                library_refusal = library_refusal or self._refusal(wanted, step, reason)
-            if module is None and step.name == top_of(wanted):
-                raise _absence(self._advice.get(step.name, "Askee then sends it, if it is pure Python"))
-            if file is None or not self._is_sendable(step, file, owners):
+            module = self._load(wanted, step)
+            if module is None:
                 continue
-            sources[step.name] = file
-            for name in _always_imported(step.name, file):
+            loaded.append(module)
+            for name in _always_imported(step.name, module.file):
                 if name not in seen and (step.name, top_of(name)) not in skipped:
                     seen.add(name)
                     queue.append(_Import(name, importer=step.name, cause=step))
-        if library_refusal is not None:
-            raise library_refusal
-        if not sources and not self._exists(wanted):
-            raise _absence(f"The missing part is {wanted}")
-        return sources
+        return loaded
+
+    def _load(self, wanted: str, step: _Import) -> _Loaded | None:
+        """
+        Finds the file that one import loads, without running it. Returns None if there is none to send.
+
+        :raises Unavailable: if the module is excluded or cannot run in a task, or if it is the one that the
+            job imports and is not installed
+        """
+        if top_of(step.name) in self.excluded:
+            raise _exclusion(step)
+        module = self._environment.find(step.name)
+        file = module.file if module else None
+        owners = self._environment.owners(step.name, file) if file else []
+        if reason := self._why_not_loadable(step.name, file, owners):
+            raise self._refusal(wanted, step, reason)
+        if module is None and step.name == top_of(wanted):
+            raise _absence(self._advice.get(step.name, "Askee then sends it, if it is pure Python"))
+        if file is None:
+            # Such as a namespace package, or the `a.b` of `from a import b` where `b` is a function.
+            return None
+        if owners or is_installed(file) or top_of(step.name) in self.named:
+            return _Loaded(step, file, _describe_loaded_library(step.name, owners))
+        if step.importer is None:
+            raise _not_installed(self._naming.format(top_of(step.name)))
+        return None
 
     def _why_not_loadable(self, name: str, file: Path | None, owners: list[Distribution]) -> str | None:
+        """Returns a `reason` for `_refusal`, or None if nothing speaks against the module."""
         top = top_of(name)
         if top not in self.named:
             if top in self._compiled:
@@ -191,15 +242,6 @@ class Tracer:
             return f"is only another name that an import hook gives to {file}"
         return None
 
-    def _is_sendable(self, step: _Import, file: Path, owners: list[Distribution]) -> bool:
-        """Whether a module is installed or named. Raises `Unavailable` if the job imports any other."""
-        top = top_of(step.name)
-        if owners or is_installed(file) or top in self.named:
-            return True
-        if step.importer is None:
-            raise Unavailable(f", which is no installed package. To send it, {self._naming.format(top)}")
-        return False
-
     def _exists(self, name: str) -> bool:
         """Returns False for a missing part of a namespace package."""
         return (
@@ -209,6 +251,7 @@ class Tracer:
         )
 
     def _refusal(self, wanted: str, step: _Import, reason: str) -> Unavailable:
+        """Builds a message like the example in `Unavailable`, whose `reason` is `needs compiled code`."""
         advice = self._advice.get(top_of(step.name)) or self._advice.get(top_of(wanted)) or _DEFAULT_ADVICE
         return Unavailable(f", which cannot run on volunteers: {step.subject} {reason}. {advice}", step.chain)
 
@@ -236,6 +279,10 @@ def _exclusion(step: _Import) -> Unavailable:
     if step.importer is None:
         return Unavailable(", which you have named in exclude_modules")
     return Unavailable(f", but {step.subject} you have named in exclude_modules", step.chain)
+
+
+def _not_installed(remedy: str) -> Unavailable:
+    return Unavailable(f", which is no installed package. To send it, {remedy}")
 
 
 def _absence(advice: str) -> Unavailable:

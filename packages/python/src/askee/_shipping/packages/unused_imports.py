@@ -2,7 +2,11 @@
 Lets a pure package load although it imports a module that a task cannot have, if only its functions use that.
 
 The import statement is replaced in the copy that is sent. No other code sees the stand-in, so a library that
-looks for the same module still finds that it is missing.
+looks for the same module still finds that it is missing. For example, `import numba as nb` becomes
+
+    nb = __import__('_askee_unsent').stand_in('ImportError: this call of ...')
+
+where `_askee_unsent` is a copy of `unsent_module.py`. A *top* is a top-level module.
 """
 
 from __future__ import annotations
@@ -45,7 +49,12 @@ def replace_imports(source: bytes, top: str, message: str) -> bytes | None:
         return None
     if not all(_is_only_for_functions(statement, top, tree, loading) for statement in statements):
         return None
+    return _replace_statements(source, statements, top, message)
+
+
+def _replace_statements(source: bytes, statements: list[_ImportStatement], top: str, message: str) -> bytes:
     lines = source.splitlines(keepends=True)
+    # Going backwards keeps the positions of the remaining statements valid.
     for statement in reversed(statements):
         first, last = statement.lineno - 1, (statement.end_lineno or statement.lineno) - 1
         before, after = lines[first][: statement.col_offset], lines[last][statement.end_col_offset :]
@@ -54,7 +63,7 @@ def replace_imports(source: bytes, top: str, message: str) -> bytes | None:
 
 
 def _parse(source: bytes) -> ast.Module | None:
-    """Accepts only UTF-8, in which the positions of nodes are counted."""
+    """Returns None unless the source is valid and in UTF-8, in whose bytes `ast` counts columns."""
     with contextlib.suppress(SyntaxError, ValueError, RecursionError):
         encoding, _ = tokenize.detect_encoding(io.BytesIO(source).readline)
         if encoding == "utf-8":
@@ -90,6 +99,7 @@ def _variable_of(alias: ast.alias) -> str:
 def _is_only_for_functions(
     statement: _ImportStatement, top: str, tree: ast.Module, loading: list[ast.AST]
 ) -> bool:
+    """Whether the statement's variables for `top` are mentioned, but not by the nodes in `loading`."""
     aliases = _aliases_of(statement, top)
     # A package imports `__version__` in order to check it while it loads.
     if any(alias.name in ("*", "__version__") for alias in aliases):
@@ -102,13 +112,14 @@ def _is_only_for_functions(
 
 
 def _mentioned_name(node: ast.AST) -> object:
+    """Returns a variable's name, or the value of a constant, which may be a name in `__all__`."""
     if isinstance(node, ast.Name):
         return node.id
     return node.value if isinstance(node, ast.Constant) else None
 
 
 def _replacement(statement: _ImportStatement, top: str, message: str) -> str:
-    """Returns statements with as many line ends as this one."""
+    """Returns code that assigns the stand-in, and keeps the statement's other imports and its line ends."""
     replaced = _aliases_of(statement, top)
     kept = [f"import {ast.unparse(alias)}; " for alias in statement.names if alias not in replaced]
     targets = [f"{_variable_of(alias)} = " for alias in replaced]

@@ -8,9 +8,13 @@ from collections.abc import Iterator, Mapping
 
 from .distribution import Distribution, normalize_project
 
+#: Matches `numpy>=1.2,<2` and `numpy[extra] (>=1.2)`, but no requirement with a URL.
 _REQUIREMENT = re.compile(r"(?P<name>[\w.-]+)\s*(?:\[.*?\])?\s*\(?(?P<limits>[^()@]*)\)?\s*")
+#: Matches `>=1.2`, and `==1.2.*` or `<2.0rc1`, whose suffixes are `.*` and `rc1`.
 _LIMIT = re.compile(r"\s*(?P<operator>[<>]=?|[=!~]=)\s*v?(?P<release>\d+(?:\.\d+)*)(?P<suffix>\S*)\s*")
+#: Matches `python_version < "3.11"`, and captures `<` and `3.11`.
 _PYTHON_CONDITION = re.compile(r"""\s*python_(?:full_)?version\s*([<>=!~]+)\s*["']([\d.*]+)["']\s*""")
+#: Matches the `1.2.3` of `1.2.3rc1`.
 _RELEASE = re.compile(r"\d+(?:\.\d+)*")
 _COMPARISONS = {
     "<": operator.lt,
@@ -25,6 +29,8 @@ _COMPARISONS = {
 def find_conflicts(project: Distribution, python: str | None, packages: Mapping[str, str]) -> Iterator[str]:
     """
     Describes each of a project's limits that tasks do not meet. A limit that cannot be judged counts as met.
+
+    A description, such as `numpy <2 (they have 2.1.0)`, follows the words "it requires" in a warning.
 
     :param python: the volunteers' version, if it is known
     :param packages: the versions of the runtime's packages that tasks use, by normalized name
@@ -62,17 +68,24 @@ def _excludes(limits: str, version: str) -> bool:
 
 
 def _meets(version: list[int], limit: re.Match[str]) -> bool:
+    """Whether a version meets one match of `_LIMIT`."""
     bound = _numbers(limit["release"])
-    version = version + [0] * (len(bound) - len(version))
+    padded = _pad(version, len(bound))
     if limit["operator"] == "~=":
-        return version >= bound and version[: len(bound) - 1] == bound[:-1]
+        # `~=1.2.3` means `>=1.2.3,==1.2.*`.
+        return padded >= bound and padded[: len(bound) - 1] == bound[:-1]
+    compare = _COMPARISONS[limit["operator"]]
     if limit["suffix"] == ".*":
-        version = version[: len(bound)]
-    bound += [0] * (len(version) - len(bound))
-    if version == bound and limit["suffix"] not in ("", ".*"):
-        # The limit names a pre-release or post-release of this version.
+        return bool(compare(padded[: len(bound)], bound))
+    padded_bound = _pad(bound, len(padded))
+    if limit["suffix"] and padded == padded_bound:
+        # The limit names a pre-release or post-release of this version, so the numbers cannot decide.
         return True
-    return bool(_COMPARISONS[limit["operator"]](version, bound))
+    return bool(compare(padded, padded_bound))
+
+
+def _pad(numbers: list[int], length: int) -> list[int]:
+    return numbers + [0] * (length - len(numbers))
 
 
 def _numbers(release: str) -> list[int]:
