@@ -1,4 +1,9 @@
-"""Reads and compares compiled code."""
+"""
+Reads and compares compiled code.
+
+It tells which globals a function reads, so that they can be sent with it, and whether a source text that was
+compiled again yields the loaded function.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +36,7 @@ def global_names(code: CodeType) -> list[str]:
 
 
 def behaves_alike(first: CodeType, second: CodeType) -> bool:
-    """Whether two functions do the same, wherever each was defined."""
+    """Whether two functions have the same parameters and instructions, wherever each was defined."""
     return first == second or _behavior(first) == _behavior(second)
 
 
@@ -55,10 +60,11 @@ def _behavior(code: CodeType) -> object:
             # The padding shifts a jump's target, so the operand is that target's position in the list.
             operand = bisect.bisect_left(offsets, instruction.argval)
         elif instruction.opcode in dis.hasconst:
-            # Python 3.11 does not look up the names of a call's keywords.
+            # `argval` would not do: in Python 3.11, `dis` leaves it unknown for a call's keyword names.
             operand = _comparable(code.co_consts[instruction.arg or 0])
         else:
             operand = instruction.argval
+        # `np.sum(x)` may compile to either of these, depending on whether the same text imports `np`.
         steps.append((instruction.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand))
     counts = code.co_posonlyargcount, code.co_argcount, code.co_kwonlyargcount
     return code.co_varnames, counts, code.co_flags & _SIGNATURE_FLAGS, steps
@@ -71,6 +77,6 @@ def _comparable(constant: object) -> object:
     if isinstance(constant, tuple):
         return tuple(map(_comparable, constant))
     if isinstance(constant, str):
-        # The qualified name of a nested definition depends on the place.
+        # A nested definition's qualified name depends on the place: `outer.<locals>.f` counts as `f`.
         return constant.rpartition(".<locals>.")[2]
     return type(constant), repr(constant) if isinstance(constant, (float, complex)) else constant

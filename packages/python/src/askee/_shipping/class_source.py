@@ -1,4 +1,9 @@
-"""Chooses the `class` statement that fits a loaded class, among all of its name in files and cells."""
+"""
+Finds the `class` statement that a task must run to rebuild a loaded class, `kind`.
+
+Python keeps no text of a class, and a file or notebook may have had several statements of its name. Each is a
+*candidate*, and is compared with the class. Of those without a conflict, the closest one is sent.
+"""
 
 from __future__ import annotations
 
@@ -29,13 +34,18 @@ _sent_lines: weakref.WeakKeyDictionary[type, str] = weakref.WeakKeyDictionary()
 
 @dataclass(frozen=True)
 class ClassSource(Source):
+    """The lines of the chosen statement."""
+
     node: ast.ClassDef
     #: The names of the loaded members that the statement would make differently.
     replaced: tuple[str, ...]
 
 
 class _Candidate(NamedTuple):
+    """A statement with the name of the class, and how it differs from the class."""
+
     filename: str
+    #: The whole file or cell.
     text: str
     written: ast.ClassDef
     #: The statement as it was compiled, which differs only in marimo.
@@ -44,6 +54,7 @@ class _Candidate(NamedTuple):
 
     @property
     def lines(self) -> str:
+        """The text that would be sent."""
         return excerpt(self.written, self.compiled, self.text)[0]
 
     def having(self, severity: Severity) -> list[Difference]:
@@ -52,8 +63,10 @@ class _Candidate(NamedTuple):
 
 def scope_of(kind: type) -> Scope:
     """Returns the globals with which a class was defined. A tool may have run it outside of its module."""
-    for _name, method in own_methods(kind):
-        return method.__globals__
+    methods = own_methods(kind)
+    if methods:
+        _name, first_method = methods[0]
+        return first_method.__globals__
     return vars(sys.modules[kind.__module__]) if kind.__module__ in sys.modules else {}
 
 
@@ -69,7 +82,11 @@ def is_superseded(kind: type, scope: Scope) -> bool:
 
 
 def class_source(kind: type, scope: Scope) -> ClassSource:
-    """Returns the statement that differs least from a class. Raises `askee/no-source` if none fits."""
+    """
+    Returns the statement that differs least from a class, and remembers it to break later ties.
+
+    :raises AskeeError: `askee/no-source` if none fits, or if it is unclear which one does
+    """
     best = _choose(kind, scope)
     replaced = dict.fromkeys(found.member for found in best.differences if found.member is not None)
     lines, node = excerpt(best.written, best.compiled, best.text)
@@ -78,6 +95,7 @@ def class_source(kind: type, scope: Scope) -> ClassSource:
 
 
 def _choose(kind: type, scope: Scope) -> _Candidate:
+    """Returns the first exact fit, or else the closest candidate without a conflict."""
     methods = [method for _name, method in own_methods(kind)]
     candidates = []
     for candidate in _candidates(kind, methods, scope):
@@ -87,36 +105,38 @@ def _choose(kind: type, scope: Scope) -> _Candidate:
     fitting = [candidate for candidate in candidates if not candidate.having(Severity.CONFLICT)]
     if not fitting:
         raise _no_source_error(kind, _describe_misfit(candidates))
-
-    def distance(candidate: _Candidate) -> tuple[bool, int, bool]:
-        is_elsewhere = not _is_in_place(candidate, kind, methods)
-        is_new = candidate.lines != _sent_lines.get(kind)
-        return is_elsewhere, len(candidate.differences), is_new
-
-    least = min(map(distance, fitting))
-    closest = [candidate for candidate in fitting if distance(candidate) == least]
-    # The newest of them serves for a current class. An earlier class could stem from any.
+    closest = _closest(fitting, kind, methods)
+    # Tied candidates may still differ in expressions that could not be checked. The newest one is taken to
+    # have made the class that has the name now, but a superseded class could stem from any of them.
     unchecked_parts = {tuple(candidate.having(Severity.UNCHECKED)) for candidate in closest}
     if len(unchecked_parts) > 1 and is_superseded(kind, scope):
         raise _no_source_error(kind, f"it was defined again, and several texts may be its own. {_REMEDY}")
     return closest[0]
 
 
+def _closest(candidates: list[_Candidate], kind: type, methods: list[FunctionType]) -> list[_Candidate]:
+    """Returns the candidates that tie for best: by place, then by differences, then by having been sent."""
+
+    def distance(candidate: _Candidate) -> tuple[bool, int, bool]:
+        is_elsewhere = not _is_in_place(candidate, kind, methods)
+        is_unsent = candidate.lines != _sent_lines.get(kind)
+        return is_elsewhere, len(candidate.differences), is_unsent
+
+    least = min(map(distance, candidates))
+    return [candidate for candidate in candidates if distance(candidate) == least]
+
+
 def _candidates(kind: type, methods: list[FunctionType], scope: Scope) -> Iterator[_Candidate]:
     """Searches the files of the class's methods, its module and the notebook's cells, newest first."""
     name = marimo.written_name(kind.__name__)
     filenames = [method.__code__.co_filename for method in methods]
+    # `<string>` is the file name of the code of `python -c`.
     filenames += [file_of(scope) or "<string>", *cells_newest_first()]
-    loaded_names = [
-        name for method in methods for code in codes_in(method.__code__) for name in code.co_names
-    ]
-    base_names = [base.__name__ for base in kind.__bases__]
-    # Several cells may have a private variable of one name. Those that the class is known to use come last.
-    private = marimo.private_names([*scope, *base_names, *loaded_names, kind.__name__])
+    private = _marimo_private_names(kind, methods, scope)
     variables = visible_variables(kind, scope)
     for filename in dict.fromkeys(filenames):
         for text in texts_newest_first(filename, scope):
-            # Most cells need not be parsed.
+            # Only a text with `class Name` is worth parsing. A backslash may continue that line.
             if not re.search(rf"class[\s\\]+{re.escape(name)}\b", text):
                 continue
             for written in reversed(index_definitions(text).classes.get(name, [])):
@@ -125,17 +145,26 @@ def _candidates(kind: type, methods: list[FunctionType], scope: Scope) -> Iterat
                 yield _Candidate(filename, text, written, compiled, differences)
 
 
+def _marimo_private_names(kind: type, methods: list[FunctionType], scope: Scope) -> dict[str, str]:
+    """Returns what marimo has renamed for the class's cell, such as `{"_rate": "_cell_Hbol_rate"}`."""
+    used_names = [name for method in methods for code in codes_in(method.__code__) for name in code.co_names]
+    base_names = [base.__name__ for base in kind.__bases__]
+    # Several cells may have a `_rate`. The last one wins, so the names that the class uses follow `scope`.
+    return marimo.private_names([*scope, *base_names, *used_names, kind.__name__])
+
+
 def _is_in_place(candidate: _Candidate, kind: type, methods: list[FunctionType]) -> bool:
     """Whether the statement is where the class was defined, as far as Python has recorded that."""
     lines = range(first_line(candidate.written), (candidate.written.end_lineno or 0) + 1)
     codes = [method.__code__ for method in methods]
     if codes:
         return any(code.co_filename == candidate.filename and code.co_firstlineno in lines for code in codes)
-    # Python 3.13 added this attribute.
+    # Python 3.13 added this attribute. Without it, any place counts.
     return vars(kind).get("__firstlineno__", lines.start) in lines
 
 
 def _describe_misfit(candidates: list[_Candidate]) -> str:
+    """Returns the `reason` for `_no_source_error`, given candidates that each have a conflict."""
     if not candidates:
         return "none was found. Define it in a file or a notebook"
     newest = candidates[0]
@@ -144,6 +173,12 @@ def _describe_misfit(candidates: list[_Candidate]) -> str:
 
 
 def _no_source_error(kind: type, reason: str) -> AskeeError:
+    """
+    Returns the error for a class without a usable statement.
+
+    For example: "volunteers need the source text of the class Point, but model.py has changed since it was
+    loaded: the class differs in its fields. Run its definition again, ...".
+    """
     return AskeeError(
         "askee/no-source", f"volunteers need the source text of the class {kind.__qualname__}, but {reason}"
     )

@@ -1,4 +1,9 @@
-"""Reads the values in a class that running its `class` statement again in a task may not reproduce."""
+"""
+Reads the values in a class that running its `class` statement again in a task may not reproduce.
+
+After `Config.size = 4`, for example, the statement has an old value. So the pickler sends the present data
+and default arguments too, and the task assigns them to the new class.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +15,7 @@ from .._guest.wire import Namespace
 from .members import own_methods
 from .session import is_portable
 
-#: The classes whose members cannot be assigned afterwards.
+#: An enum's members and a named tuple's fields must stay as the statement makes them, so these are skipped.
 _FIXED_CLASSES = (enum.Enum, tuple)
 #: The prefixes of the attributes that `abc`, `typing` and scikit-learn maintain.
 _LIBRARY_PREFIXES = ("_abc_", "_is_", "_sklearn_")
@@ -34,6 +39,7 @@ def data_attributes(kind: type) -> Namespace:
 def is_plain_named_tuple(kind: type) -> bool:
     """Whether a class is a named tuple, or a subclass that adds nothing to one."""
     if kind.__bases__ == (tuple,):
+        # `namedtuple` gives each of its classes this attribute.
         return "_field_defaults" in vars(kind)
     adds_nothing = all(name.endswith("__") and not callable(value) for name, value in vars(kind).items())
     return adds_nothing and len(kind.__bases__) == 1 and is_plain_named_tuple(kind.__bases__[0])

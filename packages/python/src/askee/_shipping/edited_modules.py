@@ -1,4 +1,9 @@
-"""Checks that the file of one of the researcher's modules, which tasks import, still has the loaded code."""
+"""
+Checks that the file of one of the researcher's modules still has the code that was loaded from it.
+
+A task imports the file as it is now. After an edit without a reload, it would run other code than the
+researcher's session does. So each function and class of the loaded module is compared with the file's text.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +27,13 @@ _Node = TypeVar("_Node", bound=DefinitionNode)
 
 
 def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
-    """Raises `askee/no-source` if importing `source` would define other functions or classes."""
+    """
+    Raises `askee/no-source` if importing `source`, the content of `file`, would define other code.
+
+    For example: "model.py has changed since it was loaded, so volunteers would run another function fit. Load
+    it again: importlib.reload(model)". A text that passes is remembered, for objects that outlive a reload.
+    """
+    # Content that cannot be decoded counts as empty.
     text = ""
     with contextlib.suppress(SyntaxError, UnicodeError):
         text = importlib.util.decode_source(source)
@@ -37,6 +48,7 @@ def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
 
 
 def _outdated_functions(module: ModuleType, text: str) -> Iterator[str]:
+    """Yields a phrase such as "function fit" for each function or method that the text defines otherwise."""
     for name, value in list(vars(module).items()):
         if isinstance(value, FunctionType) and _is_overridden(name, value, module, text):
             yield f"function {name}"
@@ -53,6 +65,7 @@ def _is_overridden(name: str, function: FunctionType, module: ModuleType, text: 
         return False
     nodes = index_definitions(text).functions.get(name, [])
     lasting = _without_overridden(nodes)
+    # An assignment such as `fit = earlier_fit` may bring back an overridden definition.
     if len(lasting) == len(nodes) or name in _assigned_values(text):
         return False
     # A decorator such as `register` may return the earlier function.
@@ -60,12 +73,13 @@ def _is_overridden(name: str, function: FunctionType, module: ModuleType, text: 
 
 
 def _without_overridden(nodes: list[_Node]) -> list[_Node]:
-    """Omits the definitions of a name that come before its last one outside of any block."""
+    """Of one name's definitions, returns the last unindented one and those after it. It replaces the rest."""
     last_line = max((node.lineno for node in nodes if node.col_offset == 0), default=0)
     return [node for node in nodes if node.lineno >= last_line]
 
 
 def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
+    """Yields a phrase such as "class Point" for each top-level class that the text defines otherwise."""
     for name, value in list(vars(module).items()):
         is_defined_here = isinstance(value, type) and value.__module__ == module.__name__
         if is_defined_here and value.__qualname__ == name and _is_outdated_class(value, module, text):
@@ -73,7 +87,11 @@ def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
 
 
 def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
-    """Whether the text defines the class's name, but never as loaded. Each branch of an `if` may do so."""
+    """
+    Whether the text defines the class's name, but none of those definitions fits the loaded class.
+
+    There may be several, as in the branches of an `if`, and an assignment is one too: `P = namedtuple(...)`.
+    """
     nodes = _without_overridden(index_definitions(text).classes.get(kind.__name__, []))
     for node in nodes:
         differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
@@ -87,6 +105,7 @@ def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
 
 @functools.lru_cache(maxsize=8)
 def _assigned_values(text: str) -> dict[str, list[ast.expr]]:
+    """Returns the right sides of all plain assignments in a text, at any depth, by the assigned name."""
     values: dict[str, list[ast.expr]] = {}
     with contextlib.suppress(SyntaxError):
         for node in ast.walk(ast.parse(text)):

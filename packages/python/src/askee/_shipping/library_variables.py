@@ -1,8 +1,12 @@
 """
 Finds the variables of libraries that the researcher's code may set, as in `Image.MAX_IMAGE_PIXELS = None`.
 
-`scan_script` finds such statements in the source text. `resolve` and `set_by_call` then look up the live
-variables, and `settings` decides which of them a task gets.
+A task imports each library anew, so it would miss such a change. `settings` sends the values, and finds them
+with these steps:
+
+1. `scan_script` lists the *sites*: the places in the source text that assign, mutate or call an import.
+2. `set_by_call` guesses from a called function's name and code which variables it sets.
+3. `resolve` looks up the present value of each variable.
 """
 
 from __future__ import annotations
@@ -31,7 +35,7 @@ MUTABLE_CONTAINERS = (dict, list, set)
 
 #: The methods that change a container in place.
 _MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "remove", "setdefault", "update"}
-#: The name of a function that probably changes a setting.
+#: The name of a function that probably changes a setting: `seterr` or `use_style`, but not `setup`.
 _SETTER = re.compile(r"^set(?!up)|(^|_)(set|use|enable|disable|config|configure)(_|$)")
 #: A setter often leaves the work to a private function, so the functions that it uses are searched too.
 _SETTER_DEPTH = 2
@@ -45,10 +49,13 @@ class Reference(NamedTuple):
     #: The name of a top-level module, such as `numpy`. In a `_Scan`'s sites it is still the variable that the
     #: source text uses, such as `np`, until `_sites_in_imports` expands it.
     root: str
+    #: The attributes and items that follow: `("options", ItemStep("size"))`.
     steps: tuple[Step, ...]
 
 
 class Change(NamedTuple):
+    """An action, and the expression that it applies to."""
+
     action: Action
     target: Reference
 
@@ -66,19 +73,21 @@ class Script(NamedTuple):
 
     #: The sites of each of the researcher's modules, by its name.
     sites: dict[str, list[Site]]
-    #: Its keyword arguments and short strings, which may name parameters.
+    #: The names of its keyword arguments, and its short strings. They may name an estimator's parameters.
     words: frozenset[str]
-    #: All words of its text, in lower case.
+    #: All words of its text, in lower case. They help to judge whether a variable's value may be private.
     written: frozenset[str]
 
 
 class _Scan(NamedTuple):
-    """What one file or one cell of a notebook contains. `words` and `written` are as in `Script`."""
+    """What one file or one cell of a notebook contains."""
 
     #: What each name that an import binds refers to.
     imports: dict[str, Reference]
     sites: list[Site]
+    #: The names of its keyword arguments, and its short strings.
     words: frozenset[str]
+    #: All words of its text, in lower case.
     written: frozenset[str]
 
 
@@ -115,12 +124,12 @@ def _scan_own_modules() -> Iterator[tuple[str, list[_Scan]]]:
     """Yields the name of each module, with a scan of its file or of each of its cells."""
     folders = _project_folders()
     for name, module in list(sys.modules.items()):
+        # `isinstance` and `vars` would read an attribute, which makes a lazily imported module load.
         if not issubclass(type(module), types.ModuleType):
             continue
-        # Any other access would load a lazy module.
         scope = object.__getattribute__(module, "__dict__")
         file = scope.get("__file__")
-        # IPython's input history has the cells that have run.
+        # `_ih` is IPython's documented list of the cells that have run.
         cells = scope.get("_ih")
         is_main = name == "__main__"
         if is_main and type(cells) is list:
@@ -146,6 +155,7 @@ def _project_folders() -> tuple[str, ...]:
 
 @functools.cache
 def _is_own(name: str, file: str) -> bool:
+    """Whether a module is the researcher's, as opposed to Askee's, Python's or an installed package's."""
     # `__mp_main__` is the name under which `multiprocessing` registers the script a second time.
     if not file.endswith(".py") or name.partition(".")[0] in ("askee", "__mp_main__"):
         return False
@@ -263,6 +273,8 @@ def resolve(target: Reference, is_in_place: bool = False) -> Variable:
     Returns the live variable that a reference leads to, or raises if it does not exist.
 
     The variable's path starts at the innermost module: `a.b.options.size` becomes `options.size` in `a.b`.
+
+    :param is_in_place: whether the code mutates the value instead of replacing it. The result records that
     """
     module = sys.modules[target.root]
     steps_from_module = target.steps
@@ -276,7 +288,11 @@ def resolve(target: Reference, is_in_place: bool = False) -> Variable:
 
 
 def set_by_call(callee: Reference) -> list[Change]:
-    """Returns the changes that a call such as `package.set_units("SI")` may make to its package."""
+    """
+    Returns the changes that a call such as `package.set_units("SI")` may make to its package.
+
+    Like `resolve`, it raises if a function with the name of a setter does not exist.
+    """
     if not callee.steps:
         return []
     *owner_steps, name = callee.steps

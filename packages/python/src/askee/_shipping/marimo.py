@@ -1,9 +1,13 @@
 """
-Repeats what marimo does to the text of a cell before it compiles it.
+Repeats what marimo, a notebook program, does to the text of a cell before it compiles it.
 
-It makes a global whose name starts with an underscore private to its cell: `_rate` becomes `_cell_Hbol_rate`.
-It removes the decorator that marks a class as a cell. And it removes a cell's indentation in the notebook's
-file, even from the lines within a string.
+A definition's *written* text fits the *loaded* code only after these changes:
+
+- A global whose name starts with an underscore is *private* to its cell: `_rate` becomes `_cell_Hbol_rate`.
+- The decorator `@app.class_definition`, which marks a class as a cell, is removed.
+- A cell's indentation in the notebook's file is removed, even from the lines within a string.
+
+Unless marimo is imported, names and definitions stay as they are.
 """
 
 from __future__ import annotations
@@ -19,7 +23,9 @@ from .syntax import last_name
 
 _Node = TypeVar("_Node", bound=ast.AST)
 
+#: `_cell_Hbol` in `_cell_Hbol_rate`, where `Hbol` identifies the cell.
 _CELL_PREFIX = re.compile(r"\A_cell_[^_]+(?=_)")
+#: One level of indentation after a line break.
 _CELL_INDENTATION = re.compile(r"(?<=\n) {1,4}")
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
 
@@ -34,7 +40,7 @@ def written_name(name: str) -> str:
 
 
 def private_names(loaded_names: Iterable[str]) -> dict[str, str]:
-    """Returns the private ones among loaded names, by their written names. The last of a spelling counts."""
+    """Picks the private names, as in `{"_rate": "_cell_Hbol_rate"}`. Of two cells' `_rate`, the last wins."""
     if "marimo" not in sys.modules:
         return {}
     return {written_name(name): name for name in loaded_names if _CELL_PREFIX.match(name)}
@@ -44,8 +50,8 @@ def as_compiled(node: _Node, private: Mapping[str, str], loaded_strings: Collect
     """
     Returns a definition as marimo has compiled it. That is `node` itself if marimo changes nothing.
 
-    :param private: the result of `private_names`
-    :param loaded_strings: the strings of several lines in the loaded code
+    :param private: the loaded name of each private global, by its written name
+    :param loaded_strings: the multi-line strings in the loaded code
     """
     if "marimo" not in sys.modules:
         return node
@@ -63,6 +69,7 @@ def as_compiled(node: _Node, private: Mapping[str, str], loaded_strings: Collect
 
 
 def _dedent_strings(definition: ast.AST, loaded_strings: Collection[str]) -> None:
+    """Dedents, in place, each string that the loaded code has only in its dedented form."""
     for node in ast.walk(definition):
         if (
             isinstance(node, ast.Constant)
@@ -75,6 +82,7 @@ def _dedent_strings(definition: ast.AST, loaded_strings: Collection[str]) -> Non
 
 
 def _rename_globals(node: ast.AST, private: Mapping[str, str]) -> None:
+    """Gives private globals their loaded names, in place, unless a local or a class attribute hides them."""
     if isinstance(node, _FUNCTIONS):
         local_names = _local_names(node)
         private = {written: loaded for written, loaded in private.items() if written not in local_names}
@@ -92,6 +100,7 @@ def _rename_globals(node: ast.AST, private: Mapping[str, str]) -> None:
 
 
 def _local_names(definition: ast.AST) -> set[str]:
+    """Returns the parameters and assigned variables anywhere within a node, except those declared global."""
     bound: set[str] = set()
     declared_global: set[str] = set()
     for node in ast.walk(definition):

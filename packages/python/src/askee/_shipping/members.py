@@ -1,7 +1,9 @@
 """
 Finds the members of a class that were assigned or deleted after its `class` statement ran.
 
-A task runs that statement again, or imports the class, so these changes must be sent along with it.
+A task runs that statement again, or imports the class, so these changes must be sent along with it:
+`changed_members` and `deleted_members` serve the first case, and `patched_members` the second. The comparison
+of a class with a statement also uses `own_methods`, `member_nodes` and `mangled`. `kind` is always the class.
 """
 
 from __future__ import annotations
@@ -71,6 +73,7 @@ def _origin_of(
     Compares a member with the statement of its class.
 
     :param nodes: the definitions of this name in the statement
+    :param own: the top-level names of the researcher's modules
     """
     is_decorated = any(node.decorator_list for node in nodes)
     if isinstance(member, type) and nodes:
@@ -78,11 +81,7 @@ def _origin_of(
         is_original = member.__qualname__ == f"{kind.__qualname__}.{nodes[-1].name}"
         return _Origin.STATEMENT if is_original or is_decorated else _Origin.ASSIGNED
 
-    own_modules = {*own, kind.__module__}
-    functions = [function for function in _functions_of(member) if _is_own(function, own_modules)]
-    if not nodes:
-        # Generated methods, such as a dataclass's `__init__`, have no definition but are not assigned either.
-        functions = [function for function in functions if not _is_generated(function)]
+    functions = _researchers_functions(member, {*own, kind.__module__}, has_definition=bool(nodes))
     originals = [function for function in functions if _is_defined_by(function, nodes, kind)]
 
     if not functions:
@@ -101,6 +100,15 @@ def _origin_of(
         # The statement has a line such as `run = helper`, whose value may have been replaced since.
         return _Origin.UNCERTAIN
     return _Origin.ASSIGNED
+
+
+def _researchers_functions(member: object, own: Collection[str], has_definition: bool) -> list[FunctionType]:
+    """Returns the functions in a member that the researcher has written."""
+    functions = [function for function in _functions_of(member) if _is_own(function, own)]
+    if has_definition:
+        return functions
+    # Generated methods, such as a dataclass's `__init__`, have no definition but are not assigned either.
+    return [function for function in functions if not _is_generated(function)]
 
 
 def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
@@ -137,10 +145,12 @@ def own_methods(kind: type) -> list[tuple[str, FunctionType]]:
 
 
 def _is_method_of(function: FunctionType, kind: type) -> bool:
+    """Whether a function comes from a `def` in a statement of the class whose text is known."""
     code = function.__code__
-    # A wrapper copies the names of what it wraps, but its code keeps its own.
-    names = {function.__qualname__, getattr(code, "co_qualname", function.__qualname__)}
-    if names != {f"{kind.__qualname__}.{code.co_name}"} or _module_of(function) != kind.__module__:
+    expected = f"{kind.__qualname__}.{code.co_name}"
+    # `functools.wraps` copies `__qualname__` to a wrapper, whose code keeps its own names.
+    has_name = function.__qualname__ == expected and getattr(code, "co_qualname", expected) == expected
+    if not has_name or _module_of(function) != kind.__module__:
         return False
     if code.co_name == "<lambda>" or _is_generated(function):
         return False
@@ -201,8 +211,8 @@ def _is_generated(function: FunctionType) -> bool:
     # Since Python 3.14, this function evaluates the annotations.
     if code.co_name == "__annotate__":
         return True
-    is_compiled = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
-    return is_compiled and code.co_name.startswith("__") and not has_source(code, function.__globals__)
+    has_no_file = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
+    return has_no_file and code.co_name.startswith("__") and not has_source(code, function.__globals__)
 
 
 def _is_defined_by(function: FunctionType, nodes: list[_MemberNode], kind: type) -> bool:

@@ -1,8 +1,12 @@
 """
-Serializes the functions, classes and values of a call, for `_guest.rebuild`.
+Serializes the functions, classes and values of a call, so that a task can rebuild them in another Python.
 
 Code that volunteers can import is sent by name. Other code is sent as source text, together with the values
-that it uses: see `CallPickler._reduce_function` and `CallPickler._reduce_class`.
+that it uses. Each `_reduce_*` returns a *reduction*: the function, mostly of `_guest.rebuild`, that
+unpickling calls, with its arguments. None leaves the value to pickle's default way.
+
+Pickling also records what else must be sent. To *require* a module is to have it sent unless the runtime has
+it, or to raise `askee/missing-module`, whose message names the user, such as "the function".
 """
 
 from __future__ import annotations
@@ -56,15 +60,22 @@ _Definition = Any
 
 
 class Cargo(Protocol):
-    """What travels beside the pickles. `Shipment` implements and documents it."""
+    """What travels beside the pickles. `Shipment` implements it."""
 
     modules: Modules
     script: Script
 
-    def can_send(self, value: object) -> bool: ...
-    def encode(self, value: object) -> bytes | str: ...
-    def attach(self, file: pathlib.Path) -> tuple[str, str]: ...
-    def allow(self, kind: type, is_superseded: bool = False) -> str: ...
+    def can_send(self, value: object) -> bool:
+        """Whether a trial succeeds in pickling the value."""
+
+    def encode(self, value: object) -> bytes | str:
+        """Returns the encoded value, or for a large value the name of the file that stores it."""
+
+    def attach(self, file: pathlib.Path) -> tuple[str, str]:
+        """Sends a file along, and returns its path in a task and its digest."""
+
+    def allow(self, kind: type, is_superseded: bool = False) -> str:
+        """Lets answers hold instances of a class, and returns the key by which they name it."""
 
 
 @dataclass
@@ -82,7 +93,8 @@ class CallPickler(pickle.Pickler):
         """
         Creates a pickler that writes to `file`.
 
-        :param calls: searched for formulas. None for a trial, which only tests whether a value can be sent
+        :param calls: their arguments may hold formulas such as `"y ~ scale(x)"`, whose globals are sent too.
+            None for a *trial*, which only tests whether a value can be sent
         """
         super().__init__(file, protocol=wire.PICKLE_PROTOCOL)
         #: All names in the pickled code, including attributes.
@@ -115,6 +127,7 @@ class CallPickler(pickle.Pickler):
         return NotImplemented if reduction is None else reduction
 
     def _record_identity(self, value: object) -> None:
+        """Adds to `code` and `variables`, by which the same work is recognized in a new wrapper."""
         if isinstance(value, functools.partial):
             self.variables += [*value.args, *value.keywords.values()]
         if isinstance(value, FunctionType):
@@ -124,7 +137,7 @@ class CallPickler(pickle.Pickler):
         elif callable(value):
             self.code.add((type(value), str(getattr(value, "__name__", ""))))
 
-    # Functions and classes. Here and below, a reduction of None leaves the value to pickle's default way.
+    # Functions and classes
 
     def _reduce_definition(self, definition: _Definition) -> Reduction | None:
         module = definition.__module__ or ""
@@ -138,14 +151,10 @@ class CallPickler(pickle.Pickler):
             self.mentioned.update(definition.__qualname__.split("."))
             return _reduce_patched_class(definition, module) if is_class else None
         if is_class and _is_row_class(definition):
-            # Its key is not allowed, so a returned row is a `codec.Record`, which any process can read.
-            return functools.partial(collections.namedtuple, rename=True), (
-                definition.__name__,
-                definition._fields,
-            )
+            return _reduce_row_class(definition)
         if is_class:
             return self._reduce_class(definition)
-        if hasattr(definition, "dispatch") and getattr(definition, "__globals__", None) is vars(functools):
+        if _is_single_dispatch(definition):
             return reduce_to(
                 functools.singledispatch,
                 (definition.__wrapped__,),
@@ -162,8 +171,8 @@ class CallPickler(pickle.Pickler):
         source = function_source(code, function.__globals__)
         self._modules.require_imports(source.node, function.__name__)
         attributes = {name: getattr(function, name) for name in _FUNCTION_ATTRIBUTES}
-        used_globals = self._used_globals(list(codes_in(code)), function.__globals__)
-        used_globals.update(self._package_of(source, function.__globals__))
+        used_globals = self._collect_globals(list(codes_in(code)), function.__globals__)
+        used_globals.update(self._require_relative_imports(source, function.__globals__))
         state = wire.FunctionState(
             used_globals=used_globals,
             closure=closure_of(function),
@@ -192,7 +201,7 @@ class CallPickler(pickle.Pickler):
         self._modules.require_imports(source.node, kind.__name__)
         flags = _future_flags(scope)
         statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
-        statement_globals.update(self._package_of(source, scope))
+        statement_globals.update(self._require_relative_imports(source, scope))
         # A class of a function must not change the globals of its module.
         is_local = "<locals>" in kind.__qualname__
         task_scope = _new_scope() if is_local else self._task_scope(scope)
@@ -202,25 +211,34 @@ class CallPickler(pickle.Pickler):
             used_globals=statement_globals,
             flags=flags,
         )
-        attributes = data_attributes(kind)
-        defaults = method_defaults(kind)
-        changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
-        changed.update((name, vars(kind)[name]) for name in source.replaced if name not in attributes)
+        members, defaults = self._members_and_defaults(kind, source)
         state = wire.ClassState(
             scope=task_scope,
             used_globals=method_globals,
             key=self._shipment.allow(kind, is_superseded(kind, scope)),
-            members={**attributes, **changed},
-            defaults={name: values for name, values in defaults.items() if name not in changed},
+            members=members,
+            defaults=defaults,
             deleted=deleted_members(kind, source.node),
         )
         return reduce_to(
             rebuild.make_class, arguments.to_fields(), state=tuple(state), set_state=rebuild.fill_class
         )
 
+    def _members_and_defaults(
+        self, kind: type, source: ClassSource
+    ) -> tuple[Namespace, dict[str, Namespace]]:
+        """Returns the members that a task assigns after the statement, and the other methods' defaults."""
+        attributes = data_attributes(kind)
+        defaults = method_defaults(kind)
+        changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
+        changed.update((name, vars(kind)[name]) for name in source.replaced if name not in attributes)
+        other_defaults = {name: values for name, values in defaults.items() if name not in changed}
+        return {**attributes, **changed}, other_defaults
+
     def _reduce_named_tuple(self, kind: _Definition) -> Reduction:
         """Serializes a named tuple's class as its fields and members, which needs no statement."""
         create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
+        # `rename=True` has replaced invalid field names by `_0`, `_1` and so on, which only it accepts.
         if any(name.startswith("_") for name in kind._fields):
             create = functools.partial(create, rename=True)
         state = wire.ClassState(
@@ -241,17 +259,18 @@ class CallPickler(pickle.Pickler):
         statement = rebuild.compile_tree(ast.Module([source.node], []), source.filename, flags)
         codes = list(codes_in(statement))
         visible = visible_variables(kind, scope)
-        statement_globals = self._used_globals([code for code in codes if not _runs_later(code)], visible)
-        method_globals = self._used_globals([code for code in codes if _runs_later(code)], visible)
+        statement_globals = self._collect_globals([code for code in codes if not _runs_later(code)], visible)
+        method_globals = self._collect_globals([code for code in codes if _runs_later(code)], visible)
         # Only the methods can use the class itself, which does not exist while its statement runs.
         statement_globals = {name: value for name, value in statement_globals.items() if value is not kind}
+        # A base's name may stand for a newer class by now, but the statement needs the loaded base.
         for base in kind.__bases__:
             if base.__name__ in statement.co_names:
                 statement_globals[base.__name__] = base
         return statement_globals, method_globals
 
-    def _package_of(self, source: Source, scope: Namespace) -> Namespace:
-        """Requires the modules that a definition imports relatively, and returns the global for that."""
+    def _require_relative_imports(self, source: Source, scope: Namespace) -> Namespace:
+        """Requires the modules that a definition imports relatively, and returns the global they need."""
         package = scope.get("__package__")
         names = list_relative_imports(source.node, package) if package else []
         for name in names:
@@ -265,15 +284,19 @@ class CallPickler(pickle.Pickler):
         return not is_trial and self._shipment.can_send(member)
 
     def _locate(self, source: Source) -> wire.Fields:
-        """Returns the fields of a `wire.Location`. A subclass for digests replaces them."""
+        """Returns the fields of a `wire.Location`. The pickler for digests of calls overrides this."""
         return tuple(wire.Location(source.text, source.filename, source.line, source.span))
 
     def _task_scope(self, scope: Namespace) -> Namespace:
         """Returns the globals for a task. Functions that share their globals here share them there too."""
         return self._task_scopes.setdefault(id(scope), _new_scope())
 
-    def _used_globals(self, codes: Sequence[CodeType], scope: Mapping[str, object]) -> Namespace:
-        """Returns the variables in `scope` that the code reads, directly or through a formula."""
+    def _collect_globals(self, codes: Sequence[CodeType], scope: Mapping[str, object]) -> Namespace:
+        """
+        Returns the variables in `scope` that the code reads, directly or through a formula.
+
+        It also adds to `mentioned` and `sent_globals`.
+        """
         mentioned = {name for code in codes for name in code.co_names}
         names = []
         for code in codes:
@@ -323,7 +346,7 @@ class CallPickler(pickle.Pickler):
         if function.__module__:
             self._modules.require(function.__module__, "the function")
             self.mentioned.add(function.__name__)
-        # A class method may be `datetime.now`.
+        # A clock is a function of `time`, or a class method such as `datetime.now`.
         may_be_clock = function.__module__ == "time" or isinstance(function.__self__, type)
         if may_be_clock and function.__name__ in CLOCKS:
             self._modules.reads_clock = True
@@ -383,6 +406,7 @@ def _reduce_patched_class(kind: type, module: str) -> Reduction | None:
 
 
 def _enclosing_class_name(function: FunctionType) -> str | None:
+    """Returns the class whose name a task needs to compile a function: `Box` for `Box.resize`."""
     *enclosing, _ = function.__qualname__.split(".")
     # Within another function, the last part is `<locals>`.
     if enclosing and enclosing[-1].isidentifier():
@@ -398,6 +422,16 @@ def _enclosing_class_name(function: FunctionType) -> str | None:
 def _is_row_class(kind: type) -> bool:
     """Whether this is one of the named tuples that `DataFrame.itertuples` creates."""
     return kind.__module__.startswith("pandas.") and issubclass(kind, tuple) and not _is_importable(kind)
+
+
+def _reduce_row_class(kind: _Definition) -> Reduction:
+    # Without `Cargo.allow`, a returned row is a `codec.Record`, which any process can read.
+    return functools.partial(collections.namedtuple, rename=True), (kind.__name__, kind._fields)
+
+
+def _is_single_dispatch(function: object) -> bool:
+    """Whether this is a wrapper from `functools.singledispatch`, which has no type of its own."""
+    return hasattr(function, "dispatch") and getattr(function, "__globals__", None) is vars(functools)
 
 
 def _new_scope() -> Namespace:

@@ -1,9 +1,12 @@
 """
 Finds the state of the researcher's session that importing the same files would not reproduce.
 
-A task imports the researcher's modules anew, so `shipment` also sends what the session has assigned in them.
-Only values that the sent code may use are sent; the others stay private. The helpers that find out what code
-uses, such as `functions_in` and `formula_names`, serve the rest of this package too.
+A task imports the researcher's modules anew, so it would miss an assignment such as `config.N = 7`.
+`assignments` compares the present variables with the module's text, and yields those to send. Only values
+that the sent code may use are sent; the others stay private. Throughout, `own` has the names of those
+modules, and `names` all names in the sent code, including attributes.
+
+The second half, from `functions_in` on, finds out what code uses, and serves the rest of this package too.
 """
 
 from __future__ import annotations
@@ -46,9 +49,9 @@ _MODEL_FUNCTIONS = {
 _FORMULA_USERS = {*_EVALUATORS, *_MODEL_FUNCTIONS, "query"}
 #: A text of this length or more does not count as a formula.
 _MAX_FORMULA_LENGTH = 2000
-#: A name that is not an attribute.
+#: A name that is not an attribute: `y`, `np` and `x` in `y ~ np.log(x)`.
 _ANY_VARIABLE = r"(?<![\w.])\w+"
-#: The variables of a query of pandas: a name after `@`, or the first name in a call such as `np.log(`.
+#: The variables of a query of pandas: `limit` and `np` in `size > @limit + np.log(weight)`.
 _QUERY_VARIABLE = r"(?<=@)\w+|(?<![\w.])\w+(?=[\w.]*\()"
 
 
@@ -77,7 +80,9 @@ def assignments(
     Yields the present values of variables in the researcher's modules, as after `config.N = 7`.
 
     :param modules: each module with its source text
-    :param names: the names that the sent code uses. Those in the functions that it reaches are added
+    :param names: the names that the sent code uses. Iterating adds to this set the names in the functions
+        that the code reaches
+    :param can_send: whether a value can be pickled for a task
     """
     own = {module.__name__ for module, _source in modules}
     _add_reached_names(names, [module for module, _source in modules], own)
@@ -153,7 +158,7 @@ def _should_send(name: str, value: object, text: _ModuleText, can_send: Callable
 
 
 def _portable_attributes(value: object, names: set[str], own: set[str]) -> Iterator[tuple[str, object]]:
-    """Yields the plain data among a function's defaults, or among the used attributes of settings."""
+    """Yields a function's default arguments, or used attributes such as `Config.size`, if they are plain."""
     if isinstance(value, FunctionType) and value.__module__ in own:
         for attribute in ("__defaults__", "__kwdefaults__"):
             defaults = getattr(value, attribute)
@@ -217,6 +222,7 @@ def _literal_value(expression: ast.expr) -> object:
 def _is_conditional(statement: ast.stmt) -> bool:
     """Whether the statement may take another branch on another machine."""
     if isinstance(statement, ast.If):
+        # As in `if sys.platform == "win32":` or `if sys.version_info < (3, 11):`.
         return re.search("platform|version|os.name", ast.unparse(statement.test)) is not None
     return isinstance(statement, ast.Try)
 
@@ -282,7 +288,8 @@ def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
     """
     Returns the variables in the formulas and queries that code may evaluate, such as `"y ~ scale(x)"`.
 
-    It searches the strings among the code's constants and in `values`.
+    Libraries such as statsmodels and pandas look these up in their caller's variables, so the bytecode does
+    not show them. This searches the strings among the code's constants and in `values`.
     """
     mentioned = _mentioned_names(codes)
     if mentioned.isdisjoint(_FORMULA_USERS):
@@ -300,6 +307,7 @@ def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
 
 
 def _short_texts(value: object, depth: int) -> Iterator[str]:
+    """Yields the strings that are short enough for a formula, from nested containers and partials."""
     if isinstance(value, str) and len(value) < _MAX_FORMULA_LENGTH:
         yield value
     elif isinstance(value, functools.partial):

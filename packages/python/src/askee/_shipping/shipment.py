@@ -1,8 +1,9 @@
 """
 Packs function calls into the inputs of tasks, and collects the modules, files and classes that they need.
 
-`pickler.py` serializes the functions and values themselves, and `_guest.wire` defines the format. Answers
-from volunteers are never unpickled: `codec` decodes them.
+The client creates one `Shipment` for a campaign, and calls `pack` for each batch. That pickles the calls,
+then the values that their code needs in the researcher's modules, then the settings of libraries. The result
+is a `Parcel`. What the parcels share accumulates in the shipment, so it is complete only after the last one.
 """
 
 from __future__ import annotations
@@ -38,6 +39,7 @@ class Parcel:
     pickled: bytes
     #: The file names of the `Shipment.values` that the calls use.
     values: frozenset[str]
+    #: The places of the calls in the job.
     indexes: frozenset[int]
     #: The names that the researcher's code uses.
     names: frozenset[str]
@@ -62,6 +64,7 @@ class Shipment:
     ) -> None:
         #: Seeds the unseeded random numbers of each call, together with its index.
         self.seed = 0
+        #: What a task runs before its calls, as with the `initializer` of a process pool.
         self.initializer = initializer
         self.modules = modules
         #: The settings that the calls so far have needed.
@@ -86,6 +89,8 @@ class Shipment:
     def pack(self, calls: Mapping[int, Call]) -> Parcel:
         """
         Pickles the calls of one task, which are given by their indexes.
+
+        The first time, it also refuses a function that uses something which the runtime does not support.
 
         :raises AskeeError: `askee/missing-module`, `askee/no-source` or `askee/cannot-send`
         """
@@ -127,11 +132,16 @@ class Shipment:
         return frozenset(pickler.code), pickler.variables
 
     def _pickle_body(self, calls: list[Call]) -> tuple[bytes, CallPickler]:
-        """Returns the pickles of a `wire.Body`, and the pickler, which has recorded what the calls use."""
+        """
+        Returns the pickles of a `wire.Body`, and the pickler, which has recorded what the calls use.
+
+        It adds what they need to this shipment's modules, values, classes and settings.
+        """
         file = io.BytesIO()
         pickler = CallPickler(file, self, calls)
         try:
             self.dump(pickler, tuple(wire.Work(self.initializer, calls)))
+            # The setup comes last, because only pickling the work reveals the names and classes that it uses.
             settings = self._task_state.select(pickler.mentioned)
             self.settings = settings
             setup = wire.Setup(
@@ -160,11 +170,14 @@ class Shipment:
             pickler.dump(tuple(tuple(assignment) for assignment in unsent))
 
     def _find_module_values(self, names: set[str]) -> _ModuleValues:
-        """Finds what code that uses `names` needs from the researcher's modules, and allows their classes."""
+        """
+        Finds what code that uses `names` needs from the researcher's modules.
+
+        Unless the result is cached, this extends `names`, and adds the modules' classes to `classes`.
+        """
         loaded = list(self.modules.loaded)
         key = frozenset(names), len(loaded)
         if key not in self._module_values:
-            # The search adds the names that it reaches to `names`.
             found = [wire.Assignment(*fields) for fields in assignments(loaded, names, self.can_send)]
             self._module_values[key] = _ModuleValues(found, reached_names=set(names))
             for module, _source in loaded:
@@ -172,7 +185,7 @@ class Shipment:
         return self._module_values[key]
 
     def can_send(self, value: object) -> bool:
-        """Whether a trial succeeds in pickling the value."""
+        """Whether pickling the value succeeds. The modules, files and classes that it needs stay added."""
         try:
             CallPickler(io.BytesIO(), self, calls=None).dump(value)
         except (*_PICKLING_ERRORS, AskeeError):
@@ -206,10 +219,10 @@ class Shipment:
 
     def allow(self, kind: type, is_superseded: bool = False) -> str:
         """
-        Lets answers hold instances of a class, and returns its key.
+        Lets answers hold instances of a class, and returns the key by which they name it, such as `0:Point`.
 
-        :param is_superseded: whether its name now stands for another class. Tasks of 0.6.0 could confuse the
-            two, so the key differs from theirs, and their results are not reused
+        :param is_superseded: whether its name now stands for another class. Askee 0.6.0 could confuse the
+            two. The key is then `0 earlier:Point`, which changes the pickle, so its results are not reused
         """
         for key, allowed in self.classes.items():
             if allowed is kind:

@@ -1,8 +1,9 @@
 """
-Finds the source text of functions. Bytecode would not run on the volunteers' version of Python.
+Finds the source text of functions, to send it: bytecode would not run on the volunteers' version of Python.
 
 A file may have been edited since it was loaded, and may have several definitions of a name. So each candidate
-is compiled and compared with the loaded code. `class_source` does the like for classes.
+is compiled and compared with the loaded code. `function_source` does this search. The comparison
+(`compiles_to`, `is_outdated`) and the index of a text's definitions also serve to check classes and modules.
 """
 
 from __future__ import annotations
@@ -64,7 +65,12 @@ class _Definitions(NamedTuple):
 
 
 def function_source(code: CodeType, scope: Scope) -> FunctionSource:
-    """Finds the source text of a function, or raises `askee/no-source`."""
+    """
+    Finds the source text of a function, given its code and its globals.
+
+    :raises AskeeError: `askee/no-source`, as in "volunteers need the source text of the function fit, but
+        model.py has changed since it was loaded. Load it again"
+    """
     filename = code.co_filename
     has_text = False
     for text in texts_of(filename, scope):
@@ -73,7 +79,7 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
         if found is not None:
             lines, node = found
             return FunctionSource(lines, os.path.basename(filename), first_line(node), node)
-    # Code from `exec` shares its file name with that of `python -c`.
+    # A text under a name such as `<string>` proves no edit: `exec` and `python -c` share that name.
     if has_text and not filename.startswith("<"):
         reason = f"{describe_mismatch(filename)}. Load it again"
     else:
@@ -88,18 +94,18 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
 
 @functools.lru_cache(maxsize=4096)
 def _find_function(code: CodeType, text: str, is_rewritten: bool) -> tuple[str, FunctionNode] | None:
-    """Returns the lines and the tree of a definition that fits, preferably of the one in the code's place."""
+    """
+    Returns the lines and the tree of a definition that fits, preferably of the one at the code's first line.
+
+    :param is_rewritten: whether a tool such as pytest may have changed the code while compiling it
+    """
     definitions = index_definitions(text)
     name = marimo.written_name(code.co_name)
     in_place = definitions.by_line.get((name, code.co_firstlineno), [])
     if len(in_place) > 1:
-        # Of nested lambdas, the innermost one that covers the code comes last.
+        # These are lambdas, outer ones first. An outer one covers an inner one's code too, so reverse them.
         in_place = [node for node in reversed(in_place) if _may_cover(node, code)]
-    parts = list(codes_in(code))
-    private = marimo.private_names([code.co_name, *(used for part in parts for used in part.co_names)])
-    strings = {
-        value for part in parts for value in part.co_consts if isinstance(value, str) and "\n" in value
-    }
+    private, strings = _marimo_traces(code)
     for node in (*in_place, *definitions.functions.get(name, [])):
         compiled = marimo.as_compiled(node, private, strings)
         if compiles_to(compiled, code, text):
@@ -110,8 +116,21 @@ def _find_function(code: CodeType, text: str, is_rewritten: bool) -> tuple[str, 
     return None
 
 
+def _marimo_traces(code: CodeType) -> tuple[dict[str, str], set[str]]:
+    """Returns what a marimo notebook may have changed in code: private names, and multi-line strings."""
+    parts = list(codes_in(code))
+    private = marimo.private_names([code.co_name, *(used for part in parts for used in part.co_names)])
+    constants = (value for part in parts for value in part.co_consts)
+    return private, {value for value in constants if isinstance(value, str) and "\n" in value}
+
+
 def excerpt(written: _Node, compiled: _Node, text: str) -> tuple[str, _Node]:
-    """Returns the lines to send for a definition in `text`, and their tree. See `marimo.as_compiled`."""
+    """
+    Returns the lines to send for a definition, and their tree.
+
+    :param written: the definition as it stands in `text`
+    :param compiled: the same object, or a copy with a marimo notebook's changes, whose lines are generated
+    """
     start = first_line(written)
     if compiled is written:
         return "\n".join(text.split("\n")[start - 1 : written.end_lineno]), written
@@ -130,7 +149,7 @@ def compiles_to(node: FunctionNode, code: CodeType, text: str, owner: str | None
     in_line = _compile_text(text, flags).get(_name_of(node), {}).get(first_line(node), [])
     if len(in_line) == 1 and behaves_alike(in_line[0], code):
         return True
-    # The line has several lambdas, and the loaded one must be this very one.
+    # With several lambdas in the line, an equal code object may belong to another one than `node`.
     if code in in_line and _may_cover(node, code):
         return True
     alone = _compile_alone(node, owner or _class_around(code), code.co_freevars, flags)
@@ -146,6 +165,7 @@ def _class_around(code: CodeType) -> str | None:
 
 
 def has_source(code: CodeType, scope: Scope) -> bool:
+    """Whether a known text of the code's file has a function of its name at its line."""
     place = code.co_name, code.co_firstlineno
     return any(place in index_definitions(text).by_line for text in texts_of(code.co_filename, scope))
 
@@ -181,6 +201,7 @@ def _compile_text(text: str, flags: int) -> dict[str, dict[int, list[CodeType]]]
 def _compile_alone(
     node: FunctionNode, owner: str | None, free_variables: tuple[str, ...], flags: int
 ) -> CodeType | None:
+    """Compiles a definition without the text around it, as a task does. Returns None if that is invalid."""
     statement = ast.copy_location(ast.Expr(node), node) if isinstance(node, ast.Lambda) else node
     with warnings.catch_warnings(), contextlib.suppress(SyntaxError):
         warnings.simplefilter("ignore")
@@ -190,6 +211,7 @@ def _compile_alone(
 
 @functools.lru_cache(maxsize=32)
 def index_definitions(text: str) -> _Definitions:
+    """Returns the functions and classes of a text, at any depth. An invalid text has none."""
     definitions = _Definitions(functions={}, classes={}, by_line={})
     try:
         tree = ast.parse(text)
@@ -230,6 +252,7 @@ def _may_cover(node: FunctionNode, code: CodeType) -> bool:
         body_start = (node.body.lineno, node.body.col_offset)
         body_end = (node.body.end_lineno, node.body.end_col_offset)
         return all(body_start <= start and end <= body_end for start, end in spans)
+    # Without positions, only the behavior can be compared.
     alone = _compile_alone(node, _class_around(code), code.co_freevars, 0)
     return alone is not None and behaves_alike(alone, code)
 

@@ -1,4 +1,10 @@
-"""Finds the texts from which Python may have compiled some code: files, cells and the command line."""
+"""
+Finds the texts from which Python may have compiled some code: files, cells and the command line.
+
+Functions and classes are sent as source text, but a file may have been edited since it was loaded. So this
+module remembers each version that it sees, and its callers test which one fits. A `filename` is a code
+object's `co_filename`: a path, or a name such as `<stdin>`.
+"""
 
 from __future__ import annotations
 
@@ -18,13 +24,20 @@ Scope = dict[str, object]
 #: The code that IPython times: the rest of a cell after `%%time`, and the rest of a line after `%time`.
 _TIMED_CELL = r"\A\s*%%time.*\n+((?s:.*))"
 _TIMED_LINE = r"%time +(.*)"
+#: When Askee was imported. A file with a later time has changed during this session.
 _IMPORT_TIME = time.time()
-#: The versions of each file that were seen, oldest first. Older objects need them after a reload.
+#: The versions of each file that were seen, oldest first. After a reload, older objects need them.
+#: Each inner dict is an ordered set.
 _versions: dict[str, dict[str, None]] = {}
 
 
 def texts_of(filename: str, scope: Scope) -> Iterator[str]:
-    """Yields each known version of the text with this name: the cached one, the present one, earlier ones."""
+    """
+    Yields each known version of a text: the one in `linecache`, the present one, and then earlier ones.
+
+    It remembers the versions that it reads. Iterating beyond the cached one refreshes `linecache`.
+    """
+    # IPython compiles timed code under names such as `<timed exec>`.
     if filename.startswith("<timed "):
         yield from _timed_texts()
         return
@@ -38,11 +51,17 @@ def texts_of(filename: str, scope: Scope) -> Iterator[str]:
 
 
 def texts_newest_first(filename: str, scope: Scope) -> list[str]:
+    """Returns each known version of a text, starting with the present one instead of the cached one."""
+    # This also brings `_versions` up to date.
     texts = list(texts_of(filename, scope))
-    return [text for text in reversed(_versions[filename]) if text] if filename in _versions else texts
+    if filename not in _versions:
+        # Timed code has no versions, and is in this order already.
+        return texts
+    return [text for text in reversed(_versions[filename]) if text]
 
 
 def remember_text(filename: str, text: str) -> None:
+    """Records a text as the newest version of a file, even if it was seen before."""
     versions = _versions.setdefault(filename, {})
     versions.pop(text, None)
     versions[text] = None
@@ -55,6 +74,7 @@ def cells_newest_first() -> list[str]:
 
 
 def file_of(scope: Mapping[str, object]) -> str | None:
+    """Returns the path of the module with these globals, if it has one."""
     # Python removes a script's `__file__` when it ends, and an executor may send calls after that.
     path = scope.get("__file__") or getattr(scope.get("__loader__"), "path", None)
     return path if isinstance(path, str) else None
@@ -64,8 +84,8 @@ def may_be_rewritten(filename: str, scope: Scope) -> bool:
     """
     Whether Python may have compiled something other than the text.
 
-    Import hooks such as that of pytest add code, and so do IPython's extensions. IPython names a cell by a
-    digest of its text, which therefore cannot change.
+    Import hooks such as that of pytest add code, and so do IPython's extensions. Callers then trust a
+    definition's line number alone. That is safe for a cell, since IPython names it by a digest of its text.
     """
     if "ipykernel" in filename or filename.startswith("<ipython-input-"):
         return True
@@ -84,7 +104,7 @@ def describe_mismatch(filename: str) -> str:
 def _cached_text(filename: str, scope: Scope) -> str:
     """Returns the text that Python has under this name, or an empty one."""
     if filename == "<string>" and sys.argv[:1] == ["-c"] and hasattr(sys, "orig_argv"):
-        # In `sys.argv`, "-c" stands in place of the command's text.
+        # For `python -c TEXT a b`, `sys.argv` is `["-c", "a", "b"]`, and `orig_argv` ends in `TEXT, a, b`.
         return sys.orig_argv[-len(sys.argv)]
     if filename == "<stdin>":
         # A script that the shell redirected from a file can be read again; a pipe cannot.

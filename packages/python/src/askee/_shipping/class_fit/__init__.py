@@ -2,6 +2,9 @@
 Compares a `class` statement with a loaded class, without running the statement, which may have side effects.
 
 Python keeps no code of a class's body, so this compares what the body has left: bases, fields and members.
+`class_source` uses the differences to choose the statement to send, and `edited_modules` to notice an edit.
+
+Throughout, *written* is what the statement's text says, and *loaded* what the class, `kind`, has now.
 """
 
 from .comparison import compare_class

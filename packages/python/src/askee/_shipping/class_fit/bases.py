@@ -1,4 +1,8 @@
-"""Compares the bases of a class with those in a statement."""
+"""
+Compares the bases of a loaded class, `kind`, with those that a `class` statement writes.
+
+The statement does not run. Each written base is looked up in the present variables, or else compared by name.
+"""
 
 from __future__ import annotations
 
@@ -19,13 +23,14 @@ _IMPLICIT_BASES = (object, typing.Generic)
 
 
 def compare_bases(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Yields a difference for each base that is another one, or that cannot be checked."""
     loaded = [base for base in kind.__bases__ if base not in _IMPLICIT_BASES]
     written = _written_bases(statement)
     if len(written) == len(loaded):
         for expression, base in zip(written, loaded):
             yield from conflict_unless(_match_base(expression, base, kind, statement), "bases", expression)
     elif any(look_up(expression, statement.scope) is UNKNOWN for expression in written):
-        # It may stand for an implicit base, or for several as in `*bases`.
+        # An unknown expression may stand for an implicit base, or for several as in `*bases`.
         yield Difference(Severity.UNCHECKED, "bases")
     else:
         yield Difference(Severity.CONFLICT, "bases")
@@ -46,17 +51,20 @@ def _match_base(expression: ast.expr, base: type, kind: type, statement: Stateme
     """Compares one base of `kind` with its expression."""
     fields = written_tuple_fields(expression)
     if fields is not None:
+        # As in `class Point(namedtuple("Point", "x y"))`.
         return Match.of(fields == field_names(base))
-    value = look_up(expression, statement.scope)
-    if value is typing.NamedTuple or (value is UNKNOWN and last_name(expression) == "NamedTuple"):
+    named = look_up(expression, statement.scope)
+    if named is typing.NamedTuple or (named is UNKNOWN and last_name(expression) == "NamedTuple"):
         return Match.of(is_named_tuple(kind))
     # `typing.List` stands for `list`.
-    value = typing.get_origin(value) or value
+    value = typing.get_origin(named) or named
     if value is base:
+        # A named tuple has the base `tuple` too, but `class Point(tuple)` does not make one.
         return Match.of(not is_named_tuple(kind))
     if last_name(expression) != base.__name__:
         return Match.DIFFERENT if isinstance(value, type) else Match.UNKNOWN
-    # The base has been defined again. A task gets the loaded one for `Base`, but imports `model.Base`.
+    # The name is the base's, but no longer leads to it, as after a redefinition. For a plain `Base`, that is
+    # harmless, since the loaded base is sent under this name. For `model.Base`, a task imports the new class.
     is_imported_anew = isinstance(expression, ast.Attribute) and not statement.is_imported
     if is_imported_anew and isinstance(value, type):
         return Match.of(_have_same_fields_and_methods(value, base))

@@ -1,4 +1,9 @@
-"""Runs the comparisons of a class's parts, and decides how far their findings can be trusted."""
+"""
+Compares a loaded class, `kind`, with a `class` statement that may have made it.
+
+It collects the differences in bases, fields, methods, nested classes and other values. If unknown code, such
+as a decorator, has taken part in making the class, they prove little and are marked as unchecked.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +40,8 @@ def compare_class(kind: type, statement: Statement) -> list[Difference]:
         differences += _compare_attributes(kind, statement)
     if _is_made_as_written(kind, statement):
         return differences
-    # Other code has taken part in making the class, and may have caused the differences.
+    # Other code has taken part in making the class, and may have caused the differences. Only missing or
+    # reordered fields still rule out the statement.
     unchecked = [difference._replace(severity=Severity.UNCHECKED) for difference in differences]
     if has_lost_or_moved_fields(kind, statement):
         return [Difference(Severity.CONFLICT, "fields"), *unchecked]
@@ -54,7 +60,7 @@ def _is_made_as_written(kind: type, statement: Statement) -> bool:
 
 
 def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference]:
-    """Compares the values in a class that are no fields."""
+    """Compares the attributes without an annotation, such as `size = 3`, in both directions."""
     members = vars(kind)
     for name, expression in statement.assigned.items():
         if name in statement.annotated:
@@ -62,7 +68,10 @@ def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference
         if name not in members:
             yield Difference(Severity.OUTDATED if is_literal(expression) else Severity.ASSIGNED, name)
         elif statement.match(expression, members[name]) is Match.DIFFERENT:
-            yield Difference(Severity.CONFLICT, "slots") if name == "__slots__" else _assigned(kind, name)
+            if name == "__slots__":
+                yield Difference(Severity.CONFLICT, "slots")
+            else:
+                yield _later_assignment(kind, name)
     written = {
         *statement.assigned,
         *statement.annotated,
@@ -70,16 +79,18 @@ def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference
     }
     for name, value in members.items():
         if name not in written and not name.startswith("_") and type(value) in IMMUTABLE_TYPES:
-            yield _assigned(kind, name)
+            yield _later_assignment(kind, name)
 
 
-def _assigned(kind: type, name: str) -> Difference:
-    # `class_state` sends the data of all classes but tuples.
+def _later_assignment(kind: type, name: str) -> Difference:
+    """Returns the difference for an attribute that a line such as `Config.size = 4` may have set."""
+    # A class's data is sent anyway (`class_state.data_attributes`), but a tuple's only if it is named here.
     needs_sending = issubclass(kind, tuple) and type(vars(kind)[name]) in IMMUTABLE_TYPES
     return Difference(Severity.ASSIGNED, name, member=name if needs_sending else None)
 
 
 def _compare_nested_classes(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Compares the classes that the body defines, except those that were replaced or deleted since."""
     for node in statement.node.body:
         if not isinstance(node, ast.ClassDef):
             continue

@@ -1,4 +1,9 @@
-"""Compares the members and values of an enum with those in a statement."""
+"""
+Compares the members and values of a loaded enum, `kind`, with those that a `class` statement writes.
+
+It reads four underscored attributes of `enum`. `_value_`, `_ignore_` and `_generate_next_value_` are
+documented. `_member_type_` is not: it is the type that converts each value, such as `int` in an `IntEnum`.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +18,7 @@ from .values import IMMUTABLE_TYPES, UNKNOWN, callee_name, is_literal, match_val
 
 
 def compare_enum(kind: type[enum.Enum], statement: Statement) -> Iterator[Difference]:
+    """Yields one conflict if the names or their order differ, and otherwise the differences in values."""
     written = _written_members(kind, statement)
     # A nested class or a decorated function can be a member too.
     defined = {node.name for node in member_nodes(statement.node)}
@@ -44,7 +50,7 @@ def _is_numbered_by_auto(kind: type[enum.Enum], written: dict[str, ast.expr]) ->
 
 
 def _stored_value(value: object, kind: type[enum.Enum]) -> object:
-    """Returns what an enum makes of a written value, or `UNKNOWN`."""
+    """Returns what an enum makes of a written value, or `UNKNOWN`. An `IntEnum` stores "1" as 1."""
     if value is UNKNOWN or _computes_values(kind):
         return UNKNOWN
     mixed_in_type = vars(kind)["_member_type_"]

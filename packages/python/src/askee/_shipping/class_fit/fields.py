@@ -1,4 +1,9 @@
-"""Compares the fields of a named tuple, a dataclass or a class of attrs with those in a statement."""
+"""
+Compares the fields of a loaded class, `kind`, with those that a `class` statement writes.
+
+It compares the names and their order for named tuples, dataclasses and classes of the `attrs` package, the
+defaults for the first two, and the options of `@dataclass(...)` and `field(...)`.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +22,8 @@ from .values import UNKNOWN, Match, callee_name, is_literal
 #: The options of `dataclass` and of `field` that are compared, with their defaults.
 _CLASS_OPTIONS = {"init": True, "repr": True, "eq": True, "order": False, "frozen": False}
 _FIELD_OPTIONS = {"init": True, "repr": True, "compare": True}
+#: Stands among a call's keywords for `**options`, which may set any of them.
+_UNPACKED = "**"
 
 
 def is_named_tuple(kind: type) -> bool:
@@ -25,6 +32,7 @@ def is_named_tuple(kind: type) -> bool:
 
 
 def compare_fields(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Yields the differences in the `@dataclass` decorator, in the fields, and in their defaults."""
     yield from _compare_dataclass_decorator(kind, statement)
     loaded = _own_fields(kind)
     if loaded is None:
@@ -47,7 +55,7 @@ def has_lost_or_moved_fields(kind: type, statement: Statement) -> bool:
 
 
 def _own_fields(kind: type) -> list[str] | None:
-    """Returns the fields that a class has not inherited, or None if it is no class with fields."""
+    """Returns the fields that a class has not inherited, or None if its sort of class has no fields."""
     if is_named_tuple(kind):
         return field_names(kind)
     if "__dataclass_fields__" not in vars(kind) and "__attrs_attrs__" not in vars(kind):
@@ -69,15 +77,22 @@ def _compare_tuple_defaults(defaults: Mapping[str, object], statement: Statement
 
 
 def _compare_dataclass_decorator(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Checks that both or neither are dataclasses, and compares options such as `frozen=True`."""
     decorators = [node for node in statement.node.decorator_list if callee_name(node) == "dataclass"]
+    # `dataclasses` has no public way to read a class's options.
     loaded_options = vars(kind).get("__dataclass_params__")
-    if decorators and loaded_options is not None:
-        yield from _compare_options(_keywords_of(decorators[0]), loaded_options, _CLASS_OPTIONS, statement)
-    elif decorators or loaded_options is not None:
-        # A module may have a later line such as `dataclass(Point)`.
-        may_decorate_later = statement.is_imported and f"({statement.node.name}" in statement.text
-        if decorators or not may_decorate_later:
+    if loaded_options is None:
+        if decorators:
             yield Difference(Severity.CONFLICT, "decorators")
+    elif decorators:
+        yield from _compare_options(_keywords_of(decorators[0]), loaded_options, _CLASS_OPTIONS, statement)
+    elif not _may_be_decorated_later(statement):
+        yield Difference(Severity.CONFLICT, "decorators")
+
+
+def _may_be_decorated_later(statement: Statement) -> bool:
+    """Whether a task runs the whole text, and that may pass the class to a call, as in `dataclass(Point)`."""
+    return statement.is_imported and f"({statement.node.name}" in statement.text
 
 
 def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
@@ -89,30 +104,41 @@ def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
 
 
 def _compare_dataclass_field(field: dataclasses.Field[object], statement: Statement) -> Iterator[Difference]:
-    expression = statement.assigned.get(field.name)
-    if expression is None:
-        keywords = {}
-    elif isinstance(expression, ast.Call) and callee_name(expression) == "field":
-        keywords = _keywords_of(expression)
-    elif statement.evaluate(expression) is not UNKNOWN:
-        keywords = {"default": expression}
-    else:
-        # Its value may be a default, or a `Field` with any options.
-        return
-    if "**" in keywords:
+    keywords = _written_field_keywords(field.name, statement)
+    if keywords is None or _UNPACKED in keywords:
         return
     yield from _compare_options(keywords, field, _FIELD_OPTIONS, statement)
     yield from _compare_factory(keywords.get("default_factory"), field.default_factory, statement)
-    default = keywords.get("default")
-    has_default = field.default is not dataclasses.MISSING
-    if default is None or not has_default:
-        if has_default or (default is not None and is_literal(default)):
-            yield Difference(Severity.CONFLICT, "defaults")
-    elif statement.match(default, field.default) is Match.DIFFERENT:
-        yield Difference(Severity.OUTDATED, "defaults")
+    yield from _compare_default(keywords.get("default"), field.default, statement)
+
+
+def _written_field_keywords(name: str, statement: Statement) -> dict[str, ast.expr] | None:
+    """Returns a field's keywords, or None if unknown. `size: int = 3` counts as `field(default=3)`."""
+    expression = statement.assigned.get(name)
+    if expression is None:
+        return {}
+    if isinstance(expression, ast.Call) and callee_name(expression) == "field":
+        return _keywords_of(expression)
+    if statement.evaluate(expression) is UNKNOWN:
+        # Its value may be a default, or a `Field` with any options.
+        return None
+    return {"default": expression}
+
+
+def _compare_default(written: ast.expr | None, loaded: object, statement: Statement) -> list[Difference]:
+    """Compares a field's `default`. Another value can be made up for, but not an added or removed one."""
+    if written is None:
+        return [] if loaded is dataclasses.MISSING else [Difference(Severity.CONFLICT, "defaults")]
+    if loaded is dataclasses.MISSING:
+        # An expression other than a literal may evaluate to `MISSING`.
+        return [Difference(Severity.CONFLICT, "defaults")] if is_literal(written) else []
+    if statement.match(written, loaded) is Match.DIFFERENT:
+        return [Difference(Severity.OUTDATED, "defaults")]
+    return []
 
 
 def _compare_factory(written: ast.expr | None, loaded: object, statement: Statement) -> list[Difference]:
+    """Compares a field's `default_factory`."""
     if written is None:
         return [] if loaded is dataclasses.MISSING else [Difference(Severity.CONFLICT, "defaults")]
     if loaded is dataclasses.MISSING:
@@ -128,7 +154,7 @@ def _compare_options(
     keywords: Mapping[str, ast.expr], loaded: object, defaults: Mapping[str, bool], statement: Statement
 ) -> Iterator[Difference]:
     """Compares the keywords of a call with the attributes of the object that has recorded them."""
-    if "**" in keywords:
+    if _UNPACKED in keywords:
         return
     for option, default in defaults.items():
         expression = keywords.get(option, ast.Constant(default))
@@ -137,6 +163,6 @@ def _compare_options(
 
 
 def _keywords_of(expression: ast.expr) -> dict[str, ast.expr]:
-    """Returns the keyword arguments of a call. Unpacked ones have the key `**`."""
+    """Returns the keyword arguments of a call. Unpacked ones have the key `_UNPACKED`."""
     keywords = expression.keywords if isinstance(expression, ast.Call) else []
-    return {keyword.arg or "**": keyword.value for keyword in keywords}
+    return {keyword.arg or _UNPACKED: keyword.value for keyword in keywords}

@@ -1,4 +1,8 @@
-"""Compares the methods of a class with those in a statement."""
+"""
+Compares the methods of a loaded class, `kind`, with those that a `class` statement writes.
+
+Each loaded method needs a `def` with its code and default arguments, and each `def` needs a loaded member.
+"""
 
 from __future__ import annotations
 
@@ -21,13 +25,14 @@ _DESCRIPTORS = ("staticmethod", "classmethod", "property")
 
 
 def compare_methods(kind: type, statement: Statement) -> Iterator[Difference]:
+    """Yields the loaded methods that no `def` fits, and then the written ones that the class lacks."""
     nodes_by_name: dict[str, list[_MethodNode]] = {}
     for node in member_nodes(statement.node):
         if not isinstance(node, ast.ClassDef):
             nodes_by_name.setdefault(node.name, []).append(node)
     for name, method in own_methods(kind):
         nodes = nodes_by_name.get(method.__code__.co_name, [])
-        if not any(_defines(node, method, statement) and _has_descriptor(node, kind) for node in nodes):
+        if not any(_defines(node, method, statement) and not _lacks_descriptor(node, kind) for node in nodes):
             yield Difference(Severity.OUTDATED, f"method {name}", member=name)
     # A task deletes the methods that the loaded class lacks, except from enums and tuples.
     severity = Severity.CONFLICT if issubclass(kind, (enum.Enum, tuple)) else Severity.OUTDATED
@@ -37,12 +42,13 @@ def compare_methods(kind: type, statement: Statement) -> Iterator[Difference]:
 
 
 def _defines(node: _MethodNode, method: FunctionType, statement: Statement) -> bool:
+    """Whether a `def` yields a method's code and default arguments."""
     code = method.__code__
     if not _has_defaults(node, method):
         return False
     if compiles_to(node, code, statement.text, statement.node.name):
         return True
-    # Rewritten code can only be recognized by its place.
+    # A tool such as pytest may have changed the code while compiling it. Then only its place can be compared.
     return (
         may_be_rewritten(code.co_filename, method.__globals__)
         and first_line(node) == code.co_firstlineno
@@ -67,7 +73,7 @@ def _has_defaults(node: _MethodNode, method: FunctionType) -> bool:
     return True
 
 
-def _has_descriptor(node: _MethodNode, kind: type) -> bool:
-    """Whether a definition with a decorator such as `property` has not become a plain function."""
+def _lacks_descriptor(node: _MethodNode, kind: type) -> bool:
+    """Whether a `def` has a decorator such as `property`, although the class has a plain function."""
     outermost = last_name(node.decorator_list[0]) if node.decorator_list else ""
-    return outermost not in _DESCRIPTORS or not isinstance(vars(kind).get(node.name), FunctionType)
+    return outermost in _DESCRIPTORS and isinstance(vars(kind).get(node.name), FunctionType)

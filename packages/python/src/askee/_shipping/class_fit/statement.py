@@ -1,4 +1,8 @@
-"""The two types that the comparisons share: a statement in its context, and a difference from a class."""
+"""
+Defines the input and the output of comparing a `class` statement with a loaded class.
+
+`Statement` reads the body without running it. A `Difference` says what differs, and how much that matters.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,9 @@ _DECLARATIONS = (ast.Assign, ast.AnnAssign, ast.FunctionDef, ast.AsyncFunctionDe
 
 
 class Severity(enum.Enum):
-    #: The statement makes another class.
+    """What a difference means for a task that runs the statement to get the loaded class."""
+
+    #: The statement makes another class, so it cannot be used.
     CONFLICT = enum.auto()
     #: The statement has other methods or defaults. Sending the loaded ones with it makes up for that.
     OUTDATED = enum.auto()
@@ -28,8 +34,10 @@ class Severity(enum.Enum):
 
 
 class Difference(NamedTuple):
+    """One way in which a statement differs, or may differ, from a loaded class."""
+
     severity: Severity
-    #: What differs, for messages.
+    #: What differs, such as "fields" or "method run". It completes "the class differs in its ...".
     subject: str
     #: The name of the loaded member that must be sent to make up for it.
     member: str | None = None
@@ -46,7 +54,8 @@ class Statement:
     text: str
     #: The present values of the variables that it reads.
     scope: Mapping[str, object]
-    #: Whether a task imports the text, which gives those variables their initial values instead.
+    #: Whether a task imports the whole text as a module. Those variables then have their initial values.
+    #: Otherwise it runs only the statement, and is sent their present values.
     is_imported: bool = False
 
     @functools.cached_property
@@ -73,11 +82,13 @@ class Statement:
     def evaluate(self, expression: ast.expr) -> object:
         """Returns the value that an expression of the body would have in a task, or `UNKNOWN`."""
         for name in names_in(expression):
+            # In both cases, `scope` may have another value than the one that the body would read.
             if name in self.assigned or (self.is_imported and name in self.scope):
                 return UNKNOWN
         return evaluate(expression, self.scope)
 
     def match(self, expression: ast.expr, loaded: object) -> Match:
+        """Compares the value of an expression of the body with a loaded value."""
         return match_value(self.evaluate(expression), loaded)
 
 

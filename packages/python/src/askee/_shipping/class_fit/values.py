@@ -1,4 +1,8 @@
-"""Evaluates simple expressions without running any of the researcher's code, and compares their values."""
+"""
+Evaluates simple expressions without running any of the researcher's code, and compares their values.
+
+A *written* value comes from the text of a `class` statement, and a *loaded* one from the live class.
+"""
 
 from __future__ import annotations
 
@@ -15,6 +19,7 @@ from ..syntax import last_name
 #: The value of an expression that cannot be evaluated here.
 UNKNOWN = object()
 IMMUTABLE_TYPES = (int, float, complex, bool, str, bytes, type(None))
+#: The nodes of an expression such as `(2 * SIZE, -1)`. On immutable values, it has no side effects.
 _ARITHMETIC = (ast.BinOp, ast.UnaryOp, ast.Tuple, ast.Constant, ast.Name, ast.operator, ast.unaryop, ast.Load)
 
 
@@ -23,6 +28,7 @@ class Match(enum.Enum):
 
     SAME = enum.auto()
     DIFFERENT = enum.auto()
+    #: The text does not tell, for example because its value is the module's `UNKNOWN`.
     UNKNOWN = enum.auto()
 
     @staticmethod
@@ -31,7 +37,7 @@ class Match(enum.Enum):
 
 
 def evaluate(expression: ast.expr, scope: Mapping[str, object]) -> object:
-    """Evaluates literals, the names of immutable or built-in values, and arithmetic on them."""
+    """Evaluates literals, names of immutable or built-in values, and arithmetic. Else returns `UNKNOWN`."""
     if is_literal(expression):
         return ast.literal_eval(expression)
     if isinstance(expression, ast.Name) and expression.id not in scope:
@@ -45,7 +51,7 @@ def evaluate(expression: ast.expr, scope: Mapping[str, object]) -> object:
 
 
 def look_up(expression: ast.expr, scope: Mapping[str, object]) -> object:
-    """Evaluates a name, or an attribute of a module or class."""
+    """Evaluates a name, or an attribute of a module or class. Else returns `UNKNOWN`."""
     if isinstance(expression, ast.Name):
         return scope.get(expression.id, vars(builtins).get(expression.id, UNKNOWN))
     if isinstance(expression, ast.Attribute):
@@ -64,10 +70,7 @@ def match_value(written: object, loaded: object) -> Match:
     if type(written) is not type(loaded):
         return Match.DIFFERENT
     if isinstance(written, tuple) and isinstance(loaded, tuple):
-        matches = set(map(match_value, written, loaded))
-        if len(written) != len(loaded) or Match.DIFFERENT in matches:
-            return Match.DIFFERENT
-        return Match.UNKNOWN if Match.UNKNOWN in matches else Match.SAME
+        return _match_tuples(written, loaded)
     if isinstance(written, (float, complex)):
         # Unlike `==`, this holds for NaN, and tells apart the two zeros.
         return Match.of(repr(written) == repr(loaded))
@@ -75,6 +78,13 @@ def match_value(written: object, loaded: object) -> Match:
         return Match.of(written == loaded)
     # A list, set or dict that differs may have been modified since the statement ran.
     return Match.SAME if repr(written) == repr(loaded) else Match.UNKNOWN
+
+
+def _match_tuples(written: tuple[object, ...], loaded: tuple[object, ...]) -> Match:
+    matches = set(map(match_value, written, loaded))
+    if len(written) != len(loaded) or Match.DIFFERENT in matches:
+        return Match.DIFFERENT
+    return Match.UNKNOWN if Match.UNKNOWN in matches else Match.SAME
 
 
 def written_tuple_fields(expression: ast.expr) -> list[str] | None:
