@@ -1,7 +1,12 @@
 """
 Sums the verification figures of the campaigns that have supplied a job's results.
 
-packages/client/src/confidence.ts words the summary of a single campaign, which this one follows.
+Volunteers are not trusted, so the agent's *referee* computes some tasks itself. Such an *audit* finds *lies*,
+which are wrong results, and gives a *bound*, `wrongAtMost`, on how many can remain. The agent has these
+figures only for whole campaigns. For a job, each campaign's are first restricted to the tasks that the job
+has used, and then added up.
+
+The summary has the wording that packages/client/src/confidence.ts gives to that of a single campaign.
 """
 
 from __future__ import annotations
@@ -17,7 +22,7 @@ _SUMMED = ("results", "audited", "lies", "recomputed", "wrongAtMost", "refereed"
 
 def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, Any] | None:
     """
-    Returns what `Campaign.confidence` does, for some tasks of several campaigns. None if none has figures.
+    Returns the fields of `Confidence` for some tasks of several campaigns, or None if none has figures.
 
     The sum gives no bound if one of the campaigns has none.
 
@@ -34,6 +39,7 @@ def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, A
             parts.append(_unverified(len(accepted)) if figures is None else _restrict(figures, accepted))
     if not has_figures:
         return None
+    # Only the unchanged figures of a whole campaign still have the agent's own summary.
     if len(parts) == 1 and parts[0]["summary"]:
         return dict(parts[0])
     total = _sum(parts)
@@ -86,11 +92,18 @@ def _sum(parts: Collection[Mapping[str, Any]]) -> dict[str, Any]:
 
 
 def _has_bound(figures: Mapping[str, Any]) -> bool:
-    """A bound that covers every result that the referee did not compute promises nothing."""
-    return bool(figures["wrongAtMost"] < max(1, figures["results"] - figures["refereed"]))
+    """Whether `wrongAtMost` promises anything: it is 0, or less than the results that may be wrong at all."""
+    not_refereed = figures["results"] - figures["refereed"]
+    return bool(figures["wrongAtMost"] < max(1, not_refereed))
 
 
 def _summarize(total: Mapping[str, Any]) -> str:
+    """
+    Puts the figures into words.
+
+    For example: "20 of 100 results audited, 0 lies found, 0 results recomputed; with 95 % confidence at most
+    12 wrong results can remain."
+    """
     if total["results"] == 0:
         return "No result has been received."
     checks = (

@@ -2,7 +2,9 @@
 Task names that say which items a task has, so that the agent alone can give a job's results in order.
 
 A task named `4` has consecutive items, from position 4 on. Any other name lists runs of positions: the task
-`0-2,x3,9` has the items 0, 1 and 2, then three items that the job no longer uses, and then item 9.
+`0-2,x3,9` has the items 0, 1 and 2, then three items that the job no longer uses, and then item 9. A run
+may also descend, as in `5-3`.
+
 packages/jobs/src/python/positions.ts reads these names too.
 """
 
@@ -18,7 +20,9 @@ Positions = Sequence[Optional[int]]
 MAX_NAME_LENGTH = 32_768
 #: The maximum number of items in a task whose positions are not consecutive, so that its name fits.
 MAX_SCATTERED = 3000
+#: Matches one run: `x3`, `9` or `0-2`.
 _RUN = r"(?:x\d{1,9}|\d{1,9}(?:-\d{1,9})?)"
+#: Matches a whole name: `4` or `0-2,x3,9`.
 _NAME = re.compile(rf"{_RUN}(?:,{_RUN})*", re.ASCII)
 
 
@@ -62,6 +66,7 @@ def _continues(run: Positions, position: int | None) -> bool:
     last = run[-1]
     if last is None or position is None:
         return last is None and position is None
+    # No position occurs twice, so a run cannot change its direction.
     return abs(position - last) == 1
 
 

@@ -1,4 +1,10 @@
-"""Implements `askee.results`, which reads a job's results from the agent without the script that sent it."""
+"""
+Implements `askee.results`, which reads a job's results from the agent without the script that sent it.
+
+It finds the job's campaigns by their *labels*, which the client has attached to each, and reads their tasks.
+A task's name says where its results belong: it states the positions of its items, such as `0-2,9`. The tasks
+of `askee run` have other names, and one result each.
+"""
 
 from __future__ import annotations
 
@@ -50,6 +56,7 @@ def results(
     :param job: the job's name, or the beginning of its id, as `askee jobs` lists them
     :param classes: your own classes whose instances the function returns. They are matched by name
     :param data: the agent's data directory, if it is not the default one
+    :param control: the path of the agent's control socket, if it is not the default one
     :param host: `user@server`, to use that machine's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if no job or several jobs match
     """
@@ -64,8 +71,7 @@ def results(
         for name, task in _read_tasks(agent, campaign):
             positions = _find_positions(name, task, labels)
             if positions is None:
-                is_ok_exit = task._exit_code in labels.get("okExit", ())
-                by_name[name] = replace(task, input=name, error=None if is_ok_exit else task.error)
+                by_name[name] = _as_named_result(name, task, labels)
             else:
                 by_position.update(_read_items(task, positions, known_classes))
     return _put_in_order(by_position, by_name.values())
@@ -74,6 +80,7 @@ def results(
 def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSummary]:
     """Returns the campaigns of the job that a word selects, oldest first. `askee results` selects alike."""
     jobs: dict[str, list[CampaignSummary]] = {}
+    # The agent lists the newest campaign first.
     for campaign in reversed(campaigns):
         job_id = _labels_of(campaign).get("id", campaign["id"])
         jobs.setdefault(job_id, []).append(campaign)
@@ -135,11 +142,18 @@ def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]
 
 def _find_positions(name: str, task: Result, labels: JobLabels) -> Positions | None:
     """Returns None for a task whose name stands for no positions, as in a job of `askee run`."""
+    # Only `askee run` labels a job with a folder for its output.
     is_from_command = "outputDir" in labels
     if is_from_command:
         return None
     item_count = count_answers(task.files) if has_answers(task) else 1
     return parse_positions(name, item_count)
+
+
+def _as_named_result(name: str, task: Result, labels: JobLabels) -> Result:
+    """Gives a task its name as the input. An exit code that the job declares as fine is no error."""
+    is_ok_exit = task._exit_code in labels.get("okExit", ())
+    return replace(task, input=name, error=None if is_ok_exit else task.error)
 
 
 def _read_items(task: Result, positions: Positions, classes: Mapping[str, type]) -> dict[int, Result]:

@@ -1,4 +1,16 @@
-"""Loads the calls of one task, runs them in order, and puts together the answer of each."""
+"""
+Loads the calls of one task, runs them in order, and puts together the answer of each.
+
+This runs in the sandbox, whose `sys.platform` is "wasi", and natively when a result is compared. `Batch`
+directs four helpers, so that no answer depends on the other calls of the batch:
+
+- `Isolation` undoes what a call has changed in the researcher's objects and files.
+- `Entropy` gives each call its own unseeded random numbers, and notices whether it *draws* any.
+- `observer` notices whether a call reads the date, and which paths it misses.
+- `OwnModules` knows which modules the researcher has written.
+
+A call's *index* is its place in the job. Its *offset* is its place in the batch.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +26,8 @@ from .observation import observer
 from .own_modules import OwnModules
 from .random import OWN_DRAWS, SHARED_DRAWS, Entropy
 from .report import CapturedStream, WarningLog, describe_exception, encode_result
-from .settings import apply_filters, apply_state, problems
+from .settings import apply_filters, apply_state
+from .settings import problems as setting_problems
 from .stand_ins import hooks
 from .state import copy_call
 
@@ -49,37 +62,42 @@ class Batch:
         changes, variables, self._warning_filters = setup.settings
         apply_state(changes, variables)
 
-        # Unpickling a generator seeds it before it sets its state.
+        # Unpickling a random generator seeds it before it sets its state. That is no draw of the initializer.
         self._entropy.has_drawn = False
         if work.initializer is not None:
             initializer, args = work.initializer
             initializer(*args)
         self._has_initializer_drawn = self._entropy.finish()
+        # The observer keeps what the setup did, and adds it to the report of each call.
         observer.finish(self._modules.is_own)
 
     def answers(self) -> Iterator[wire.Answer]:
         """
-        Yields each call's answer. Starts again if a call may have seen another's change to a large object.
+        Yields each call's answer. A call may be answered again, and its last answer counts.
+
+        Small objects are restored before every call. Doing that for large ones would take quadratic time, so
+        they are checked only before the second call and the last. If one has changed, the calls since the
+        first may have seen that. They run again, and the object is then restored before each.
 
         :raises SharedState: if each call needs a task of its own
         """
         self._isolation.save_state()
         last = len(self._calls) - 1
-        position = 0
-        while position <= last:
-            if position > 0:
+        offset = 0
+        while offset <= last:
+            if offset > 0:
                 self._isolation.restore_watched_objects()
-            # Checking the large objects before every call would take quadratic time.
-            if position > 0 and position in (1, last):
-                had_changed = self._isolation.restore_other_objects()
-                if had_changed:
-                    position = 1
-            index = self._envelope.indexes[position]
-            yield self._run_call(index, self._calls[position])
+                if offset in (1, last):
+                    has_large_object_changed = self._isolation.restore_other_objects()
+                    if has_large_object_changed:
+                        offset = 1
+            index = self._envelope.indexes[offset]
+            yield self._run_call(index, self._calls[offset])
             self._isolation.set_files_aside(index)
-            position += 1
+            offset += 1
 
     def _run_call(self, index: int, call: wire.Call) -> wire.Answer:
+        """Runs a copy of the call, and captures its output, its warnings and its exception."""
         folder = os.getcwd()
         stdout, stderr = CapturedStream(), CapturedStream()
         warnings = WarningLog()
@@ -92,6 +110,7 @@ class Batch:
                 self._entropy.start(index)
                 if sys.platform == "wasi":
                     self._imitate_own_process(index)
+                # This comes last, because the steps above read the clock, and that must not count.
                 observer.start_call()
                 outcome = encode_result(function(*args, **kwargs))
             except BaseException as error:
@@ -126,6 +145,7 @@ class Batch:
         hooks.new_seed = new_seed
 
     def _kind_of_draws(self, has_own_draws: bool) -> int:
+        """Returns whether the initializer or the call has drawn unseeded numbers, as in `Answer.draws`."""
         if self._has_initializer_drawn:
             return SHARED_DRAWS
         return OWN_DRAWS if has_own_draws else 0
@@ -144,7 +164,7 @@ class Batch:
                 f"each item gets the same values from a global iterator ({type(iterator).__name__}), and "
                 "needs a task of its own. Pass its values as items"
             )
-        yield from problems
+        yield from setting_problems
         for module in self._seeded_modules:
             if module in self._entropy.used_modules:
                 yield (

@@ -2,10 +2,12 @@
 Serializes values without pickle, so that decoding cannot run code. Runs in the client and in the sandbox.
 
 A message has three parts: the length of a JSON text, the JSON text, and the binary buffers that the text
-refers to. Every JSON array is a node: a type tag, followed by the fields of that type.
+refers to. Every JSON array is a *node*: a type tag, followed by the fields of that type. For example,
+`(1, b"abc")` becomes the text `["tuple",1,["bytes",3]]`, followed by the buffer `abc`. A node states only
+the length of its buffer, since the buffers are in the order of their nodes.
 
 The decoder looks each tag up in a fixed table. It never imports, calls or instantiates anything that the
-message names. It rejects a message that uses a buffer twice.
+message names, except for the classes that its caller allows, whose constructors it does not run.
 
 This module handles containers and the researcher's classes. `codec_stdlib` and `codec_science` add the types
 of libraries. The latter imports NumPy, so it is imported only when a value needs it.
@@ -50,7 +52,8 @@ __all__ = [
     "may_set",
 ]
 
-#: In a task: the researcher's classes, with the keys under which their instances come back.
+#: The researcher's classes, each with the *key* by which a message names it, such as `model:Outer.Inner`.
+#: A task fills this as it rebuilds or imports them, and the encoder reads it.
 CLASS_KEYS: dict[type, str] = {}
 
 #: The size of a message's first part, which is the length of its JSON text.
@@ -214,7 +217,11 @@ class Encoder:
         return codec_stdlib.encode_stdlib(self, value) or self._encode_without_class(value)
 
     def _encode_own_instance(self, value: UserValue) -> Node | None:
-        """Encodes an instance of the researcher's class. Returns None if the decoder could not rebuild it."""
+        """
+        Encodes an instance of the researcher's class. Returns None if the decoder could not rebuild it.
+
+        An "object" has arbitrary attributes. An "instance" has the fields of a dataclass or a named tuple.
+        """
         kind = type(value)
         key = CLASS_KEYS[kind]
         if is_a(value, "enum", "Enum"):
@@ -249,6 +256,7 @@ class Encoder:
 
 
 def _dict_tag(kind: type) -> str:
+    """Returns the tag for `dict` or a subclass. An unknown subclass comes back as a dict or a `Bunch`."""
     if kind is dict:
         return "dict"
     if kind in (collections.Counter, collections.OrderedDict):
@@ -344,6 +352,7 @@ def _build_record(length: object, fields: object) -> Record:
     return record
 
 
+#: The builders by tag, except for those that need a `Decoder`'s buffers or classes, and the scientific ones.
 _BUILDERS: dict[str, Builder] = {
     "int": lambda digits: int(expect(digits, str), 16),
     "list": lambda *items: list(items),

@@ -1,11 +1,19 @@
 """
 Observes what code takes from its surroundings: the paths that it misses, the folders that it lists, the date.
 
-It imports nothing of `askee`, so that a script's launcher can install it too. Python has no audit event for
-`stat` or for a clock, so `install` replaces those functions. Compiled code that opens a file is not observed.
+With these *findings*, the client can warn about a file that was not sent, and compute again what depends on
+the date. A task calls `install` once, `start_setup` before its imports and initializer, `start_call` before
+each call, and `finish` after the setup and after each call.
+
+Python has no audit event for `stat` or for a clock, so `install` replaces the functions that take a path or
+read a clock. The replacements also redirect *aliases*: absolute paths of the researcher's computer whose
+files were sent. Compiled code that opens a file is not observed.
 
 Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
-tick, so a tick that no replaced function accounts for comes from such code.
+*tick*, so a tick that no replaced function accounts for comes from such code.
+
+This module imports nothing of `askee`, so that a script's launcher can install it too. It is covered by
+tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
 """
 
 from __future__ import annotations
@@ -47,9 +55,11 @@ _SEARCHERS = {
     "tempfile",
     "zoneinfo",
 }
+#: The endings of files of settings, such as `matplotlibrc` and `setup.cfg`.
 _SETTINGS_SUFFIXES = ("rc", ".cfg", ".conf", ".ini", ".toml")
 #: These modules read the date only to measure durations, or for a log.
 _TIMEKEEPERS = {"joblib", "logging", "scipy", "sklearn", "tqdm"}
+#: These functions of `time` read a clock, but not the date.
 _TIMERS = ("monotonic", "perf_counter", "process_time", "thread_time")
 #: Each of these functions of `time` reads the date if it lacks the argument at this position.
 _DATE_DEFAULTS = {
@@ -65,6 +75,7 @@ _DATE_DEFAULTS = {
 _TICK_NANOSECONDS = 1000
 _STANDARD_LIBRARY = os.path.dirname(getattr(os, "__file__", "/usr/"))
 
+# The originals, for this module's own use after `install` has replaced them.
 _clock = time.monotonic_ns
 _lstat = os.lstat
 
@@ -76,7 +87,8 @@ class Findings:
         self.has_read_date = False
         #: Whether compiled code has read a clock. The tick does not show which.
         self.has_unknown_reading = False
-        #: The result of `_settings_searcher` for each path.
+        #: For each path, the module that sought it as a file of settings, or None. Such a search is reported
+        #: only if that module is the researcher's own.
         self.missed_paths: dict[str, str | None] = {}
         #: An ordered set.
         self.listed_folders: dict[str, None] = {}
@@ -135,11 +147,15 @@ class Observer:
         """
         Ends the setup or a call. Returns whether it read the date, its missed paths and its listed folders.
 
+        The first is None if a clock was read that may or may not have been the date.
+
         :param is_own: whether the researcher has written the module of that name
         """
         current, lasting = self._current, self._lasting
+        # The additional tick is that of this very reading.
         if sys.platform == "wasi" and self._read_clock() > self._expected_clock + _TICK_NANOSECONDS:
             current.has_unknown_reading = True
+        # What happens until the next start is recorded here, and never reported.
         self._current = Findings()
         missed = [
             path
@@ -163,12 +179,22 @@ class Observer:
         now = _clock() - collections * self._collection_nanoseconds
         if was_enabled:
             gc.enable()
-        # The import of this module tries `poll`, which reads the clock once.
+        # Importing `selectors` tries `poll`, which reads the clock once.
         return now - _TICK_NANOSECONDS if "selectors" in sys.modules else now
 
     def _findings_of_caller(self, ignored_modules: set[str]) -> Findings | None:
-        """Returns where to record what the running code does, or None if a library does it for itself."""
-        # An ignored module may call the researcher's code, as scikit-learn calls a scorer. That still counts.
+        """
+        Returns where to record what the running code does, or None if a library does it for itself.
+
+        It walks the stack outwards, and the first of these frames decides:
+
+        - One of an ignored module, if only libraries have run since: None. If the researcher's code has run
+          since, as when scikit-learn calls a scorer, the walk goes on.
+        - The import of a library: None.
+        - The import of any other module: the lasting findings.
+
+        Without such a frame, it returns the current findings.
+        """
         is_within_library = True
         for frame in _stack():
             module = str(frame.f_globals.get("__name__"))
@@ -181,10 +207,11 @@ class Observer:
             is_within_library = is_within_library and _is_library(frame)
         return self._current
 
-    # Paths
+    # Paths. Each handler gets the original function, and then the arguments of its replacement's call.
 
     def _access_path(self, function: Function, *args: Any, **options: Any) -> Any:
         """Calls a function that reads a path, or the path's alias. Records a listing, and a missing path."""
+        # As a keyword, the path is `file` for `open`, and `path` for `os`. A listing may have none.
         given = args[0] if args else options.pop("file" if "file" in options else "path", os.curdir)
         alias = self._alias_of(given)
         path = alias or given
@@ -202,6 +229,7 @@ class Observer:
         return result
 
     def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
+        """Calls a function such as `os.rename`, with each path replaced by its alias. Records nothing."""
         return function(*(self._alias_of(argument) or argument for argument in args), **options)
 
     def _alias_of(self, given: object) -> str | None:
@@ -210,12 +238,16 @@ class Observer:
         if path is None:
             return None
         # The researcher's computer may run Windows.
-        path = folder = os.path.normpath(path.replace("\\", "/"))
-        while folder and folder not in self.aliases:
-            folder = folder.rpartition("/")[0]
-        return os.path.join(self._task_folder, self.aliases[folder] + path[len(folder) :]) if folder else None
+        path = os.path.normpath(path.replace("\\", "/"))
+        prefix = path
+        while prefix and prefix not in self.aliases:
+            prefix = prefix.rpartition("/")[0]
+        if not prefix:
+            return None
+        return os.path.join(self._task_folder, self.aliases[prefix] + path[len(prefix) :])
 
     def _record(self, given: object, options: dict[str, object], is_missing: bool) -> None:
+        """Records a missed path, or otherwise a listed folder, unless a library has used it for itself."""
         path = _as_text(given)
         if not path or len(path) > MAX_PATH_LENGTH or options.get("dir_fd") is not None:
             return
@@ -239,6 +271,7 @@ class Observer:
     # Clocks
 
     def _convert_time(self, function: Function, *args: Any) -> Any:
+        """Calls a function such as `time.gmtime`, which reads the date only if it is not given a time."""
         position = _DATE_DEFAULTS[function.__name__]
         if len(args) > position and args[position] is not None:
             return function(*args)
@@ -251,13 +284,16 @@ class Observer:
         return self._read_timer(function, *args, **options)
 
     def _read_timer(self, function: Function, *args: Any, **options: Any) -> Any:
-        # One replaced function may call another, and the tick must count once.
+        """Calls a function that reads a clock, and accounts for its tick."""
+        # One replaced function may call another, as `date.today` calls `time.time`. Computing the new value
+        # first, and assigning it last, counts their one tick only once.
         expected = self._expected_clock + _TICK_NANOSECONDS
         result = function(*args, **options)
         self._expected_clock = expected
         return result
 
     def _sleep(self, function: Function, seconds: float) -> None:
+        """Sleeps, and accounts for the time that has passed and for the two readings that measure it."""
         before = self._read_clock()
         function(seconds)
         self._expected_clock += self._read_clock() - before + _TICK_NANOSECONDS
@@ -316,6 +352,7 @@ class _AliasEntry:
 
 
 def _replace(module: Any, name: str, handler: Function) -> None:
+    """Makes `module.name(...)` call `handler(original, ...)`, if this platform has the function."""
     original = getattr(module, name, None)
     if original is None:
         return
@@ -323,6 +360,7 @@ def _replace(module: Any, name: str, handler: Function) -> None:
     # Pickle finds a function by its module and its name.
     replacement.__module__ = module.__name__
     setattr(module, name, replacement)
+    # Code such as `shutil` looks a function up in these sets, to see which arguments it takes.
     for supported in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
         if original in supported:
             supported.add(replacement)
@@ -330,7 +368,7 @@ def _replace(module: Any, name: str, handler: Function) -> None:
 
 def _replace_class_method(kind: type, name: str, handler: Function) -> None:
     """Changes a built-in class in place. A subclass in its stead would fail every test for the exact type."""
-    # `vars` gives a read-only view, which refers to the class's real dictionary.
+    # A built-in class refuses `setattr`. `vars` gives a read-only view, which refers to its real dictionary.
     (members,) = gc.get_referents(vars(kind))
     original = members[name]
 
@@ -339,6 +377,7 @@ def _replace_class_method(kind: type, name: str, handler: Function) -> None:
 
     method.__name__ = name
     members[name] = classmethod(method)
+    # Python caches the methods of classes, and misses this change. No public function clears that cache.
     clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
     clear_caches()
 
@@ -351,12 +390,13 @@ def _measure_collection() -> int:
 
 
 def _has_read_date(*findings: Findings) -> bool | None:
-    """Returns None if that is not known."""
+    """Whether the code read the date. Returns None if that is not known."""
     if any(found.has_read_date for found in findings):
         return True
     if not any(found.has_unknown_reading for found in findings):
         return False
-    # NumPy and SQLite read the date, as in `np.datetime64("today")`, but SciPy's solvers time themselves.
+    # Compiled code has read some clock. In NumPy and SQLite that is the date, as in `np.datetime64("today")`.
+    # With SciPy, it may also be a solver that times itself.
     return None if "scipy" in sys.modules else True
 
 
@@ -388,6 +428,7 @@ def _stack() -> Iterator[FrameType]:
 
 def _is_module_body(frame: FrameType) -> bool:
     """Whether the frame runs an imported module, as opposed to a script or the text of an `exec`."""
+    # importlib runs a module's code through this private function.
     caller = frame.f_back
     is_imported = caller is not None and caller.f_code.co_name == "_call_with_frames_removed"
     return is_imported and frame.f_code.co_name == "<module>"

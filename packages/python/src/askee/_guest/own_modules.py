@@ -1,4 +1,11 @@
-"""Tracks the researcher's own modules in a task, and gives them the values that they have in the client."""
+"""
+Tracks the researcher's own modules in a task, and gives them the values that they have in the client.
+
+A task imports these modules afresh, which loses what the script has assigned to them, as in `config.N = 7`.
+So each is *adopted* after its import: the assignments are repeated, and its classes are registered with
+`codec`, so that a call can return their instances. `configure` does that for the modules that are loaded by
+then, and an import hook of `isolation` for later ones.
+"""
 
 from __future__ import annotations
 
@@ -64,4 +71,5 @@ class OwnModules:
 
 
 def _is_being_imported(module: ModuleType) -> bool:
+    # importlib sets this private flag while the module's code runs. Nothing public tells that.
     return getattr(module.__spec__, "_initializing", False)

@@ -2,7 +2,11 @@
 Rebuilds the functions, classes and other objects that `_shipping.pickler` took apart.
 
 Unpickling a call runs the functions here that are marked `pickled_as`. A function or class is rebuilt in two
-steps, `make_*` and `fill_*`, because the values that it uses may refer back to it.
+steps, `make_*` and `fill_*`, because the values that it uses may refer back to it. Their arguments arrive as
+plain tuples, whose fields the classes of `wire` name.
+
+Rebuilding also fills `sources`, for tracebacks, and `scopes` and `definitions`, from which a batch finds the
+objects to restore between calls.
 """
 
 from __future__ import annotations
@@ -56,7 +60,7 @@ def make_function(*fields: Any) -> FunctionType:
 
 @pickled_as("askee._guest")
 def fill_function(function: FunctionType, fields: Fields) -> None:
-    """Sets the globals, the closure and the attributes of a function from `make_function`."""
+    """Registers a function from `make_function`, and sets its globals, its closure and its attributes."""
     state = FunctionState(*fields)
     function.__globals__.update(state.used_globals)
     scopes[id(function.__globals__)] = function.__globals__
@@ -80,6 +84,10 @@ def compile_function(
             global Owner
             class Owner:
                 def function(): ...
+
+    :param statement: a `def`, or a lambda as an expression statement
+    :param owner: the name of the class in which the function was defined, if any
+    :param flags: the compiler's flags for imports from `__future__`
     """
     name = getattr(statement, "name", "<lambda>")
     # Without `global`, a function would find its own name or that of its class in the wrapper.
@@ -117,7 +125,8 @@ def make_class(*fields: Any) -> object:
     location = Location(*arguments.location)
     statement = cast(ast.ClassDef, _parse(location))
     scope = arguments.scope
-    # After a redefinition, the names of this class and of its bases stand for other classes in other code.
+    # Other code shares the scope. If the script has redefined this class or a base, that code knows another
+    # class by the same name. So the names that the statement reads or binds get their values back afterwards.
     earlier = {name: scope[name] for name in (statement.name, *arguments.used_globals) if name in scope}
     scope.update(arguments.used_globals)
     code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
@@ -129,7 +138,7 @@ def make_class(*fields: Any) -> object:
 
 @pickled_as("askee._guest")
 def fill_class(kind: type, fields: Fields) -> None:
-    """Gives a new class the members that it has in the client, and the globals that its methods read."""
+    """Registers a new class, and gives it its members from the client and the globals that they read."""
     state = ClassState(*fields)
     state.scope.update(state.used_globals)
     for name in vars(kind).keys() & state.deleted:
@@ -157,13 +166,15 @@ def _replace_defaults(function: FunctionType, defaults: Namespace) -> None:
 
 
 def _parse(location: Location) -> ast.stmt:
-    """Parses a statement or a lambda, and keeps the line and column numbers of its original file."""
+    """Parses a statement or a lambda at its original line and column, and adds its text to `sources`."""
     lines = location.text.split("\n")
     sources.setdefault(location.filename, {}).update(enumerate(lines, location.line))
     # Each of these forms puts one line before the text, which therefore starts in line 2.
     if location.span is not None:
+        # In parentheses, a lambda may be indented and span several lines.
         wrapped = "\n".join(["(", *_cut_to_span(lines, location.span), ")"])
     elif location.text[0].isspace():
+        # An indented statement needs a block around it, which the last line of this function removes.
         wrapped = f"if 1:\n{location.text}"
     else:
         wrapped = f"\n{location.text}"
@@ -201,7 +212,11 @@ def compile_tree(tree: ast.Module, filename: str, flags: int = 0) -> CodeType:
 
 @pickled_as("askee._guest")
 def patch_classes(_subclass: type, patches: list[tuple[type, Namespace]]) -> None:
-    """Sets the members that the researcher's script has assigned to an imported class or to its bases."""
+    """
+    Sets the members that the researcher's script has assigned to an imported class or to its bases.
+
+    :param _subclass: the imported class, which pickle passes to every function that sets a state
+    """
     for kind, members in patches:
         for name, value in members.items():
             setattr(kind, name, value)
@@ -218,6 +233,7 @@ def make_module(name: str, submodules: list[str]) -> ModuleType:
 
 @pickled_as("askee._guest")
 def module_value(module: str, qualified_name: str) -> object:
+    """Imports a module, and returns its value of a name such as `Outer.Inner`."""
     value: object = make_module(module, [])
     for name in qualified_name.split("."):
         value = getattr(value, name)

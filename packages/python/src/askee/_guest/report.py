@@ -1,4 +1,9 @@
-"""Turns what a call returned, printed, warned and raised into the plain data of its `wire.Answer`."""
+"""
+Turns what a call returned, printed, warned and raised into the plain data of its `wire.Answer`.
+
+The client does not unpickle what a volunteer sends, so an exception or a warning travels as text, with the
+names of its classes. The answer's field `report` is not made here, but by `observation`.
+"""
 
 from __future__ import annotations
 
@@ -73,6 +78,7 @@ class WarningLog:
         file: TextIO | None = None,
         line: str | None = None,
     ) -> None:
+        """Replaces `warnings.showwarning`. Prints the warning without its source line, and records it."""
         sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, ""))
         if len(self._warnings) < MAX_WARNINGS:
             self._warnings[WarningDescription(_class_keys(category), str(message), filename, lineno)] = None
@@ -90,6 +96,7 @@ def encode_result(value: object) -> bytes:
 
 
 def describe_exception(error: BaseException) -> ExceptionDescription:
+    """Returns an exception as data. Its traceback quotes the sent code, and hides the frames that ran it."""
     # Only a task with an exception pays for this import.
     import traceback
 
@@ -116,6 +123,7 @@ def _cache_sent_sources() -> None:
 
     for filename, sent_lines in rebuild.sources.items():
         lines = [sent_lines.get(number, "") + "\n" for number in range(1, max(sent_lines) + 1)]
+        # `linecache` has no public way to add lines.
         # Without a modification time, `linecache` never compares the entry with a file.
         size, modified = 0, None
         linecache.cache[filename] = (size, modified, lines, filename)
@@ -128,7 +136,7 @@ def _without_runner_frames(frames: TracebackType | None) -> TracebackType | None
 
 
 def _drop_observer_frames(frames: TracebackType | None) -> None:
-    """Makes a replaced function, such as `open`, look like the built-in one."""
+    """Unlinks the frames of `observation`, so that its replacement of `open` looks like the built-in one."""
     while frames is not None:
         following = frames.tb_next
         if following is not None and following.tb_frame.f_globals is vars(observation):

@@ -1,7 +1,9 @@
 """
 Lists the settings of the interpreter and of its libraries that a task gets, and how to read and write them.
 
-`settings` uses this table in the client and in the sandbox. To support a further library, add to `GROUPS`.
+A `Group` here is a set of related settings, such as NumPy's print options, and not a group of calls. In the
+client, `settings` reads each group, and sends the values that differ from its defaults. In the sandbox, it
+writes them, and turns an exception into a warning. To support a further library, add to `GROUPS`.
 """
 
 from __future__ import annotations
@@ -185,6 +187,8 @@ class _ScipyErrors(Group):
 
 
 class _PandasOptions(Group):
+    """Reads two private tables of pandas, whose public functions give an option's default only as text."""
+
     _CONFIG_MODULE = "pandas._config.config"
     #: The prefixes of the options that name an engine, which pandas imports only when it needs it.
     _ENGINE_OPTIONS = ("io.excel.", "io.parquet.engine", "io.sql.engine", "mode.string_storage")
@@ -229,6 +233,7 @@ class _SklearnConfig(Group):
         return dict(sklearn.get_config())
 
     def defaults(self, sklearn: ModuleType) -> Values:
+        # `set_config` changes only a copy for its thread, so this private dict keeps the defaults.
         return dict(sklearn._config._global_config)
 
     def write(self, sklearn: ModuleType, key: str, value: SettingValue) -> None:

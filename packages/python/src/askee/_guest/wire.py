@@ -2,11 +2,13 @@
 The wire format between the client and a task, with a name for each field.
 
 A task's input is a pickled `Envelope`, which `_shipping.shipment` writes and `batch` reads. Its output is
-`ANSWER_FILE`, which `main` writes and `_client.answers` reads. So do `python/answers.ts` of packages/jobs,
-and packages/record.
+`ANSWER_FILE`, which `main` writes and `_client.answers` reads. That file also has readers in TypeScript:
+`python/answers.ts` of packages/jobs, and packages/record.
 
-The classes here never travel themselves: each is sent as a plain tuple or list of its fields. Keys and seeds
-are digests of those bytes, so the order of the fields belongs to the generation (see `__init__`).
+The classes here never travel themselves: each is sent as a plain tuple or list of its fields. Digests of the
+pickled calls seed their random numbers, and are the keys by which a later run finds their results. So a
+change of the pickled fields, or of their order, makes jobs start again, and needs a new *generation*
+(docs/internals/execution.md, "Generations").
 """
 
 from __future__ import annotations
@@ -33,7 +35,8 @@ Fields = tuple[Any, ...]
 
 # The input of a task
 
-#: An optional file with `Observer.aliases`, encoded by `codec`. Keys and seeds do not cover it.
+#: An optional file that maps absolute paths of the researcher's computer to paths in the task. It holds a
+#: dict, encoded by `codec`. Keys and seeds do not cover it.
 ALIASES_FILE = ".askee/aliases"
 
 
@@ -81,7 +84,7 @@ class Setup(NamedTuple):
 
     #: The top-level names of the researcher's own modules.
     own_modules: list[str]
-    #: The keys of the classes whose instances may come back, as an ordered set.
+    #: The classes whose instances may come back, as an ordered set of keys such as `model:Outer.Inner`.
     class_keys: dict[str, None]
     #: The changed settings of libraries, their changed variables, and the filters of `warnings`.
     settings: tuple[Changes, list[PlainVariable], list[PlainFilter]]
@@ -104,7 +107,8 @@ class Body(NamedTuple):
 
 def load_body(body: bytes) -> Body:
     """Unpickles a body, which rebuilds the researcher's code."""
-    # A native run refuses pickles that any other function loads, so `load` must be called from this frame.
+    # In a native run, an audit hook of `native_main` checks which function unpickles. So `load` must
+    # be called from this frame, and not from a helper.
     unpickler = pickle.Unpickler(io.BytesIO(body))
     work = Work(*unpickler.load())
     assignments: list[Assignment] = []
@@ -253,6 +257,7 @@ class Answer(NamedTuple):
         return isinstance(self.outcome, dict)
 
     def to_fields(self) -> Fields:
+        """Returns the answer as a plain tuple, in which the warnings and the report are plain tuples too."""
         warnings = [tuple(warning) for warning in self.warnings]
         report = None if self.report is None else tuple(self.report)
         return tuple({**self._asdict(), "warnings": warnings, "report": report}.values())

@@ -4,8 +4,14 @@ Continues the job that an earlier run of the script has begun.
 For each group of items, the caller first uses `Continuation.join` to find those that were sent before, and
 then sends the others through `Continuation.submit`, which records them in the job's ledger for the next run.
 
-`earlier_job` decides whether a job is this run's. An executor's calls are not known in advance, so it also
-follows a job while it repeats that job's calls in their order, and leaves the job if another call comes.
+A *run* is one execution of the script, and a *ledger* is the file that lists a job's submissions. An item's
+*key* identifies it across runs. The *work* is a digest of the script's path, the options and the function,
+under which the ledgers are filed.
+
+A run takes over an earlier job once it has *covered* it, which means that it has had all of the job's items,
+except for failed ones. For a `map`, the first group decides that. An executor's calls are not known in
+advance, so it *follows* a job while it repeats that job's calls in their order, and leaves the job if another
+call comes.
 """
 
 from __future__ import annotations
@@ -36,8 +42,8 @@ __all__ = ["Continuation", "Group", "Rejection", "Reused"]
 _LOG = logging.getLogger("askee")
 #: Each round of a loop is a job, so only the first notices of a process are shown by default.
 _MAX_NOTICES = 10
-_notices = itertools.count()
-#: The search ends after so many jobs of other runs. The rounds of a loop may all share an item.
+_notice_numbers = itertools.count()
+#: The search gives up after so many jobs that do not fit, since all jobs of a loop may share an item.
 _MAX_OTHER_JOBS = 4
 
 #: Submits tasks. Before that, it calls its argument with the submission's idempotency key.
@@ -60,8 +66,9 @@ class Group:
     runtime: str = ""
     #: The files that the digests cover, which are read again whenever tasks are sent.
     sources: Iterable[Path] = ()
+    #: What the items' unseeded random numbers derive from.
     seed: int = 0
-    #: Whether the source text seems to read the clock. It counts only for results without a report.
+    #: Whether the source text seems to read the clock. It decides only where a task has not reported that.
     reads_clock: bool = False
 
     # `Continuation.join` sets the remaining fields.
@@ -102,13 +109,18 @@ class Continuation:
         self._runs_function = runs_function
         #: Read now, because Python removes `__file__` before an executor's last calls are sent.
         self._script = _script_path()
-        #: The first group determines what identifies the work besides the script, the name of the work, the
-        #: digest of the limits and the list of items.
+
+        # `_identify_work` sets these five from the first group.
+        #: What the work's digest covers besides the script's path.
         self._identity: tuple[object, ...] = ()
         self._runtime = ""
+        #: The name under which this script's ledger is filed. Empty before the first group.
         self._work = ""
+        #: The digest of the tasks' limits. They are no part of the work, so a later run may change them.
         self._limits = ""
+        #: None for an executor.
         self._item_list: ItemList | None = None
+
         self._ledger: Ledger | None = None
         self._is_ledger_broken = False
         #: How often each item has occurred in this run.
@@ -137,29 +149,29 @@ class Continuation:
         return self._earlier_job is not None and self._earlier_job.is_covered
 
     def applies(self, submitter: Submitter) -> bool:
+        """Whether the job can be continued at all. A user's own idempotency key rules that out."""
         return submitter.can_continue and self._options.idempotency_key is None
 
     def join(self, submitter: Submitter, group: Group) -> None:
-        """Adds a group to the job, and finds those of its items that earlier runs have sent."""
+        """
+        Adds a group to the job, and finds those of its items that earlier runs have sent.
+
+        It sets the group's `keys`, `states` and `reused`, and tells the user if it has found an earlier job.
+        """
         self._assign_keys(group)
         group.states = {path: state_of(path) for path in group.sources}
-        followed = self._earlier_job
+        job_before = self._earlier_job
         is_first_group = not self._work
         if is_first_group:
             self._identify_work(submitter, group)
             self._find_earlier_job(submitter.agent, group)
-        elif followed is not None and not followed.is_covered:
-            self._follow_or_leave(submitter.agent, followed, group)
+        elif job_before is not None and not job_before.is_covered:
+            self._follow_or_leave(submitter.agent, job_before, group)
         self._keys.update(group.keys)
         if self._earlier_job is None:
             return
-        # The group's positions are emptied, and then filled with the items that can be reused.
-        self._layout.vacate(group.keys)
-        for earlier, tasks in self._take_earlier_items(group).items():
-            self._reuse(submitter.agent, group, earlier, tasks)
-        group.reused.sort(key=lambda reused: reused.is_running)
-        self._layout.publish(submitter.agent)
-        has_found_job = self._earlier_job is not followed
+        self._reuse_earlier_items(submitter.agent, group)
+        has_found_job = self._earlier_job is not job_before
         if has_found_job:
             self._announce(self._earlier_job.id, group)
 
@@ -195,7 +207,13 @@ class Continuation:
         self._append("received", is_all_dated)
 
     def explain(self, rejections: Collection[Rejection]) -> None:
-        """Says why items are sent again, unless an earlier group had the same reasons."""
+        """
+        Says why items are sent again, unless an earlier group had the same reasons.
+
+        For example: "Sending 3 of those again, because of a failure or of reading the clock".
+
+        :param rejections: one for each item
+        """
         reasons = set(rejections)
         if not reasons <= self._explained:
             self._explained |= reasons
@@ -237,7 +255,8 @@ class Continuation:
         """
         Tries this script's jobs, and then those that it may have sent from another path.
 
-        Returns the reason if a job with some of the items exists, but cannot be continued.
+        It continues the first job that fits, which sets `is_continued`. If a job with some of the items
+        exists but cannot be continued, it returns the end of "Starting a new job, because ...".
         """
         obstacle = self._search_jobs(agent, group, self._work)
         for script in open_ledgers().scripts:
@@ -255,7 +274,11 @@ class Continuation:
         return obstacle
 
     def _search_jobs(self, agent: Agent, group: Group, work: str) -> str | None:
-        """Does what `_search_scripts` does, for the jobs of one script."""
+        """
+        Claims and continues the first job of this work that fits, and deletes the ledgers of deleted jobs.
+
+        Returns why no job can be continued. Returns None if one is continued, or there is nothing to explain.
+        """
         ledgers = open_ledgers()
         #: The jobs that belong to runs with other items.
         others: list[EarlierJob] = []
@@ -267,40 +290,29 @@ class Continuation:
             if not job.campaigns:
                 # The user has deleted the job.
                 ledger.path.unlink(missing_ok=True)
-            elif not self._fits(job, group):
+            elif not self._match_group(job, group):
                 others.append(job)
                 if len(others) == _MAX_OTHER_JOBS:
                     break
             elif ledgers.claim(work, ledger):
                 self._continue(job, ledger, group)
                 return None
-        for job in others:
-            if shared := job.count_shared(group.keys.values()):
-                return (
-                    f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
-                    f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
-                )
-        if ledgers.has_runtime_changed(work):
-            return (
-                "Askee or its Python runtime has changed. "
-                "`askee jobs` shows whether the earlier job still runs"
-            )
-        return None
+        return _explain_new_job(others, group, work)
 
-    def _fits(self, job: EarlierJob, group: Group) -> bool:
-        """Whether the job may be this run's. If so, it counts the group's items as repeated."""
+    def _match_group(self, job: EarlierJob, group: Group) -> bool:
+        """Ticks off the group's items in the job. Returns False instead if the job is not this run's."""
         if not self._is_whole_job and job.has_in_place(group.keys):
             job.repeat(group.keys)
             return True
         return job.cover(group.keys.values())
 
     def _continue(self, job: EarlierJob, ledger: Ledger, group: Group) -> None:
+        """Makes the job this run's, and its usable items available. Cancels its outdated campaigns."""
+        # The job may have been filed under the script's earlier path.
         ledger.move(self._work)
         job.cancel_outdated(self._limits)
         self.id, self._earlier_job, self._ledger = job.id, job, ledger
-        keys = list(group.keys.values())
-        lengths = {part.listed.length for part in ledger.parts if part.listed}
-        prefixes = {ItemList(length, digest_of(keys[:length])) for length in lengths}
+        prefixes = _prefixes_to_compare(group, ledger)
         for earlier in job.campaigns:
             earlier.is_extended = earlier.part.listed in prefixes
             self._layout.add(earlier.id, earlier.positions)
@@ -316,7 +328,7 @@ class Continuation:
 
     def _follow_or_leave(self, agent: Agent, job: EarlierJob, group: Group) -> None:
         """Handles an executor's next group, while the job has calls that the run has not repeated."""
-        if self._fits(job, group):
+        if self._match_group(job, group):
             self._free_positions(job)
             return
         notify(
@@ -326,6 +338,15 @@ class Continuation:
         self.id, self._earlier_job, self._ledger = None, None, None
         self._available, self._layout = {}, Layout()
         self._find_earlier_job(agent, group)
+
+    def _reuse_earlier_items(self, agent: Agent, group: Group) -> None:
+        """Fills `group.reused`, and tells the agent the positions that those items now have."""
+        # The group's positions are emptied, and then filled with the items that can be reused.
+        self._layout.vacate(group.keys)
+        for earlier, tasks in self._take_earlier_items(group).items():
+            self._reuse(agent, group, earlier, tasks)
+        group.reused.sort(key=lambda reused: reused.is_running)
+        self._layout.publish(agent)
 
     def _take_earlier_items(self, group: Group) -> dict[EarlierCampaign, _WantedTasks]:
         """Removes the group's items from the available ones, and returns the tasks that have them."""
@@ -341,6 +362,7 @@ class Continuation:
         return wanted
 
     def _reuse(self, agent: Agent, group: Group, earlier: EarlierCampaign, tasks: _WantedTasks) -> None:
+        """Adds a campaign to `group.reused`, except for tasks whose names cannot hold their new positions."""
         assigned = {}
         for task, positions in tasks.items():
             if self._layout.assign(earlier.id, task, positions):
@@ -350,6 +372,7 @@ class Continuation:
             group.reused.append(reused)
 
     def _announce(self, job_id: str, group: Group) -> None:
+        """Says, for example, "Continuing job 3fa2...: 5 of the first 8 calls were sent before"."""
         total = len(group.keys)
         sent = total - len(group.unsent())
         which = "first" if len(self._keys) == total else "next"
@@ -360,7 +383,7 @@ class Continuation:
         )
 
     def _record_part(self, group: Group, tasks: Sequence[Sequence[int]], idempotency_key: str) -> None:
-        # If a file has changed, the tasks are not what the keys stand for.
+        # If a file has changed, the tasks are not what the keys stand for. An empty key prevents their reuse.
         keys = group.keys if group.has_unchanged_sources() else dict.fromkeys(group.keys, "")
         items = [[SentItem(keys[position], position) for position in task] for task in tasks]
         self._append("part", vars(Part(idempotency_key, items, self._limits, group.seed, self._item_list)))
@@ -389,6 +412,28 @@ def _script_path() -> str:
     return os.path.realpath(file or ".")
 
 
+def _explain_new_job(other_jobs: Iterable[EarlierJob], group: Group, work: str) -> str | None:
+    """Returns the end of "Starting a new job, because ...", or None if no earlier job is worth a mention."""
+    for job in other_jobs:
+        if shared := job.count_shared(group.keys.values()):
+            return (
+                f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
+                f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
+            )
+    if open_ledgers().has_runtime_changed(work):
+        return (
+            "Askee or its Python runtime has changed. `askee jobs` shows whether the earlier job still runs"
+        )
+    return None
+
+
+def _prefixes_to_compare(group: Group, ledger: Ledger) -> set[ItemList]:
+    """Returns the beginning of the group's items, cut to the length of each list that an earlier run had."""
+    keys = list(group.keys.values())
+    lengths = {part.listed.length for part in ledger.parts if part.listed}
+    return {ItemList(length, digest_of(keys[:length])) for length in lengths}
+
+
 def _has_only_stale_results(ledger: Ledger, group: Group) -> bool:
     """Whether a run has received all results, and each depends on the date. The job then keeps them."""
     is_all_dated = group.reads_clock if ledger.is_all_dated is None else ledger.is_all_dated
@@ -396,5 +441,5 @@ def _has_only_stale_results(ledger: Ledger, group: Group) -> bool:
 
 
 def notify(text: str) -> None:
-    level = logging.WARNING if next(_notices) < _MAX_NOTICES else logging.INFO
+    level = logging.WARNING if next(_notice_numbers) < _MAX_NOTICES else logging.INFO
     _LOG.log(level, "%s", text)

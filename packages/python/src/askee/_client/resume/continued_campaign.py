@@ -1,7 +1,9 @@
 """
 Yields the results of a compiled program whose job an earlier run of the script has begun.
 
-`calls.py` does the same for a function.
+`ContinuedCampaign` looks like one `Campaign` to the script, but reads several. It first yields the reusable
+results of the earlier campaigns. Then it sends the inputs again whose results it had to reject, and yields
+the results of all that this run has sent. (`calls.py` does this for a function.)
 """
 
 from __future__ import annotations
@@ -43,9 +45,11 @@ class ContinuedCampaign(Campaign):
         """
         Sends the inputs that no earlier campaign has.
 
+        :param group: all inputs, after `job.join` has found the earlier campaigns that have some of them
         :param send: submits the inputs at the given positions
         """
-        # With `only=()`, this object reports no interruption, because its campaigns report their own.
+        # No submission stands behind this object, so the agent's response to one is made up. With `only=()`,
+        # it reports no interruption, because its campaigns report their own.
         super().__init__(agent, {"id": job.id, "kind": "program", "advice": {}}, inputs, only=())
         self._job = job
         self._send = send
@@ -54,7 +58,7 @@ class ContinuedCampaign(Campaign):
         self._sent: collections.deque[_Sent] = collections.deque()
         #: The positions whose earlier results cannot be reused.
         self._rejected: dict[int, Rejection] = {}
-        #: By campaign, the indexes of the tasks whose results were yielded.
+        #: By campaign, the indexes of the tasks whose results were yielded. The readers add to these sets.
         self._suppliers = {reused.campaign: reused.used_tasks for reused in group.reused}
         #: The changes of scheduling so far, such as the priority, which later campaigns get too.
         self._changes: dict[str, int] = {}
@@ -83,6 +87,7 @@ class ContinuedCampaign(Campaign):
         return [reused.campaign for reused in self._reused] + [sent.campaign for sent in self._sent]
 
     def _follow(self) -> Iterator[Result]:
+        """Yields the remaining results. After an interruption, `Campaign.next_update` calls it again."""
         while self._reused:
             yield from self._follow_reused(self._reused[0])
             self._rejected.update(self._reused.popleft().rejected)
@@ -120,6 +125,7 @@ class ContinuedCampaign(Campaign):
     def _submit(self, positions: list[int]) -> Campaign:
         campaign = self._send(positions)
         self._sent.append(_Sent(campaign, positions))
+        # A campaign adds each task to `_given` when it yields the task's result.
         self._suppliers[campaign] = campaign._given
         return campaign
 

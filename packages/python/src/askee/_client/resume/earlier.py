@@ -1,4 +1,9 @@
-"""Reads those results of an earlier run's campaign that can be reused."""
+"""
+Reads those results of an earlier run's campaign that can be reused.
+
+`EarlierCampaign` is what the ledger and the agent know about such a campaign. `Reused` waits for its tasks,
+and sorts the wanted items into results for the script and rejections, which its caller sends again.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +29,7 @@ Decoder = Callable[[Result, Positions], "list[Result]"]
 
 
 class Rejection(enum.Enum):
-    """Why an item that was sent before is sent again. Each value completes a sentence of the notice."""
+    """Why an item that was sent before is sent again. Each value follows "because of" in a notice."""
 
     NO_VALUE = "a failure"
     RANDOM = "unseeded random numbers"
@@ -36,6 +41,7 @@ class EarlierCampaign:
     """A campaign of an earlier run that the agent still has."""
 
     id: str
+    #: The ledger's record of the submission.
     part: Part
     overview: CampaignOverview
     #: The positions that the job gave to each task's items when the present run found it.
@@ -86,16 +92,26 @@ class Reused:
         code_reads_clock: bool,
         runs_function: bool,
     ) -> None:
-        #: The present positions of the items, by the index of their task.
+        """
+        Prepares to read the campaign, without waiting for it.
+
+        :param seed: what the present run's unseeded random numbers derive from
+        :param code_reads_clock: whether the source text seems to read the clock
+        :param runs_function: False for a compiled program
+        """
+        #: By the index of a task, the present position of each of its items, or None for an unwanted one.
         self.wanted = wanted
         #: The items that must be sent again, by position.
         self.rejected: dict[int, Rejection] = {}
         #: The indexes of the tasks from which a result was reused.
         self.used_tasks: set[int] = set()
+        #: Whether the campaign was running when this run found it.
         self.is_running = earlier.is_running
+        #: True until the first call of `next_results`.
         self.is_unread = True
         self.has_same_seed = earlier.part.seed == seed
         task_count = len(earlier.part.tasks)
+        # Reading results needs the number of inputs, but not their content.
         self.campaign = Campaign(agent, earlier.submission, [b""] * task_count, runs_function, only=wanted)
         self._agent = agent
         self._earlier = earlier
@@ -107,7 +123,11 @@ class Reused:
         self._ends_early = earlier.is_running and len(wanted) < task_count
 
     def next_results(self, decode: Decoder) -> list[Result] | None:
-        """Waits for a task, and returns those of its results that are reused. Returns None after the last."""
+        """
+        Waits for a task, returns those of its results that are reused, and adds the others to `rejected`.
+
+        Returns None after the last task. Only then is `rejected` complete.
+        """
         self.is_unread = False
         task = self._next_task()
         if task is None:
@@ -116,15 +136,19 @@ class Reused:
         self._awaited_tasks.discard(task.index)
         if self._runs_function and task._exit_code == CALL_RAISED:
             self._has_call_raised = True
+        return self._accept_or_reject(task, decode(task, self.wanted[task.index]))
+
+    def _accept_or_reject(self, task: Result, decoded: list[Result]) -> list[Result]:
+        """Returns the task's wanted results that can be reused, and adds the others to `rejected`."""
         positions = self.wanted[task.index]
         sent_items = self._earlier.part.tasks[task.index]
         # If the job was ended after this run began, the user wants nothing more to be sent.
-        is_final = self.is_running and not task._is_own_failure
+        was_ended_meanwhile = self.is_running and not task._is_own_failure
         results = []
-        for result, position, sent in zip(decode(task, positions), positions, sent_items):
+        for result, position, sent in zip(decoded, positions, sent_items):
             if position is None:
                 continue
-            rejection = None if is_final else self._find_rejection(result, sent.position)
+            rejection = None if was_ended_meanwhile else self._find_rejection(result, sent.position)
             if rejection is None:
                 results.append(result)
                 self.used_tasks.add(task.index)
@@ -133,6 +157,7 @@ class Reused:
         return results
 
     def _next_task(self) -> Result | None:
+        """Returns None if no wanted task will come, also because the agent no longer has the campaign."""
         if self._ends_early and not self._awaited_tasks:
             return None
         with ignoring(*GONE):
@@ -145,19 +170,22 @@ class Reused:
         # A result that depends on the date serves only to complete an interrupted run.
         if self._earlier.is_received and is_dated(result, self._code_reads_clock):
             return Rejection.DATED
-        if result._draws and not self._has_same_draws(result, earlier_position):
+        if result._draws and not self._can_keep_draws(result, earlier_position):
             return Rejection.RANDOM
         return None
 
-    def _has_same_draws(self, result: Result, earlier_position: int) -> bool:
-        # Unseeded numbers depend on the position and on all items. A script that changes its items expects
-        # new ones.
+    def _can_keep_draws(self, result: Result, earlier_position: int) -> bool:
+        """Whether the unseeded random numbers behind a result still serve for its item."""
+        # They depend on the item's position, and on the seed, which changes with the list of items.
         if result.index != earlier_position:
             return False
-        return self.has_same_seed or (self._earlier.is_extended and result._draws != SHARED_DRAWS)
+        if self.has_same_seed:
+            return True
+        # Appending items keeps the numbers that each call drew, but not the initializer's shared ones.
+        return self._earlier.is_extended and result._draws != SHARED_DRAWS
 
     def _finish(self) -> None:
-        """Rejects the items of the tasks that never arrived."""
+        """Stops reading, rejects the items of the tasks that never arrived, and updates the job's labels."""
         self.campaign._stop_following()
         for task in sorted(self._awaited_tasks):
             positions = [position for position in self.wanted[task] if position is not None]

@@ -1,8 +1,12 @@
 """
 Decides whether a job of an earlier run is the present run's job, which only then may change it.
 
-That is so if the run has all of the job's items, except for those that failed. The agent's task names say
-which items the job has, because its ledger also lists those that have left it.
+That is so once the run has *covered* the job: it has had all of the job's items, except for those that
+failed. `EarlierJob` starts with all of them as remaining. `repeat` ticks off those that the run has at the
+same positions, and `cover` all the rest at once. Items are compared by their *keys*, which are digests.
+
+The job's *ledger*, a file in Askee's cache, has the key of every item that was ever sent. Which of them the
+job still has, and at which positions, is in the names of its tasks, which the agent keeps.
 """
 
 from __future__ import annotations
@@ -21,6 +25,8 @@ from .ledger import Ledger, Part
 
 
 class EarlierItem(NamedTuple):
+    """Where an earlier run has sent an item."""
+
     campaign: EarlierCampaign
     task: int
     #: The index among the task's items.
@@ -58,6 +64,7 @@ class EarlierJob:
         return not self._remaining
 
     def count_shared(self, keys: Iterable[str]) -> int:
+        """Returns how many of the remaining items have one of these keys."""
         return len({item.key for item in self._remaining.values()}.intersection(keys))
 
     def has_in_place(self, keys: Mapping[int, str]) -> bool:
@@ -72,10 +79,15 @@ class EarlierJob:
                 self.repeated.add(position)
 
     def cover(self, keys: Iterable[str]) -> bool:
-        """Takes the keys, in any order, for all remaining items. Returns False if the job would lose any."""
-        # An item without a key had a file that changed while it was sent, and is never reused.
+        """
+        Ticks off all remaining items, if each either has one of these keys, at any position, or has failed.
+
+        Otherwise it changes nothing and returns False.
+        """
+        # The empty key marks an item whose file changed while it was sent. Losing it does no harm.
         present = {"", *keys}
-        if not self._have_failed([item for item in self._remaining.values() if item.key not in present]):
+        missing = [item for item in self._remaining.values() if item.key not in present]
+        if not self._have_failed(missing):
             return False
         self._remaining.clear()
         return True
@@ -87,9 +99,9 @@ class EarlierJob:
 
         :param limits: the digest of the present run's limits
         """
-        foreign = {item.campaign for item in self._remaining.values()}
+        with_remaining_items = {item.campaign for item in self._remaining.values()}
         for earlier in self.campaigns:
-            has_other_limits = earlier.part.limits != limits and earlier not in foreign
+            has_other_limits = earlier.part.limits != limits and earlier not in with_remaining_items
             if earlier.is_running and (has_other_limits or earlier.overview.get("lostBlocks")):
                 request = {"reason": "replaced by a later run of its script", "outputs": "omitted"}
                 with ignoring("compute/over"):
@@ -100,27 +112,33 @@ class EarlierJob:
         return position in self._remaining and self._remaining[position].key == key
 
     def _have_failed(self, items: Sequence[EarlierItem]) -> bool:
+        """Whether each item has failed. One that is still running, or was cancelled, has not."""
         #: By campaign and task, the offsets of the items whose outcome only the task's output shows.
         answered: dict[EarlierCampaign, dict[int, list[int]]] = {}
         for earlier, index, offset in items:
             task = earlier.overview["tasks"][index]
             if task["result"]:
                 answered.setdefault(earlier, {}).setdefault(index, []).append(offset)
-            elif task["state"] != "undecidable" or "failure" not in task:
+                continue
+            could_not_be_computed = task["state"] == "undecidable" and "failure" in task
+            if not could_not_be_computed:
                 return False
         return all(self._show_failures(earlier, offsets) for earlier, offsets in answered.items())
 
     def _show_failures(self, earlier: EarlierCampaign, offsets: dict[int, list[int]]) -> bool:
-        """Whether the outputs of these tasks show a failure at each of the offsets."""
-        # A campaign that followed the results would be cancelled by Ctrl-C, and marked as fetched.
+        """Whether the outputs show a failure at each of the offsets, which are given by task."""
+        # Iterating over a `Campaign` would let Ctrl-C cancel it, and mark it as fetched, although it may be
+        # another run's. So this one follows no task, and only converts the agent's lines to results.
         decoder = Campaign(self._agent, earlier.submission, [b""] * len(earlier.positions), only=())
+        unchecked = dict(offsets)
         for line in self._agent.lines(f"/v1/campaigns/{earlier.id}/results"):
-            if line.get("index") not in offsets:
+            if line.get("index") not in unchecked:
                 continue
-            failures = _list_failures(decoder._result(line), len(earlier.positions[line["index"]]))
-            if not all(failures[offset] for offset in offsets.pop(line["index"])):
+            task = line["index"]
+            failures = _list_failures(decoder._result(line), len(earlier.positions[task]))
+            if not all(failures[offset] for offset in unchecked.pop(task)):
                 return False
-            if not offsets:
+            if not unchecked:
                 return True
         return False
 
@@ -134,6 +152,7 @@ def _list_failures(task: Result, item_count: int) -> list[bool]:
 
 
 def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
+    """Returns the campaign of each submission in the ledger, as far as the agent has it, oldest first."""
     # A script that ended during a submission has recorded only the idempotency key.
     lacks_id = any(part.campaign is None for part in ledger.parts)
     ids_by_key = _ids_by_idempotency_key(agent) if lacks_id else {}
@@ -161,6 +180,7 @@ def _fetch_positions(agent: Agent, campaign: str, part: Part) -> list[Positions]
     if not names:
         # The tasks of a program's first campaign have no names until the job is continued.
         return [[item.position for item in task] for task in part.tasks]
+    # A task without a name that states positions has no item that the job still uses.
     return [
         parse_positions(name or "", len(task)) or [None] * len(task) for name, task in zip(names, part.tasks)
     ]

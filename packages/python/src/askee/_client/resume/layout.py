@@ -1,7 +1,9 @@
 """
 Tracks which task of a job has the item at each position.
 
-The agent gets this layout as the names of the tasks, so that it can return the job's results in order.
+A later run may reorder, drop or resend items, so their positions change after their tasks were sent. The
+changes are collected here, and `Layout.publish` sends them to the agent as the names of the tasks, such as
+`0-2,x3,9` (see `positions`). The agent can then return the job's results in order without the script.
 """
 
 from __future__ import annotations
@@ -45,6 +47,8 @@ class Layout:
         """
         Gives positions to some items of a task. The items with None keep theirs.
 
+        The caller must have vacated the new positions.
+
         Returns False, and changes nothing, if no task name can hold so many scattered positions.
         """
         present = self._tasks[campaign][task]
@@ -71,7 +75,8 @@ class Layout:
         while self._changed:
             campaign = self._changed.pop()
             names = [format_positions(positions) for positions in self._tasks[campaign]]
-            # The next submission waits for an agent that restarts, and its tasks take precedence anyway.
+            # The names may be lost if the agent is restarting. Where two campaigns then claim a position, the
+            # later one counts. The next submission waits for the agent, so the job goes on.
             with ignoring(*GONE, "client/cut", "client/unreachable"):
                 agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"taskNames": names})
 

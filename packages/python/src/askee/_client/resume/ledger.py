@@ -10,8 +10,13 @@ a script starts a new job. Each line is `[kind, value]`, with one of these kinds
 - "received": the script has received all results so far. The value says whether all of them depend on the
   date. 0.6.0 wrote null.
 
-The name of a ledger has a digest of its script's path. The files `*.script` have these paths, so that a
-script that was moved can find its ledgers.
+`Ledger` reads and writes one such file. `Ledgers` searches their folder, and keeps two processes from
+continuing the same job. The folder has three kinds of files:
+
+- `WORK-TIME-RANDOM.jsonl` is a ledger. The *work* consists of digests of what the job computes, including
+  the script's path but not the items (see `name_work`). A run searches only the ledgers of its own work.
+- `DIGEST.script` has the path of a script, so that a script that was moved can compute its earlier work.
+- `TOKEN.lock` is locked by the process with this random token, for as long as it lives.
 """
 
 from __future__ import annotations
@@ -43,7 +48,7 @@ LineKind = Literal["owner", "part", "campaign", "received"]
 
 
 class SentItem(NamedTuple):
-    #: Identifies the item's work. It is empty if the item must not be reused.
+    #: The digest by which a later run recognizes the item. It is empty if the item must not be reused.
     key: str
     #: The item's position in the run that sent it.
     position: int
@@ -101,6 +106,7 @@ class Ledger:
         self.received_parts = 0
 
     def read(self) -> Ledger:
+        """Updates the attributes from the file, and returns this ledger."""
         parts: dict[str, Part] = {}
         self.owners = []
         self.is_received = False
@@ -117,6 +123,7 @@ class Ledger:
                     parts[key].campaign = str(campaign)
                 elif kind == "owner":
                     self.owners.append(str(value))
+                    # A new owner begins a new run, so the one before it has ended.
                     self._end_run(len(parts))
                 elif kind == "received":
                     self.is_received = True
@@ -139,6 +146,7 @@ class Ledger:
             self.path = self.path.replace(self.path.with_name(f"{work}-{rest}"))
 
     def _end_run(self, part_count: int) -> None:
+        """Updates `received_parts` at the end of a run's lines, when the job had so many parts."""
         # An executor writes "received" after each group, so only a run's last line counts.
         if self.is_received:
             self.received_parts = part_count
@@ -157,11 +165,12 @@ class Ledgers:
     """
     The jobs that one process can continue.
 
-    A job belongs to the first living process that has claimed it. Each process has a random token, and locks
-    the file `TOKEN.lock` for as long as it lives.
+    A job belongs to the first living process that has claimed it, by writing its token into the ledger. A
+    job without such an owner is *available*.
     """
 
     def __init__(self, folder: Path) -> None:
+        """Creates the folder, deletes its expired files, and takes this process's lock."""
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         self._folder = folder
         self._lock = threading.Lock()
@@ -182,6 +191,7 @@ class Ledgers:
         self._pid = os.getpid()
         self._lock_file = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
         atexit.register(self._close)
+        # On Windows, keeping the file open is the lock: see `_is_alive`.
         if sys.platform != "win32":
             import fcntl
 
@@ -193,13 +203,18 @@ class Ledgers:
         return ledger
 
     def register_script(self, script: str) -> None:
+        """Writes the script's path to the folder, where later processes read it into `scripts`."""
         if script not in self._registered_scripts:
             path = os.fsencode(script)
             (self._folder / f"{hashlib.sha256(path).hexdigest()[:32]}.script").write_bytes(path)
             self._registered_scripts.add(script)
 
     def find(self, work: str, keys: Collection[str]) -> Iterator[Ledger]:
-        """Yields the available jobs that have any of these items: those with the most, and fewest others."""
+        """
+        Yields the available jobs that have any of these items.
+
+        Those that have the most of them come first, and among equals those with the fewest other items.
+        """
         with self._lock:
             for path in self._unread.pop(work, ()):
                 with contextlib.suppress(OSError):
@@ -224,7 +239,11 @@ class Ledgers:
             return self._owner_of(ledger) == self._token
 
     def has_runtime_changed(self, work: str) -> bool:
-        """Whether earlier processes have sent this work only with other runtimes. It is true at most once."""
+        """
+        Whether earlier processes have sent this work only with other runtimes.
+
+        Asking forgets those runtimes, so that a loop of jobs reports the change only once.
+        """
         digest, _, runtime = work.partition(".")
         earlier_runtimes = self._runtimes.pop(digest, None)
         return earlier_runtimes is not None and runtime not in earlier_runtimes
@@ -240,11 +259,13 @@ class Ledgers:
         return sorted(shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True)
 
     def _offer(self, work: str, ledger: Ledger) -> None:
+        """Adds a job to those that `find` considers."""
         jobs_by_key = self._unclaimed.setdefault(work, {})
         for key in ledger.keys:
             jobs_by_key.setdefault(key, {})[ledger] = None
 
     def _withdraw(self, work: str, ledger: Ledger) -> None:
+        """Removes a job from those that `find` considers."""
         for key in ledger.keys:
             self._unclaimed[work].get(key, {}).pop(ledger, None)
 
@@ -255,6 +276,7 @@ class Ledgers:
             return False
 
     def _owner_of(self, ledger: Ledger) -> str | None:
+        """Reads the ledger again, and returns the token of its first owner that is still alive."""
         for token in ledger.read().owners:
             if token == self._token or self._is_alive(token):
                 return token
@@ -262,14 +284,15 @@ class Ledgers:
 
     def _is_alive(self, token: str) -> bool:
         """Whether a process still locks its file. A dead process's file is deleted."""
+        # The token was read from a file, and must not lead out of the folder.
         path = self._folder / f"{Path(token).name}.lock"
+        # While the process lives, one step fails: taking the lock, or on Windows deleting the open file.
         try:
             if sys.platform != "win32":
                 import fcntl
 
                 with path.open("rb") as file:
                     fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            # Windows does not delete a file that is open.
             path.unlink()
         except FileNotFoundError:
             return False

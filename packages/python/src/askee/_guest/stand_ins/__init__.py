@@ -1,8 +1,13 @@
 """
-Runs in the sandbox, and imitates what its Python lacks: docs/internals/execution.md, "Stand-ins".
+Imitates what the sandbox's Python lacks, such as processes, threads and Numba, so that ordinary code runs.
 
-Scripts get this package under another name, so it imports nothing else of `askee`. Every task compiles this
-file, which only adds import hooks. A stand-in is compiled when the module that it changes is imported.
+A *stand-in* is such an imitation. `install` adds two kinds of import hooks: `ImportHook` patches a module
+that exists, such as `multiprocessing.pool`, and `_MissingModules` supplies one that does not, such as `pwd`.
+docs/internals/execution.md, "Stand-ins", describes how each behaves.
+
+Every task compiles this file, so the stand-ins are in other files, and are named here only by strings. Each
+is loaded when the module that it serves is imported. The tasks of `askee run` get this package under another
+name, so it imports nothing else of `askee`.
 """
 
 from __future__ import annotations
@@ -71,6 +76,7 @@ def _install_patches(patches: dict[str, str]) -> None:
     """Patches the modules that are loaded now, and each of the others when it is imported."""
 
     def prepare(module: ModuleType) -> None:
+        # Only Matplotlib also needs a step before its import: its fonts and settings must be unpacked.
         if module.__name__ == "matplotlib":
             _load_function("plotting.unpack_data")(module)
 
@@ -152,5 +158,6 @@ class _MissingModules:
         is_added = name.partition(".")[0] in ADDED_MODULES
         if not is_incomplete and not is_added:
             return None
+        # `missing` looks for the fallback, and returns None if there is one.
         spec: ModuleSpec | None = _load_function("missing.find_spec")(name, path, is_incomplete)
         return spec

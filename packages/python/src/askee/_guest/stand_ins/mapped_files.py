@@ -47,6 +47,11 @@ class CopiedMap:
         access: int = _ACCESS_DEFAULT,
         offset: int = 0,
     ) -> None:
+        """
+        Copies a part of an open file. The parameters are those of `mmap.mmap`.
+
+        :raises OSError: if changes would have to reach the file, memory is short, or the caller is Pillow
+        """
         calling_module = sys._getframe(1).f_globals.get("__name__")
         if calling_module == "PIL.ImageFile":
             # Pillow would copy the whole file for each frame of an image. If mapping fails, it reads just
@@ -67,6 +72,7 @@ class CopiedMap:
         self.closed = False
 
     def __buffer__(self, flags: int) -> memoryview:
+        """Lets `memoryview` and NumPy use the bytes. Python calls this from version 3.12 on."""
         return self._view()
 
     def _view(self) -> memoryview:

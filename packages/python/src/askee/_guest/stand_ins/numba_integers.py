@@ -1,9 +1,10 @@
 """
 Imitates Numba's 64-bit integer arithmetic in the functions that it would compile.
 
-NumPy computes in the type of an array's elements, and in a task its default integer has 32 bits. Either would
-overflow where compiled code does not. So *narrow* integers, of fewer than 64 bits, are widened on their way
-into such a function.
+A task has no Numba, and runs these functions as plain Python. But NumPy computes in the type of an array's
+elements, and in a task its default integer has 32 bits. Either would overflow where compiled code does not.
+So `widen` converts *narrow* integers, of fewer than 64 bits, on their way into such a function, and `unbox`
+converts the result on its way out. An array is not copied, since the function may write to it.
 """
 
 from __future__ import annotations
@@ -67,6 +68,7 @@ def with_wide_integers(create: Callable[..., Operand], dtype_position: int) -> C
 def unbox(value: Operand, function_name: str) -> Operand:
     """Converts a result as compiled code does when it returns to Python: to plain numbers and arrays."""
     kind = type(value)
+    # The result may be meant as signed or as unsigned, so it only has to fit one of the two.
     if kind is int and not _MIN_INT64 <= value <= _MAX_UINT64:
         raise OverflowError(
             f"{function_name} returns an integer of more than 64 bits. "
