@@ -7,10 +7,11 @@ import { describeGeneration, RUNTIME_GENERATION } from '../../packages/jobs/src/
 import { addStandIns, LAUNCHER } from '../../packages/jobs/src/python/launcher.ts'
 
 const PACKAGE = join(import.meta.dirname, '../../packages/python/src/askee')
-const GUEST_FILES = ['_guest/**/*.py', '_moved.py']
+const GUEST_FILES = ['_guest/**/*.py', '_moved.py', '_shipping/packages/unsent_module.py']
 const ADVICE = `Code that runs in the sandbox has changed. If no finished result can change, put the received digests into
 test/meta/python-generations.json. Otherwise also raise the generation, which makes users compute their jobs again.
-Every change of the launcher does that, because its bytes are among each task's arguments.`
+Every change of the launcher does that, because its bytes are among each task's arguments. So does one of unsent_module.py,
+for the jobs that get it.`
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
 const read = (path: string): string => readFileSync(join(PACKAGE, path), 'utf8')
