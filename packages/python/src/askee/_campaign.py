@@ -52,7 +52,7 @@ class Result:
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
     #: `OWN_DRAWS` or `SHARED_DRAWS` if the result depends on unseeded random numbers.
     _draws: int = field(default=0, repr=False, compare=False)
-    #: Whether the task read the date. None if its answer has no report, as with 0.6.0.
+    #: Whether the task read the date. None if its report cannot tell, or if it has none, as with 0.6.0.
     _read_date: bool | None = field(default=None, repr=False, compare=False)
     #: The paths that the call looked for in vain, and the folders that it listed. They are untrusted.
     _missed_paths: tuple[str, ...] = field(default=(), repr=False, compare=False)
