@@ -56,7 +56,12 @@ class Environment:
         return self._modules[name]
 
     def separate_parts(self, name: str) -> dict[str, list[Path]]:
-        """Returns the roots of those among a module and its parents that lie outside of their own parent."""
+        """
+        Returns the roots of each package on the way to a module that is not stored in its parent's folder.
+
+        An editable installation may keep `lab.stats` in `src/statistics`, for example. For `lab.stats.fit`,
+        the result is then `{"lab.stats": [Path("src/statistics")]}`.
+        """
         parts = {}
         names = prefixes(name)
         for parent_name, child_name in zip(names, names[1:]):
@@ -111,17 +116,26 @@ class Environment:
         return self._find_editable(site, root, name)
 
     def _owners_of_relocated(self, name: str, file: Path) -> list[Distribution]:
-        """Returns the editable installation of the innermost part that has the file, if there is one."""
+        """Returns the editable installation that has the file, if there is one."""
+        found = self._innermost_package_with(name, file)
+        if found is None:
+            return []
+        package, root = found
+        if root not in self._unlisted:
+            self._unlisted[root] = self._find_editable(root.parent, root, package)
+        owner = self._unlisted[root]
+        return [] if owner is None else [owner]
+
+    def _innermost_package_with(self, name: str, file: Path) -> tuple[str, Path] | None:
+        """Returns the name and the root of the innermost separately stored package that has the file."""
         top = top_of(name)
         module = self.find(top)
-        parts = {top: module.roots if module else [], **self.separate_parts(name)}
-        for part, roots in reversed(parts.items()):
-            for root in filter(file.is_relative_to, roots):
-                if root not in self._unlisted:
-                    self._unlisted[root] = self._find_editable(root.parent, root, part)
-                owner = self._unlisted[root]
-                return [] if owner is None else [owner]
-        return []
+        outermost_first = {top: module.roots if module else [], **self.separate_parts(name)}
+        for package, roots in reversed(outermost_first.items()):
+            for root in roots:
+                if file.is_relative_to(root):
+                    return package, root
+        return None
 
     def _search(self, name: str) -> Module | None:
         package, _, last_name = name.rpartition(".")
