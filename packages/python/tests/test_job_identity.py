@@ -72,6 +72,122 @@ class Executors(ScriptRuns):
         self.assertEqual(self.run_groups([1, 20]), {"sent": 2, "jobs": 3, "first": unchanged})
 
 
+class FollowedJobs(ScriptRuns):
+    """An executor that waits for each call knows only at its last call whether an earlier job is its own."""
+
+    FUNCTION = """
+        def work(n):
+            if n == "date":
+                return __import__("time").time()
+            return 60 // n
+
+        def call_each(items, **options):
+            with askee.Executor(compare="off", **options) as executor:
+                futures = []
+                for item in items:
+                    futures.append(executor.submit(work, item))
+                    futures[-1].exception()
+            return [None if future.exception() else future.result() for future in futures]
+
+        def stored(job):
+            return [None if result.error else result.value for result in askee.results(job)]
+
+        def first_job():
+            return repr([one for one in agent.campaigns.values() if agent.job_id(one) == "0aaaaaaaaaaa"])
+    """
+    #: Leaves a job whose two campaigns are running.
+    KILLED = """
+        import threading
+        submitted = threading.Semaphore(0)
+        agent.after_submit = submitted.release
+        askee._agent.Agent.lines = lambda *_: threading.Event().wait()
+        executor = askee.Executor(compare="off")
+        for item in (1, 2):
+            executor.submit(work, item)
+            submitted.acquire()
+        os._exit(0)
+    """
+
+    def check_that_another_run_changes_nothing(self, shared):
+        before = self.script(self.FUNCTION, f"call_each([{shared!r}, 1, 2])", "print(repr(first_job()))")
+        other = f"""
+            values = call_each([{shared!r}, 3, 4], priority=9)
+            print([first_job(), values == stored("3aaa"), count_jobs()])
+        """
+        self.assertEqual(self.script(self.FUNCTION, other), [before, True, 2])
+        self.assertIn("job 3aaaaaaaaaaa has the calls that are sent again", self.notices())
+
+    def test_another_run_does_not_replace_a_date(self):
+        self.check_that_another_run_changes_nothing("date")
+
+    def test_another_run_does_not_replace_a_failure(self):
+        self.check_that_another_run_changes_nothing(0)
+
+    def test_the_same_calls_end_as_one_job_and_reuse_the_finished_ones(self):
+        script = """
+            values = call_each(["date", 0, 2])
+            print([values == stored("0aaa"), sent, count_jobs()])
+        """
+        self.script(self.FUNCTION, script)
+        for _ in range(2):
+            self.assertEqual(self.script(self.FUNCTION, script), [True, [1, 1], 1])
+
+    def test_a_run_that_ends_early_does_not_keep_the_next_one_from_its_job(self):
+        self.script(self.FUNCTION, "call_each(['date', 1, 2])")
+        self.script(self.FUNCTION, "call_each(['date'])")
+        self.assertEqual(self.script(self.FUNCTION, "call_each(['date', 1, 2])", "print(sent)"), [1])
+
+    def test_other_limits_cancel_a_campaign_only_once_all_calls_were_repeated(self):
+        self.script(self.FUNCTION, self.KILLED)
+        show = "print([[one['state'] for one in agent.campaigns.values()][:2], values])"
+        partial = self.script(self.FUNCTION, "values = call_each([1], time=5)", show)
+        self.assertEqual(partial, [["running", "running"], [60]])
+        whole = self.script(self.FUNCTION, "call_each([1, 2], time=5)", "values = stored('0aaa')", show)
+        self.assertEqual(whole, [["cancelled", "cancelled"], [60, 30]])
+
+    def test_cancelling_stops_the_wait_but_not_the_job(self):
+        self.script(self.FUNCTION, self.KILLED)
+        script = """
+            import threading
+            is_reading, is_cancelled = threading.Event(), threading.Event()
+
+            def wait_for_cancellation(*arguments):
+                is_reading.set()
+                is_cancelled.wait()
+                return agent.stream_results(*arguments)
+
+            def cancel(*_):
+                is_cancelled.set()
+
+            askee._agent.Agent.lines = wait_for_cancellation
+            askee.Campaign.cancel = cancel
+            executor = askee.Executor(compare="off")
+            future = executor.submit(work, 1)
+            is_reading.wait()
+            executor.shutdown(cancel_futures=True)
+            print([is_cancelled.is_set(), "cancelled" in str(future.exception()), sent])
+        """
+        self.assertEqual(self.script(self.FUNCTION, script), [False, True, []])
+
+    def test_ctrl_c_cancels_only_a_job_whose_calls_were_all_repeated(self):
+        self.script(self.FUNCTION, self.KILLED)
+        script = """
+            import sys, threading
+            reading = threading.Semaphore(0)
+            askee._agent.Agent.lines = lambda *_: reading.release() or threading.Event().wait()
+            executor = askee.Executor(compare="off")
+            for item in ITEMS:
+                executor.submit(work, item)
+                reading.acquire()
+            # Python sets this when an exception ends the script.
+            sys.last_value = KeyboardInterrupt()
+        """
+        show = "print([one['state'] for one in agent.campaigns.values()])"
+        for items, state in (([1], "running"), ([1, 2], "cancelled")):
+            self.script(self.FUNCTION, f"ITEMS = {items}", script)
+            self.assertEqual(self.script(show), [state, state])
+
+
 class Clocks(ScriptRuns):
     def test_only_the_results_that_read_the_date_are_computed_again(self):
         script = """

@@ -150,8 +150,9 @@ class Calls:
         sample = self._sample
         if sample is not None:
             sample.stop()
-        campaigns = [reused.campaign for reused in list(self._reused)]
-        campaigns += [sent.campaign for sent in list(self._rounds) if sent.campaign is not None]
+        for reused in list(self._reused):
+            reused.cancel(reason)
+        campaigns = [sent.campaign for sent in list(self._rounds) if sent.campaign is not None]
         for campaign in campaigns:
             with ignoring("compute/over"):
                 campaign.cancel(reason)
@@ -173,10 +174,12 @@ class Calls:
         with job.submitting:
             job.continuation.join(self._submitter, self._group)
             job.id = job.continuation.id
+            # Once the lock is released, another group may make the run leave the job, and take over another.
+            has_taken_over = job.continuation.has_taken_over
         self._reused += self._group.reused
         self.campaigns += [reused.campaign for reused in self._reused]
         self.suppliers.update({reused.campaign: reused.used_tasks for reused in self._reused})
-        if job.continuation.has_taken_over and job.options.priority is not None:
+        if has_taken_over and job.options.priority is not None:
             self.schedule({"priority": job.options.priority})
 
     def _send_first_round(self, batches: list[Batch]) -> None:

@@ -11,7 +11,8 @@ under which the ledgers are filed.
 A run takes over an earlier job once it has *covered* it, which means that it has had all of the job's items,
 except for failed ones. For a `map`, the first group decides that. An executor's calls are not known in
 advance, so it *follows* a job while it repeats that job's calls in their order, and leaves the job if another
-call comes.
+call comes. It only reads a job that it follows. What it must send meanwhile goes to an *interim* job, which
+is merged into the job that the run takes over, or else becomes the run's job.
 """
 
 from __future__ import annotations
@@ -28,10 +29,11 @@ from pathlib import Path
 
 from ..._agent import Agent
 from ..._campaign import Result
+from ..._errors import ignoring
 from ..._shipping.files import FileState, state_of
 from ..api import Submission
 from ..request import Options, Submitter
-from .earlier import EarlierCampaign, Rejection, Reused, is_dated
+from .earlier import GONE, EarlierCampaign, Rejection, Reused, is_dated
 from .earlier_job import EarlierItem, EarlierJob
 from .fingerprint import digest_of
 from .layout import Layout
@@ -102,7 +104,7 @@ class Continuation:
         :param is_whole_job: whether the first group has all items, as in a `map`
         :param runs_function: False for a compiled program
         """
-        #: The id of the job, once it has one.
+        #: The id of the job that the run submits to, once it has one. It is never that of a followed job.
         self.id: str | None = None
         self._options = options
         self._is_whole_job = is_whole_job
@@ -132,6 +134,11 @@ class Continuation:
         #: The items of earlier runs that no group has taken yet, by key.
         self._available: dict[str, EarlierItem] = {}
         self._layout = Layout()
+        #: By campaign of the interim job, the positions of each task's items.
+        self._interim_tasks: dict[str, Sequence[Sequence[int]]] = {}
+        #: The lines that record the interim job. A ledger of their own would hide the followed job from a
+        #: later run, so they wait for the ledger of the run's job.
+        self._interim_lines: list[tuple[LineKind, object]] = []
         #: Whether the run has received a value that depends on the date, and one that does not.
         self._has_dated_value = False
         self._has_lasting_value = False
@@ -147,6 +154,10 @@ class Continuation:
     def has_taken_over(self) -> bool:
         """Whether an earlier run has begun the job, and this one is known to have all of its items."""
         return self._earlier_job is not None and self._earlier_job.is_covered
+
+    @property
+    def _is_following(self) -> bool:
+        return self.is_continued and not self.has_taken_over
 
     def applies(self, submitter: Submitter) -> bool:
         """Whether the job can be continued at all. A user's own idempotency key rules that out."""
@@ -168,6 +179,8 @@ class Continuation:
         elif job_before is not None and not job_before.is_covered:
             self._follow_or_leave(submitter.agent, job_before, group)
         self._keys.update(group.keys)
+        if self._interim_lines and not self._is_following:
+            self._merge_interim_job(submitter.agent)
         if self._earlier_job is None:
             return
         self._reuse_earlier_items(submitter.agent, group)
@@ -184,11 +197,19 @@ class Continuation:
         :param tasks: the positions of each task's items
         """
         self._layout.vacate(itertools.chain.from_iterable(tasks))
-        self._layout.publish(submitter.agent)
+        self._publish_layout(submitter.agent)
         submission = send(functools.partial(self._record_part, group, tasks))
         self._append("campaign", [submission["idempotencyKey"], submission["id"]])
+        if self._is_following:
+            self._interim_tasks[submission["id"]] = tasks
+        else:
+            self._layout.add(submission["id"], tasks)
+        if self.id is None and self._earlier_job is not None:
+            notify(
+                f"Job {self._earlier_job.id[:12]} stays as it is until this run has repeated all its calls. "
+                f"Until then, job {submission['id'][:12]} has the calls that are sent again, and no others"
+            )
         self.id = self.id or submission["id"]
-        self._layout.add(submission["id"], tasks)
         return submission
 
     def note_results(self, group: Group, results: Iterable[Result]) -> None:
@@ -203,7 +224,8 @@ class Continuation:
 
     def finish(self) -> None:
         """Records that the script has received all results so far."""
-        is_all_dated = self._has_dated_value and not self._has_lasting_value
+        # The other values of a followed job are not known.
+        is_all_dated = self._has_dated_value and not self._has_lasting_value and not self._is_following
         self._append("received", is_all_dated)
 
     def explain(self, rejections: Collection[Rejection]) -> None:
@@ -295,7 +317,7 @@ class Continuation:
                 if len(others) == _MAX_OTHER_JOBS:
                     break
             elif ledgers.claim(work, ledger):
-                self._continue(job, ledger, group)
+                self._continue(agent, job, ledger, group)
                 return None
         return _explain_new_job(others, group, work)
 
@@ -306,36 +328,56 @@ class Continuation:
             return True
         return job.cover(group.keys.values())
 
-    def _continue(self, job: EarlierJob, ledger: Ledger, group: Group) -> None:
-        """Makes the job this run's, and its usable items available. Cancels its outdated campaigns."""
+    def _continue(self, agent: Agent, job: EarlierJob, ledger: Ledger, group: Group) -> None:
+        """Follows the job or takes it over, and makes its usable items available."""
         # The job may have been filed under the script's earlier path.
         ledger.move(self._work)
-        job.cancel_outdated(self._limits)
-        self.id, self._earlier_job, self._ledger = job.id, job, ledger
+        job.mark_outdated(self._limits)
+        self._earlier_job, self._ledger = job, ledger
+        for earlier in job.campaigns:
+            self._layout.add(earlier.id, earlier.positions)
+        self._take_over_if_covered(agent, job)
         prefixes = _prefixes_to_compare(group, ledger)
         for earlier in job.campaigns:
             earlier.is_extended = earlier.part.listed in prefixes
-            self._layout.add(earlier.id, earlier.positions)
             for task in earlier.usable_tasks():
                 for offset, item in enumerate(earlier.part.tasks[task]):
                     self._available[item.key] = EarlierItem(earlier, task, offset)
-        self._free_positions(job)
 
-    def _free_positions(self, job: EarlierJob) -> None:
+    def _take_over_if_covered(self, agent: Agent, job: EarlierJob) -> None:
         """Once the job is known to be this run's, lets its items move, and drops the failed ones."""
         if job.is_covered:
+            self.id = job.id
             self._layout.vacate_all_but(job.repeated)
+            for earlier in job.campaigns:
+                earlier.take_over(agent)
+
+    def _merge_interim_job(self, agent: Agent) -> None:
+        """Makes the interim campaigns parts of the run's job, where they replace the earlier items."""
+        for campaign, tasks in self._interim_tasks.items():
+            if self.has_taken_over:
+                with ignoring(*GONE):
+                    agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"job": {"id": self.id}})
+            self._layout.vacate(itertools.chain.from_iterable(tasks))
+            self._layout.add(campaign, tasks)
+        for kind, value in self._interim_lines:
+            self._append(kind, value)
+        self._interim_tasks, self._interim_lines = {}, []
+
+    def _publish_layout(self, agent: Agent) -> None:
+        if not self._is_following:
+            self._layout.publish(agent)
 
     def _follow_or_leave(self, agent: Agent, job: EarlierJob, group: Group) -> None:
         """Handles an executor's next group, while the job has calls that the run has not repeated."""
         if self._match_group(job, group):
-            self._free_positions(job)
+            self._take_over_if_covered(agent, job)
             return
         notify(
             f"The calls now differ from those of job {job.id[:12]}, which stays as it is. Further calls go "
             f"to another job, which may lack the {len(self._keys)} so far. For one job, pass resume=False"
         )
-        self.id, self._earlier_job, self._ledger = None, None, None
+        self._earlier_job, self._ledger = None, None
         self._available, self._layout = {}, Layout()
         self._find_earlier_job(agent, group)
 
@@ -346,7 +388,7 @@ class Continuation:
         for earlier, tasks in self._take_earlier_items(group).items():
             self._reuse(agent, group, earlier, tasks)
         group.reused.sort(key=lambda reused: reused.is_running)
-        self._layout.publish(agent)
+        self._publish_layout(agent)
 
     def _take_earlier_items(self, group: Group) -> dict[EarlierCampaign, _WantedTasks]:
         """Removes the group's items from the available ones, and returns the tasks that have them."""
@@ -390,6 +432,9 @@ class Continuation:
 
     def _append(self, kind: LineKind, value: object = None) -> None:
         """Writes a line to the ledger, which a new job creates on first use."""
+        if self._is_following and kind != "received":
+            self._interim_lines.append((kind, value))
+            return
         if self._is_ledger_broken:
             return
         try:

@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import contextlib
 import enum
+import threading
 from collections.abc import Callable, Mapping
+from concurrent.futures import FIRST_COMPLETED, Future, InvalidStateError, wait
 from dataclasses import dataclass
 
 from ..._agent import Agent
@@ -18,6 +20,7 @@ from ..._errors import AskeeError, ignoring
 from ..._guest.random import SHARED_DRAWS
 from ..._guest.wire import CALL_RAISED
 from ..api import CampaignOverview, TaskOverview
+from ..interrupts import track
 from ..positions import Positions
 from .ledger import Part
 
@@ -50,6 +53,14 @@ class EarlierCampaign:
     is_received: bool
     #: Whether the present list of items begins with the list that the earlier run had.
     is_extended: bool = False
+    #: Whether it has lost data or has other limits, so that its unfinished tasks must be sent again.
+    is_outdated: bool = False
+    #: Whether its job is known to be the present run's. Until then, the run only reads it.
+    is_taken_over: bool = False
+    #: Whether the present run has begun to read it before that.
+    is_followed: bool = False
+    #: Whether the present run has read a task in which a call raised an exception.
+    has_call_raised: bool = False
 
     @property
     def job_id(self) -> str:
@@ -66,7 +77,27 @@ class EarlierCampaign:
 
     def usable_tasks(self) -> list[int]:
         """Returns the indexes of the tasks that have a result or may get one."""
-        return [task["index"] for task in self.overview["tasks"] if _is_usable(task, self.is_running)]
+        may_finish = self.is_running and not self.is_outdated
+        return [task["index"] for task in self.overview["tasks"] if _is_usable(task, may_finish)]
+
+    def take_over(self, agent: Agent) -> None:
+        """Lets the present run change the campaign, and catches up on what it had to leave undone."""
+        self.is_taken_over = True
+        self.excuse_exceptions(agent)
+        if self.is_running and self.is_outdated:
+            request = {"reason": "replaced by a later run of its script", "outputs": "omitted"}
+            with ignoring("compute/over"):
+                agent.ask("POST", f"/v1/campaigns/{self.id}/cancel", request)
+            self.overview = agent.ask("GET", f"/v1/campaigns/{self.id}/overview")
+        if self.is_running and self.is_followed:
+            # From now on, Ctrl-C cancels it.
+            track(self.id, agent, runs_function=True)
+
+    def excuse_exceptions(self, agent: Agent) -> None:
+        """Keeps the queue from counting calls as failed that are sent again or no longer wanted."""
+        if self.is_taken_over and self.has_call_raised:
+            with contextlib.suppress(AskeeError):
+                agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"job": {"okExit": [CALL_RAISED]}})
 
 
 def is_dated(result: Result, code_reads_clock: bool) -> bool:
@@ -74,10 +105,10 @@ def is_dated(result: Result, code_reads_clock: bool) -> bool:
     return code_reads_clock if result._read_date is None else result._read_date
 
 
-def _is_usable(task: TaskOverview, is_campaign_running: bool) -> bool:
+def _is_usable(task: TaskOverview, may_finish: bool) -> bool:
     if task["result"]:
         return task["result"]["trap"] is None
-    return is_campaign_running and task["state"] != "undecidable"
+    return may_finish and task["state"] != "undecidable"
 
 
 class Reused:
@@ -111,13 +142,17 @@ class Reused:
         self.is_unread = True
         self.has_same_seed = earlier.part.seed == seed
         task_count = len(earlier.part.tasks)
+        earlier.is_followed = not earlier.is_taken_over
+        # Ctrl-C cancels the campaigns that are tracked as a function's.
+        may_cancel = runs_function and earlier.is_taken_over
         # Reading results needs the number of inputs, but not their content.
-        self.campaign = Campaign(agent, earlier.submission, [b""] * task_count, runs_function, only=wanted)
+        self.campaign = Campaign(agent, earlier.submission, [b""] * task_count, may_cancel, only=wanted)
         self._agent = agent
         self._earlier = earlier
         self._code_reads_clock = code_reads_clock
         self._runs_function = runs_function
-        self._has_call_raised = False
+        #: Done once this run no longer waits for a campaign that it must not cancel.
+        self._abandoned: Future[Result | None] = Future()
         self._awaited_tasks = set(wanted)
         #: Whether reading stops before the campaign ends, since nothing waits for the tasks of other items.
         self._ends_early = earlier.is_running and len(wanted) < task_count
@@ -135,8 +170,17 @@ class Reused:
             return None
         self._awaited_tasks.discard(task.index)
         if self._runs_function and task._exit_code == CALL_RAISED:
-            self._has_call_raised = True
+            self._earlier.has_call_raised = True
         return self._accept_or_reject(task, decode(task, self.wanted[task.index]))
+
+    def cancel(self, reason: str) -> None:
+        """Cancels the campaign, or only ends the wait if it may be another run's. Thread-safe."""
+        if self._earlier.is_taken_over:
+            with ignoring("compute/over"):
+                self.campaign.cancel(reason)
+        elif self.is_running:
+            with contextlib.suppress(InvalidStateError):
+                self._abandoned.set_result(None)
 
     def _accept_or_reject(self, task: Result, decoded: list[Result]) -> list[Result]:
         """Returns the task's wanted results that can be reused, and adds the others to `rejected`."""
@@ -158,11 +202,31 @@ class Reused:
 
     def _next_task(self) -> Result | None:
         """Returns None if no wanted task will come, also because the agent no longer has the campaign."""
-        if self._ends_early and not self._awaited_tasks:
+        if self._abandoned.done() or (self._ends_early and not self._awaited_tasks):
             return None
         with ignoring(*GONE):
+            if self.is_running and not self._earlier.is_taken_over:
+                return self._wait_unless_abandoned()
             return self.campaign.next_update()
         return None
+
+    def _wait_unless_abandoned(self) -> Result | None:
+        """Reads in another thread, because nothing but the campaign's next result ends a read."""
+        update: Future[Result | None] = Future()
+
+        def read() -> None:
+            try:
+                update.set_result(self.campaign.next_update())
+            except Exception as error:
+                update.set_exception(error)
+
+        try:
+            threading.Thread(target=read, daemon=True).start()
+        except RuntimeError:
+            # Early releases of Python 3.12 start no thread once the script has ended.
+            read()
+        wait([update, self._abandoned], return_when=FIRST_COMPLETED)
+        return update.result() if update.done() else None
 
     def _find_rejection(self, result: Result, earlier_position: int) -> Rejection | None:
         if result.error is not None:
@@ -191,8 +255,4 @@ class Reused:
             positions = [position for position in self.wanted[task] if position is not None]
             self.rejected.update(dict.fromkeys(positions, Rejection.NO_VALUE))
         self._awaited_tasks.clear()
-        if self._has_call_raised:
-            # Those calls are sent again or no longer wanted, so the queue must not count them as failed.
-            labels = {"okExit": [CALL_RAISED]}
-            with contextlib.suppress(AskeeError):
-                self._agent.ask("POST", f"/v1/campaigns/{self._earlier.id}/annotate", {"job": labels})
+        self._earlier.excuse_exceptions(self._agent)

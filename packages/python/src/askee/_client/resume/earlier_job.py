@@ -38,7 +38,7 @@ class EarlierItem(NamedTuple):
 
 
 class EarlierJob:
-    """The campaigns of a ledger that the agent still has. Only `cancel_outdated` changes them."""
+    """The campaigns of a ledger that the agent still has. No method changes them in the agent."""
 
     def __init__(self, agent: Agent, ledger: Ledger) -> None:
         self.campaigns = _find_campaigns(agent, ledger)
@@ -92,21 +92,10 @@ class EarlierJob:
         self._remaining.clear()
         return True
 
-    def cancel_outdated(self, limits: str) -> None:
-        """
-        Cancels the running campaigns that have lost data or have other limits, so that their unfinished tasks
-        are sent again. A campaign keeps its limits if it has items that may belong to another run.
-
-        :param limits: the digest of the present run's limits
-        """
-        with_remaining_items = {item.campaign for item in self._remaining.values()}
+    def mark_outdated(self, limits: str) -> None:
+        """:param limits: the digest of the present run's limits"""
         for earlier in self.campaigns:
-            has_other_limits = earlier.part.limits != limits and earlier not in with_remaining_items
-            if earlier.is_running and (has_other_limits or earlier.overview.get("lostBlocks")):
-                request = {"reason": "replaced by a later run of its script", "outputs": "omitted"}
-                with ignoring("compute/over"):
-                    self._agent.ask("POST", f"/v1/campaigns/{earlier.id}/cancel", request)
-                earlier.overview = self._agent.ask("GET", f"/v1/campaigns/{earlier.id}/overview")
+            earlier.is_outdated = earlier.part.limits != limits or bool(earlier.overview.get("lostBlocks"))
 
     def _has(self, position: int, key: str) -> bool:
         return position in self._remaining and self._remaining[position].key == key
