@@ -7,7 +7,7 @@ each call, and `finish` after the setup and after each call.
 
 Python has no audit event for `stat` or for a clock, so `install` replaces the functions that take a path or
 read a clock. The replacements also redirect *aliases*: absolute paths of the researcher's computer whose
-files were sent. Compiled code that opens a file is not observed.
+files were sent. Compiled code that opens a file is not observed, and only SQLite is redirected.
 
 Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
 *tick*, so a tick that no replaced function accounts for comes from such code.
@@ -92,6 +92,10 @@ class Findings:
         self.missed_paths: dict[str, str | None] = {}
         #: An ordered set.
         self.listed_folders: dict[str, None] = {}
+        #: Absolute paths that have existed, even if the code has removed them since. They are not missed.
+        self.used_paths: set[str] = set()
+        #: The number of loaded modules when the date was last recorded.
+        self.modules_at_date = 0
 
 
 class Observer:
@@ -137,6 +141,8 @@ class Observer:
     def start_setup(self) -> None:
         """Forgets everything so far. What follows counts for every call."""
         self._task_folder = os.getcwd()
+        if self.aliases:
+            _replace_sqlite_connect(self._connect)
         self._lasting = Findings()
         self._start(self._lasting)
 
@@ -160,8 +166,7 @@ class Observer:
         missed = [
             path
             for path, searcher in (lasting.missed_paths | current.missed_paths).items()
-            # A path that exists by now was only tested before the code created it.
-            if (searcher is None or is_own(searcher)) and not self._exists(path)
+            if (searcher is None or is_own(searcher)) and not self._was_created(path, lasting, current)
         ]
         listed = list(lasting.listed_folders | current.listed_folders)
         return _has_read_date(lasting, current), missed[:MAX_PATHS], listed[:MAX_PATHS]
@@ -224,13 +229,30 @@ class Observer:
             self._record(path, options, is_missing=True)
         elif function.__name__ in ("listdir", "scandir"):
             self._record(path, options, is_missing=False)
+        elif function.__name__ == "open" and self._current.missed_paths:
+            self._record_use(_absolute_paths([path], options))
         if alias and function.__name__ == "scandir":
             return _AliasListing(result, os.fspath(given))
         return result
 
     def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
-        """Calls a function such as `os.rename`, with each path replaced by its alias. Records nothing."""
-        return function(*(self._alias_of(argument) or argument for argument in args), **options)
+        """Calls a function such as `os.rename`, with each path replaced by its alias. Records their use."""
+        arguments = [self._alias_of(argument) or argument for argument in args]
+        # The call may remove the working folder.
+        paths = _absolute_paths(arguments, options)
+        result = function(*arguments, **options)
+        self._record_use(paths)
+        return result
+
+    def _connect(self, function: Function, database: object, *args: Any, **options: Any) -> Any:
+        """Calls `sqlite3.connect` with the alias of its path, which may be part of a URI."""
+        if isinstance(database, str) and database.startswith("file:"):
+            from urllib.parse import quote, unquote, urlsplit
+
+            uri = urlsplit(database)
+            if alias := self._alias_of(unquote(uri.path)):
+                database = f"file:{quote(alias)}?{uri.query}"
+        return function(self._alias_of(database) or database, *args, **options)
 
     def _alias_of(self, given: object) -> str | None:
         """Returns the task's own path for one that is in `aliases`, or below one that is."""
@@ -261,9 +283,18 @@ class Observer:
         elif not is_missing and len(findings.listed_folders) < MAX_PATHS:
             findings.listed_folders[path] = None
 
-    def _exists(self, path: str) -> bool:
+    def _record_use(self, paths: list[str]) -> None:
+        findings = self._findings_of_caller(set())
+        if findings is not None:
+            findings.used_paths.update(paths)
+
+    def _was_created(self, missed: str, *findings: Findings) -> bool:
+        """Whether a missed path exists or has existed, so that the code only tested it before creating it."""
+        path = os.path.normpath(os.path.join(self._task_folder, missed))
+        if any(path in found.used_paths for found in findings):
+            return True
         try:
-            _lstat(os.path.join(self._task_folder, path))
+            _lstat(path)
         except OSError:
             return False
         return True
@@ -278,9 +309,12 @@ class Observer:
         return self._read_date(function, *args)
 
     def _read_date(self, function: Function, *args: Any, **options: Any) -> Any:
-        findings = self._findings_of_caller(_TIMEKEEPERS)
+        # Walking the stack is slow. Once a call is dated, only a new import, which lasts, can add anything.
+        is_recorded = self._lasting.has_read_date or self._current.modules_at_date == len(sys.modules)
+        findings = None if is_recorded else self._findings_of_caller(_TIMEKEEPERS)
         if findings is not None:
             findings.has_read_date = True
+            findings.modules_at_date = len(sys.modules)
         return self._read_timer(function, *args, **options)
 
     def _read_timer(self, function: Function, *args: Any, **options: Any) -> Any:
@@ -366,6 +400,14 @@ def _replace(module: Any, name: str, handler: Function) -> None:
             supported.add(replacement)
 
 
+def _replace_sqlite_connect(handler: Function) -> None:
+    import _sqlite3
+
+    # A snapshot may have loaded the two modules that import the function by its name.
+    for module in (_sqlite3, sys.modules.get("sqlite3"), sys.modules.get("sqlite3.dbapi2")):
+        _replace(module, "connect", handler)
+
+
 def _replace_class_method(kind: type, name: str, handler: Function) -> None:
     """Changes a built-in class in place. A subclass in its stead would fail every test for the exact type."""
     # A built-in class refuses `setattr`. `vars` gives a read-only view, which refers to its real dictionary.
@@ -408,7 +450,19 @@ def _settings_searcher(path: str) -> str | None:
     callers = (frame.f_globals for frame in _stack() if not _is_library(frame))
     # A script or a notebook has no specification.
     specification = next(callers, {}).get("__spec__")
-    return None if specification is None else str(specification.name)
+    if specification is None:
+        return None
+    # A file inside the module's own package is its data, which may have been withheld.
+    package = sys.modules.get(specification.name.partition(".")[0])
+    folders = tuple(os.path.join(folder, "") for folder in getattr(package, "__path__", ()))
+    return None if path.startswith(folders) else str(specification.name)
+
+
+def _absolute_paths(arguments: list[object], options: dict[str, object]) -> list[str]:
+    """Returns the paths among a function's arguments, unless they start at a folder's descriptor."""
+    if any(name.endswith("dir_fd") and value is not None for name, value in options.items()):
+        return []
+    return [os.path.abspath(path) for path in map(_as_text, arguments) if path]
 
 
 def _as_text(path: object) -> str | None:
