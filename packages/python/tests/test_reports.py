@@ -17,7 +17,7 @@ from askee._client.comparison.difference import Difference
 from askee._client.comparison.sample import _why_unknown
 from askee._client.comparison.unsent import UnsentPaths
 from askee._client.comparison.verdict import Outcome
-from askee._guest import codec
+from askee._guest import codec, observation
 from askee._guest.observation import MAX_PATHS
 from askee._guest.wire import ANSWER_FILE
 from askee._shipping.files import absolute_aliases, aliases_beside_modules
@@ -25,7 +25,8 @@ from askee._shipping.files import absolute_aliases, aliases_beside_modules
 #: Lets the tasks of the fake sandbox import further standard modules.
 MORE_MODULES = """
 runtime = askee._client.runtime._runtimes[None]
-object.__setattr__(runtime, "modules", runtime.modules | {"contextlib", "genericpath", "glob", "logging"})
+more = {"contextlib", "genericpath", "glob", "logging", "shutil", "sqlite3"}
+object.__setattr__(runtime, "modules", runtime.modules | more)
 """
 
 
@@ -89,6 +90,43 @@ class Reports(unittest.TestCase):
         modules = {"ages": "from time import time\ndef now(): return time()"}
         modules["started"] = "import time\nAT = time.time()"
         self.assertEqual(run(script, **modules), ["1 1 1 1 0 0 0", "1 1"])
+
+    def test_a_path_that_the_call_creates_and_removes_is_not_missed(self):
+        script = """
+            import shutil
+            def folders():
+                os.makedirs("work/t")
+                os.removedirs("work/t")
+            def tree():
+                os.mkdir("work")
+                if not os.path.exists("work/a"):
+                    open("work/a", "w").close()
+                shutil.rmtree("work")
+                os.path.exists("work")
+            ways = [folders, tree, lambda: os.path.exists("work")]
+            results = unchecked(lambda way: way(), ways, batch_size=3)
+            print(*(list(result._missed_paths) for result in results))
+        """
+        self.assertEqual(run(script), ["[] [] ['work']"])
+
+    def test_only_the_first_reading_of_the_date_walks_the_stack(self):
+        observer = observation.Observer()
+        observer.start_call()
+        with mock.patch.object(observation, "_stack", return_value=[]) as stack:
+            for _ in range(3):
+                observer._read_date(float)
+        self.assertEqual(stack.call_count, 1)
+
+    def test_an_import_dates_later_calls_even_if_its_own_call_was_dated(self):
+        script = """
+            import time
+            def imports(is_first):
+                if is_first:
+                    time.time()
+                import started
+            print(*(result._read_date for result in unchecked(imports, [True, False], batch_size=2)))
+        """
+        self.assertEqual(run(script, started="import time\nAT = time.time()"), ["True True"])
 
     def test_the_search_for_settings_counts_only_in_the_researchers_code(self):
         script = """
@@ -161,6 +199,43 @@ class Unsent(unittest.TestCase):
         elsewhere = [path.as_posix() for path in tested if not path.is_relative_to(pathlib.Path.cwd())]
         self.assertEqual([path for path in elsewhere if not path.endswith("/tmp/.config/a")], [])
 
+    def test_a_report_never_leads_to_the_advice_to_send_secrets_or_the_whole_project(self):
+        secrets = (".env", "credentials.json", ".ssh/id_rsa", "id_rsa", "a/server.pem", "secrets/a.b.csv")
+        with mock.patch("os.path.lexists", return_value=True):
+            for path in (*secrets, "..", "", ".", "/", "a/..", "/tmp/."):
+                text = UnsentPaths({}).explain(Result(0, None, _missed_paths=(path,)))
+                self.assertNotIn("files=", text)
+                self.assertRegex(text, "task reported this path.*volunteers can read")
+
+    def test_a_secret_beside_an_item_or_in_a_listing_gets_no_such_advice_either(self):
+        script = """
+            os.mkdir("data")
+            for name in ("a.json", "credentials.json"):
+                pathlib.Path("data", name).touch()
+            item = askee.File("data/a.json")
+            unchecked(lambda path: path.with_name("credentials.json").exists(), [item]).values()
+            unchecked(lambda name: os.listdir(name), ["data"], files=["data/a.json"]).values()
+            print(*warned, sep="\\n")
+        """
+        beside, listed = run(script)
+        for warning in (beside, listed):
+            self.assertRegex(warning, "may be wrong.*credentials.json.*volunteers can read what is sent$")
+
+    def test_a_withheld_file_of_a_package_is_named_with_its_remedy(self):
+        script = """
+            import tune
+            for name in ("keys.json", "secrets.toml"):
+                pathlib.Path(tune.__file__).with_name(name).write_text("1")
+            for name in ("keys.json", "secrets.toml", "absent.toml"):
+                unchecked(tune.has, [name]).values()
+            print(*unchecked(tune.has, ["keys.json"], modules=["tune"]).values(), *warned, sep="\\n")
+        """
+        source = "import os\ndef has(name): return os.path.exists(os.path.join(__path__[0], name))"
+        named, keys, settings = run(script, **{"site-packages/tune/__init__": source})
+        self.assertEqual(named, "True")
+        self.assertRegex(keys, r"may be wrong.*'tune/keys.json'.*modules=\['tune'\]")
+        self.assertRegex(settings, r"may be wrong.*'tune/secrets.toml'.*modules=\['tune'\]")
+
     def test_a_sent_file_that_was_missed_is_named_by_its_relative_path(self):
         with tempfile.TemporaryDirectory() as folder:
             file = pathlib.Path(folder, "a\x7f.txt")
@@ -185,6 +260,21 @@ class AbsolutePaths(unittest.TestCase):
         """
         self.assertEqual(run(script, **{"data/a": "content"}), ["(True, 'content', True)"])
 
+    def test_sqlite_finds_a_folder_that_the_call_has_created(self):
+        script = """
+            import sqlite3
+            OUT = pathlib.Path.cwd() / "data" / "o t"
+            def store(database):
+                os.makedirs(OUT, exist_ok=True)
+                connection = sqlite3.connect(database, uri=True)
+                connection.execute("create table t (a)")
+                connection.close()
+                return os.listdir(OUT)
+            databases = [str(OUT / "a.db"), (OUT / "b.db").as_uri() + "?mode=rwc"]
+            print(*unchecked(store, databases, files=["data"]).values(), *warned)
+        """
+        self.assertEqual(run(script, **{"data/a": ""}), ["['a.db'] ['b.db']"])
+
     def test_a_folder_that_the_job_does_not_show_stays_private(self):
         data = pathlib.Path(os.path.abspath("/private/study/data"))
 
@@ -201,7 +291,30 @@ class AbsolutePaths(unittest.TestCase):
     def test_data_beside_a_module_gets_an_alias_that_hides_no_code(self):
         folder = pathlib.Path(os.path.abspath(sys.path[0]))
         named = {name: folder / name for name in (".", "study", "study/data")}
-        self.assertEqual(aliases_beside_modules(named, ["study/model.py"]), {"study/data": "study/data"})
+        own = {"study/model.py": b""}
+        self.assertEqual(aliases_beside_modules(named, own, own), {"study/data": "study/data"})
+
+    def test_an_alias_beside_a_module_shows_no_new_folder_name(self):
+        named = {"x.csv": pathlib.Path(os.path.abspath(sys.path[0]), "patients", "smith", "x.csv")}
+
+        def aliases(source):
+            own = {"model.py": source}
+            return aliases_beside_modules(named, own, own)
+
+        self.assertEqual(aliases(b"HERE / 'patients/smith' / name"), {"patients/smith/x.csv": "x.csv"})
+        self.assertEqual(aliases(b"HERE / 'patients' / 'smithy'"), {})
+
+    def test_volunteers_get_no_alias_beside_modules_unless_an_own_module_is_sent(self):
+        script = """
+            import model
+            read = lambda _: os.path.exists(".askee/aliases")
+            print(*unchecked(read, [0], files=["patients/x.py"]).values())
+            print(*unchecked(lambda _: model and read(_), [0], files=["patients/x.py"]).values())
+            os.chdir("project")
+            print(*unchecked(lambda _: model and read(_), [0], files=["../patients/x.py"]).values())
+        """
+        modules = {"model": "", "patients/x": "", "project/a": ""}
+        self.assertEqual(run(script, **modules), ["False", "True", "False"])
 
 
 class CreatedFiles(unittest.TestCase):

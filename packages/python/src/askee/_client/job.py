@@ -52,8 +52,8 @@ class Job:
         self._submitter: Submitter | None = None
         #: The files and folders of the option `files`, by their names in a task.
         self.named_paths = named_paths(options.files)
-        self._unsent_paths = UnsentPaths(self.named_paths)
-        #: The explanations of `_unsent_paths` that have become warnings.
+        self.unsent_paths = UnsentPaths(self.named_paths)
+        #: The explanations of `unsent_paths` that have become warnings.
         self._warned_paths: set[str] = set()
         self._has_mentioned_files = False
 
@@ -79,7 +79,7 @@ class Job:
 
         It also records that in `comparison.unsent`, where `Sample.check` looks, so it must run before that.
         """
-        explanation = self._unsent_paths.explain(result)
+        explanation = self.unsent_paths.explain(result)
         if explanation is None:
             # This result may correct an earlier one.
             self.comparison.unsent.pop(result.index, None)

@@ -100,6 +100,7 @@ def prepare(
     arguments = [_list_arguments(item) for item in items]
     # These steps need the packed batches, because pickling is what finds the modules and the items' files.
     shipment.modules.announce()
+    job.unsent_paths.add_withheld(shipment.modules.withheld_paths())
     shipment.modules.check_types([*variables, *arguments[0]])
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
     shipment.modules.check_integers(names)

@@ -181,8 +181,8 @@ class Tasks:
 
     def _aliases_file(self, batches: Sequence[Batch]) -> Files:
         """Lets the calls find the files of the option `files` at the absolute paths that they have here."""
-        named = self.job.named_paths
+        named, modules = self.job.named_paths, self.shipment.modules
         aliases = absolute_aliases(named, self.files, shown=[batch.parcel.pickled for batch in batches])
-        for path, name in aliases_beside_modules(named, self.shipment.modules.files).items():
+        for path, name in aliases_beside_modules(named, modules.files, modules.own_files()).items():
             aliases[f"/{CODE_FOLDER}/{path}"] = name
         return {ALIASES_FILE: codec.dumps(aliases)} if aliases else {}

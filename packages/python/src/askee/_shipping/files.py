@@ -17,7 +17,7 @@ import re
 import shutil
 import sys
 import warnings
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Union
 
@@ -39,6 +39,8 @@ _MAX_ITEM_MIB = 255
 _VERSION_CONTROL_FOLDERS = (".git", ".hg", ".svn")
 #: A task's paths are valid UTF-8, without backslashes and control characters.
 _FORBIDDEN_CHARACTERS = re.compile(r"[\\\x00-\x1f\ud800-\udfff]")
+#: What surrounds the name of a file or folder in source code, as in `"data/a.csv"`.
+_NAME_DELIMITERS = re.compile(r"""["'/\\]""")
 
 
 class File(os.PathLike[str]):
@@ -160,20 +162,35 @@ def _occurs_in(folder: Path, contents: Sequence[bytes]) -> bool:
     return any(map(pattern.search, contents))
 
 
-def aliases_beside_modules(named: Mapping[str, Path], module_files: Iterable[str]) -> dict[str, str]:
+def aliases_beside_modules(named: Mapping[str, Path], module_files: Files, own: Files) -> dict[str, str]:
     """
     Returns aliases from each path relative to the script's folder to the file's name in a task.
 
     A task has the researcher's modules in another folder, where they look for data beside their `__file__`.
+    Volunteers can read an alias, so each of its parts must occur in the file's name or in those modules.
 
     :param named: the result of `named_paths`
-    :param module_files: the paths in that other folder, which no alias may hide
+    :param module_files: the files in that other folder, which no alias may hide
+    :param own: those of them that belong to the researcher's own modules
     """
+    if not named or not own:
+        return {}
+    shown_names = _names_in(own)
     script_folder = _absolute(sys.path[0])
     taken = {path for file in map(Path, module_files) for path in (file, *file.parents)} | {Path()}
     inside = {name: path for name, path in named.items() if path.is_relative_to(script_folder)}
     relative = {name: path.relative_to(script_folder) for name, path in inside.items()}
-    return {path.as_posix(): name for name, path in relative.items() if path not in taken}
+    return {
+        path.as_posix(): name
+        for name, path in relative.items()
+        if path not in taken and shown_names.issuperset(set(path.parts) - set(name.split("/")))
+    }
+
+
+def _names_in(modules: Files) -> set[str]:
+    """Returns the names of files and folders that the modules' paths and source texts may spell."""
+    sources = [source.decode(errors="replace") for source in modules.values() if isinstance(source, bytes)]
+    return {name for text in (*modules, *sources) for name in _NAME_DELIMITERS.split(text)}
 
 
 def _absolute(given: str | os.PathLike[str]) -> Path:

@@ -42,7 +42,7 @@ from .local_packages import (
     sendable_files,
 )
 from .packages.imports import imports_of
-from .packages.installed import is_installed, is_module, top_of
+from .packages.installed import is_installed, is_module, top_of, top_of_path
 from .packages.selection import Packages, Unavailable
 from .syntax import called_name, list_calls, list_imports
 
@@ -124,6 +124,15 @@ class Modules:
 
     def version_of(self, distribution: str) -> str | None:
         return self._runtime.packages.get(distribution)
+
+    def own_files(self) -> dict[str, bytes | Path]:
+        """Returns those of `files` that belong to the researcher's own modules."""
+        own = set(self.own)
+        return {path: file for path, file in self.files.items() if top_of_path(path) in own}
+
+    def withheld_paths(self) -> set[str]:
+        """Returns the paths of the packages' files that are not sent, because they may hold a secret."""
+        return self._packages.private - self.files.keys()
 
     def require(self, name: str, user: str, is_optional: bool = False) -> None:
         """

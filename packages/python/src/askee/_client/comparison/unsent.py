@@ -6,7 +6,8 @@ return a wrong result without any error. So each answer reports the paths that i
 and the folders that it listed. `UnsentPaths.explain` translates those into paths on this computer, and words
 a warning if it finds something there that the task lacked.
 
-The paths come from volunteers. They are only tested and listed, never opened, and never on a network.
+The paths come from volunteers. They are only tested and listed, never opened, and never on a network. A
+volunteer may also invent one, so no warning advises adding a path to the job that looks private.
 """
 
 from __future__ import annotations
@@ -16,11 +17,12 @@ import functools
 import itertools
 import os
 import sys
-from collections.abc import Iterator, Mapping
-from pathlib import Path
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path, PurePosixPath
 
 from ..._campaign import Result
 from ..._shipping.files import ITEMS_FOLDER, File, item_path
+from ..._shipping.packages.private_files import may_be_private
 from ..runtime import CODE_FOLDER
 
 #: These folders hold the system and its settings, or lead to other computers.
@@ -35,6 +37,7 @@ _TASK_HOME = "/tmp"
 #: How many entries of a listed folder are examined.
 _MAX_ENTRIES = 10_000
 _CODE_SUFFIXES = (".py", ".pyc", ".ipynb")
+_CAUTION = "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
 
 
 class UnsentPaths:
@@ -50,6 +53,15 @@ class UnsentPaths:
         self._script_folder = Path(os.path.abspath(sys.path[0]))
         #: For each folder that was examined, an entry that was not sent, or None if it has none.
         self._unsent_entries: dict[Path, Path | None] = {}
+        #: The package of each withheld file, and of each folder above one, by its path below `CODE_FOLDER`.
+        self._withheld: dict[str, str] = {}
+
+    def add_withheld(self, paths: Iterable[str]) -> None:
+        """Records the files of sent packages that stay here, because they may hold a secret."""
+        for path in map(PurePosixPath, paths):
+            # The path of metadata begins like `name-1.0.dist-info`.
+            package = path.parts[0].partition("-")[0]
+            self._withheld.update({str(part): package for part in (path, *path.parents) if part.parent.name})
 
     def explain(self, result: Result) -> str | None:
         """
@@ -58,7 +70,17 @@ class UnsentPaths:
         For example: "the function looked for 'a.csv', which exists on this computer but was not sent. Pass
         files=['a.csv']".
         """
-        return self._explain_missed(result) or self._explain_listed(result)
+        return self._explain_withheld(result) or self._explain_missed(result) or self._explain_listed(result)
+
+    def _explain_withheld(self, result: Result) -> str | None:
+        for missed in result._missed_paths:
+            _, code_folder, path = Path(missed).as_posix().rpartition(f"{CODE_FOLDER}/")
+            if code_folder and path in self._withheld:
+                return (
+                    f"a task reported that it looked for {path!r}, which is withheld because it may hold "
+                    f"secrets. If volunteers may read it, pass modules=[{self._withheld[path]!r}]"
+                )
+        return None
 
     def _explain_missed(self, result: Result) -> str | None:
         for missed in result._missed_paths:
@@ -69,7 +91,7 @@ class UnsentPaths:
             for path in _paths_beside_item(missed, result.input):
                 if os.path.lexists(path):
                     start = f"the function looked for {self._quote(path)}, which was not sent"
-                    return f"{start}. Add it to the item as an askee.File"
+                    return f"{start}. {self._advise(path, 'Add it to the item as an askee.File')}"
         return None
 
     def _explain_listed(self, result: Result) -> str | None:
@@ -82,15 +104,32 @@ class UnsentPaths:
                     self._unsent_entries[folder] = self._find_unsent_entry(folder)
                 if (entry := self._unsent_entries[folder]) is not None:
                     start = f"the function listed {self._quote(folder)}, but {self._quote(entry)}"
-                    return f"{start} was not sent. Add what it should find there to files="
+                    advice = self._advise(entry, "Add what it should find there to files=")
+                    return f"{start} was not sent. {advice}"
         return None
 
     def _describe_missed(self, path: Path) -> str:
         start = f"the function looked for {self._quote(path)}, which exists on this computer but"
         name = self._name_in_task(path)
         if name is None:
-            return f"{start} was not sent. Pass files=[{self._quote(path)}]"
-        return f"{start} not at that path in a task. Use the relative path {name!r}, and name it in files="
+            problem, remedy = "was not sent", f"Pass files=[{self._quote(path)}]"
+        else:
+            problem = "not at that path in a task"
+            remedy = f"Use the relative path {name!r}, and name it in files="
+        return f"{start} {problem}. {self._advise(path, remedy)}"
+
+    def _advise(self, path: Path, remedy: str) -> str:
+        """Returns the remedy, or a caution if following it might publish a secret or a whole project."""
+        # Some file systems ignore case.
+        reported, working_folder, home = (
+            Path(os.path.normpath(given).lower()) for given in (path, self._working_folder, self._home)
+        )
+        if working_folder.is_relative_to(reported) or home.is_relative_to(reported):
+            return _CAUTION
+        # A project may itself be inside a hidden folder.
+        is_inside = reported.is_relative_to(working_folder)
+        names = (reported.relative_to(working_folder) if is_inside else reported).parts
+        return _CAUTION if may_be_private(names) else remedy
 
     def _local_paths(self, reported: str) -> Iterator[Path]:
         """Yields what a task's path may stand for here, without the paths that must not be touched."""

@@ -88,6 +88,8 @@ class Packages:
         self.imports: set[str] = set()
         #: The runtime's packages that they may import at any time.
         self.libraries: set[str] = set()
+        #: The paths of the chosen packages' files that may hold a secret, whether or not they are sent.
+        self.private: set[str] = set()
         self._has = has
         self._naming = naming
         self._environment = current_environment()
@@ -107,8 +109,6 @@ class Packages:
         self._unusable: set[Distribution] = set()
         #: The labels of those of them that a chosen project requires.
         self._left_out: set[str] = set()
-        #: The paths of the chosen packages' files that may hold a secret, whether or not they are sent.
-        self._private: set[str] = set()
         #: The top-level modules that could be sent, but for which the job's code has a fallback.
         self._replaceable: set[str] = set()
         #: The modules that were searched for optional imports.
@@ -177,7 +177,7 @@ class Packages:
 
     def add_named_files(self, files: _Files) -> None:
         """Adds files from the folder of a named module, even those that may hold a secret."""
-        self._private.update(path for path, file in files.items() if is_private(path, file))
+        self.private.update(path for path, file in files.items() if is_private(path, file))
         self._include(files)
 
     def obstacle(self, name: str) -> Unavailable | None:
@@ -225,9 +225,9 @@ class Packages:
             yield f"A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent"
 
     def _describe_private_files(self) -> Iterator[str]:
-        if sent := sorted(self._private & self.files.keys()):
+        if sent := sorted(self.private & self.files.keys()):
             yield f"Volunteers can read these hidden or key-like files of named packages: {_list(sent)}"
-        if withheld := sorted(self._private - self.files.keys()):
+        if withheld := sorted(self.private - self.files.keys()):
             yield f"These hidden or key-like files are withheld: {_list(withheld)}"
             # The path of metadata begins like `name-1.0.dist-info`.
             package = top_of_path(withheld[0]).partition("-")[0]
@@ -357,7 +357,7 @@ class Packages:
             self._record_left_out(distribution)
             self._include(files)
             if files:
-                self._private |= distribution.private
+                self.private |= distribution.private
         # A traced module may be missing above: in a folder of tests, or shared by a namespace's projects.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
