@@ -68,6 +68,7 @@ class Executors(ScriptRuns):
         for sent in (1, 0):
             self.assertEqual(self.run_groups([1], [10]), {"sent": sent, "jobs": 2, "first": unchanged})
             self.assertIn("The calls now differ from those of job 0aaaaaaaaaaa", self.notices())
+            self.assertIn("may lack the 1 reused so far", self.notices())
 
         self.assertEqual(self.run_groups([1, 20]), {"sent": 2, "jobs": 3, "first": unchanged})
 
@@ -116,6 +117,7 @@ class FollowedJobs(ScriptRuns):
         """
         self.assertEqual(self.script(self.FUNCTION, other), [before, True, 2])
         self.assertIn("job 3aaaaaaaaaaa has the calls that are sent again", self.notices())
+        self.assertNotIn("may lack", self.notices())
 
     def test_another_run_does_not_replace_a_date(self):
         self.check_that_another_run_changes_nothing("date")

@@ -373,9 +373,12 @@ class Continuation:
         if self._match_group(job, group):
             self._take_over_if_covered(agent, job)
             return
+        resent = {position for tasks in self._interim_tasks.values() for task in tasks for position in task}
+        reused = len(self._keys.keys() - resent)
+        gap = f", which may lack the {reused} reused so far. For one job, pass resume=False" if reused else ""
         notify(
-            f"The calls now differ from those of job {job.id[:12]}, which stays as it is. Further calls go "
-            f"to another job, which may lack the {len(self._keys)} so far. For one job, pass resume=False"
+            f"The calls now differ from those of job {job.id[:12]}, which stays as it is. This run's calls "
+            f"go to another job{gap}"
         )
         self._earlier_job, self._ledger = None, None
         self._available, self._layout = {}, Layout()
