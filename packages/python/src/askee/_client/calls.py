@@ -214,7 +214,7 @@ class Calls:
 
     def _receive(self) -> list[Result] | None:
         """Takes the next step, and returns the results that it gives. Returns None if nothing is left."""
-        if self._rejected and not self._can_read_reused_at_once():
+        if self._rejected and self._should_resend_now():
             return self._resend_rejected()
         if self._reused:
             return self._receive_reused(self._reused[0])
@@ -232,15 +232,17 @@ class Calls:
             self.suppliers[current.campaign].add(task.index)
         return results
 
-    def _can_read_reused_at_once(self) -> bool:
+    def _should_resend_now(self) -> bool:
         """
-        Whether the next earlier campaign has ended, or is already being read.
+        Whether to send the rejected items now, instead of reading the earlier runs' campaigns first.
 
-        It may reject further items, which are then sent together with those so far.
+        Those may reject further items, and one campaign for all is cheaper. But the items must not wait
+        behind a campaign that is still running.
         """
         if not self._reused:
-            return False
-        return not (self._reused[0].is_running and self._reused[0].is_unread)
+            return True
+        following = self._reused[0]
+        return following.is_running and following.is_unread
 
     def _resend_rejected(self) -> list[Result]:
         positions = sorted(self._rejected)

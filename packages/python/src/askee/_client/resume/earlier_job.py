@@ -1,9 +1,10 @@
 """
-Decides whether a job of an earlier run is the present run's job, which only then may change it.
+Decides whether the present run of a script may take over the job of an earlier run.
 
-That is so once the run has *covered* the job: it has had all of the job's items, except for those that
-failed. `EarlierJob` starts with all of them as remaining. `repeat` ticks off those that the run has at the
-same positions, and `cover` all the rest at once. Items are compared by their *keys*, which are digests.
+A run may change that job only after it has *covered* it, which means that the run has submitted every item of
+the job that did not fail. `EarlierJob` tracks the items that remain to be covered. `repeat` removes those
+that the run submits at the same positions, and `cover` all the rest at once. Items are compared by their
+*keys*, which are digests.
 
 The job's *ledger*, a file in Askee's cache, has the key of every item that was ever sent. Which of them the
 job still has, and at which positions, is in the names of its tasks, which the agent keeps.
