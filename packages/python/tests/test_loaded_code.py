@@ -4,10 +4,11 @@ Tests that askee.map sends the text of the loaded code, whatever was defined or 
 The tests use the fake sandbox of `support`.
 """
 
+import tempfile
 import textwrap
 import unittest
 
-from support.scripts import run_with_prelude
+from support.scripts import SOURCE_ROOT, read_support_module, run_python, run_with_prelude, write_modules
 
 HELPERS = """
 import collections, dataclasses, enum, importlib, linecache, sys, textwrap, typing
@@ -102,15 +103,145 @@ class RedefinedClasses(unittest.TestCase):
             print(attempt(lambda level: level.value, Level.LOW))
             print(attempt(lambda level: level.value, old))
             RATE = 1
-            class Rate(enum.Enum): LOW = RATE
+            class Rate(enum.Enum): LOW = RATE; HIGH = RATE * 1e999
             RATE = 2
             print(attempt(lambda rate: rate.value, Rate.LOW))
         """
         current, ambiguous, moved = run(script)
         self.assertEqual(current, "[2]")
         self.assertIn("class Level, but it was defined again", ambiguous)
-        self.assertIn("differs in its values", moved)
+        self.assertRegex(moved, "present value of RATE, .* differs in its values. Give each value")
         self.assertNotIn("has changed", moved)
+
+    def test_a_class_keeps_the_base_and_values_of_variables_that_were_assigned_again(self):
+        script = """
+            kinds = []
+            for Base in (dict, list):
+                class Table(Base):
+                    def size(self): return super().__len__()
+                kinds.append(Table)
+            print(attempt(lambda kind: (kind.__base__.__name__, kind().size()), *kinds))
+            cell("N = 10")
+            cell("class Size(enum.Enum): X = N; Y = abs(N) + 1")
+            cell("N = 3")
+            print(attempt(lambda size: (size.value, N), *Size))
+        """
+        self.assertEqual(run(script), ["[('dict', 0), ('list', 0)]", "[(10, 3), (11, 3)]"])
+
+
+class UneditedClasses(unittest.TestCase):
+    #: Only the proof that the file is unedited can accept this module.
+    OPAQUE = """
+        class A:
+            tmp = 3
+        delattr(A, "tmp")
+        def work(_): return hasattr(A, "tmp")
+    """
+
+    def test_a_file_that_is_older_than_the_process_is_accepted(self):
+        with tempfile.TemporaryDirectory() as folder:
+            main = "import model, askee, plain\n"
+            main += "print(askee.map(model.work, [0], local=True, compare='off').values())"
+            model = textwrap.dedent(self.OPAQUE)
+            write_modules(folder, {"plain": read_support_module("plain"), "main": main, "model": model})
+            self.assertEqual(run_python(folder, ["main.py"], PYTHONPATH=str(SOURCE_ROOT)), ["[False]"])
+
+    def test_a_file_that_was_written_before_its_import_or_reload_is_accepted(self):
+        script = f"""
+            pathlib.Path("model.py").write_text({textwrap.dedent(self.OPAQUE)!r})
+            importlib.invalidate_caches()
+            import model
+            print(attempt(model.work, 0))
+            edit(model, "class A:", "class A(dict):")
+            print(attempt(model.work, 0))
+            importlib.reload(model)
+            print(attempt(model.work, 0))
+        """
+        written, edited, reloaded = run(script)
+        self.assertEqual((written, reloaded), ("[False]", "[False]"))
+        self.assertIn("another class A.", edited)
+
+    def test_a_reload_from_stale_bytecode_proves_nothing(self):
+        script = """
+            sys.pycache_prefix, sys.dont_write_bytecode = None, False
+            os.utime("model.py", (1000.1, 1000.1))
+            import model
+            sys.dont_write_bytecode = True
+            os.utime(model.__spec__.cached, (1000.2, 1000.2))
+            edit(model, "LOW = 1", "LOW = 2")
+            os.utime("model.py", (1000.3, 1000.3))
+            importlib.reload(model)
+            print(attempt(lambda _: model.Level.LOW.value, 0))
+        """
+        (refusal,) = run(script, model="import enum\nclass Level(enum.Enum): LOW = 1")
+        self.assertIn("another class Level.", refusal)
+
+    def test_later_statements_of_a_module_are_not_taken_for_edits(self):
+        model = """
+            from collections import OrderedDict as Base
+            class A:
+                tmp = 3
+                def method(self): pass
+            del A.tmp, A.method
+            class B:
+                def __init__(self, size=1): self.size = size
+            B.__init__.__defaults__ = (5,)
+            class C(Base): pass
+            from collections import Counter as Base
+            def work(_): return hasattr(A, "tmp"), B().size, C.__base__.__name__
+            # End
+        """
+        script = """
+            import model
+            edit(model, "# End", "# The end")
+            print(attempt(model.work, 0))
+        """
+        self.assertEqual(run(script, model=model), ["[(False, 5, 'OrderedDict')]"])
+
+    def test_unusual_statements_of_a_script_are_accepted(self):
+        script = """
+            @dataclasses.dataclass
+            class Circle:
+                area: float = dataclasses.field(init=False)
+                x: int = 1
+                @property
+                def x(self): return self._x
+                @x.setter
+                def x(self, value): self._x = value
+                @property
+                def area(self): return 2 * self.x
+                @area.setter
+                def area(self, value): pass
+            class Shared(enum.Enum):
+                A = B = enum.auto()
+                C = enum.auto()
+                def helper(self): pass
+            del Shared.helper
+            class Doubled(enum.Enum):
+                X = 1
+                def __new__(cls, value):
+                    member = object.__new__(cls)
+                    setattr(member, "_value_", 2 * value)
+                    return member
+            dataclass = functools.partial(dataclasses.dataclass, frozen=True)
+            def field(value): return dataclasses.field(default=value)
+            @dataclass
+            class Frozen:
+                x: int = 5
+            @dataclasses.dataclass
+            class Wrapped:
+                x: int = field(6)
+            class Chooser:
+                class Inner: tmp = 1
+                def __class_getitem__(cls, key): return dict
+            del Chooser.Inner.tmp
+            class Chosen(Chooser[0]): pass
+            print(attempt(lambda _: Circle(x=4).area, 0))
+            print(attempt(lambda _: Shared.C.value, 0))
+            print(attempt(lambda _: Doubled.X.value, 0))
+            print(attempt(lambda _: (Frozen().x, Wrapped().x, len(Chosen())), 0))
+        """
+        self.assertEqual(run(script), ["[8]", "[2]", "[2]", "[(5, 6, 0)]"])
 
 
 class EditedModules(unittest.TestCase):

@@ -21,11 +21,11 @@ from typing import NamedTuple
 from .._errors import AskeeError
 from . import marimo
 from .bytecode import codes_in
-from .class_fit import Difference, Severity, Statement, compare_class
+from .class_fit import Difference, Severity, Statement, compare_class, with_loaded_values
 from .members import own_methods
 from .session import closure_of
-from .source import Source, excerpt, first_line, index_definitions
-from .texts import Scope, cells_newest_first, describe_mismatch, file_of, texts_newest_first
+from .source import Source, excerpt, first_line, index_definitions, rebound_names
+from .texts import Scope, cells_newest_first, describe_mismatch, file_of, has_changed, texts_newest_first
 
 _REMEDY = "Run its definition again, or reload its module, and then create its objects again"
 #: The lines that were last sent for each class. They decide among statements that fit equally well.
@@ -104,7 +104,10 @@ def _choose(kind: type, scope: Scope) -> _Candidate:
         candidates.append(candidate)
     fitting = [candidate for candidate in candidates if not candidate.having(Severity.CONFLICT)]
     if not fitting:
-        raise _no_source_error(kind, _describe_misfit(candidates))
+        restored = [_restore_variables(candidate, kind, scope) for candidate in candidates]
+        fitting = [candidate for candidate in restored if not candidate.having(Severity.CONFLICT)]
+    if not fitting:
+        raise _no_source_error(kind, _describe_misfit(candidates, scope))
     closest = _closest(fitting, kind, methods)
     # Tied candidates may still differ in expressions that could not be checked. The newest one is taken to
     # have made the class that has the name now, but a superseded class could stem from any of them.
@@ -112,6 +115,22 @@ def _choose(kind: type, scope: Scope) -> _Candidate:
     if len(unchecked_parts) > 1 and is_superseded(kind, scope):
         raise _no_source_error(kind, f"it was defined again, and several texts may be its own. {_REMEDY}")
     return closest[0]
+
+
+def _restore_variables(candidate: _Candidate, kind: type, scope: Scope) -> _Candidate:
+    """Returns the candidate with the class's own bases and values in place of the variables that conflict."""
+    statement = Statement(candidate.written, candidate.text, visible_variables(kind, scope))
+    conflicts = candidate.having(Severity.CONFLICT)
+    variables = {name for conflict in conflicts for name in conflict.variables if name in statement.scope}
+    if not variables or candidate.compiled is not candidate.written:
+        return candidate
+    text = with_loaded_values(kind, statement, variables)
+    for node in index_definitions(text).classes.get(candidate.written.name, []):
+        if node.lineno == candidate.written.lineno:
+            # The methods were compiled from the original text, and still have their lines in it.
+            differences = compare_class(kind, Statement(node, candidate.text, statement.scope))
+            return _Candidate(candidate.filename, text, node, node, differences)
+    return candidate
 
 
 def _closest(candidates: list[_Candidate], kind: type, methods: list[FunctionType]) -> list[_Candidate]:
@@ -163,13 +182,25 @@ def _is_in_place(candidate: _Candidate, kind: type, methods: list[FunctionType])
     return vars(kind).get("__firstlineno__", lines.start) in lines
 
 
-def _describe_misfit(candidates: list[_Candidate]) -> str:
+def _describe_misfit(candidates: list[_Candidate], scope: Scope) -> str:
     """Returns the `reason` for `_no_source_error`, given candidates that each have a conflict."""
     if not candidates:
         return "none was found. Define it in a file or a notebook"
     newest = candidates[0]
-    subject = newest.having(Severity.CONFLICT)[0].subject
-    return f"{describe_mismatch(newest.filename)}: the class differs in its {subject}. {_REMEDY}"
+    conflict = newest.having(Severity.CONFLICT)[0]
+    variables = [name for name in conflict.variables if name in scope]
+    # An edit, or another statement of this name, may be the cause too, unless the text rebinds the variable.
+    is_only_text = len({candidate.lines for candidate in candidates}) == 1 and not has_changed(
+        newest.filename
+    )
+    causes = [name for name in variables if name in rebound_names(newest.text)]
+    if causes or (variables and is_only_text):
+        return (
+            f"with the present value of {' and '.join(causes or variables)}, that text makes a class that "
+            f"differs in its {conflict.subject}. Give each value a variable of its own, "
+            "or define the class in a module"
+        )
+    return f"{describe_mismatch(newest.filename)}: the class differs in its {conflict.subject}. {_REMEDY}"
 
 
 def _no_source_error(kind: type, reason: str) -> AskeeError:

@@ -3,6 +3,7 @@ Checks that the file of one of the researcher's modules still has the code that 
 
 A task imports the file as it is now. After an edit without a reload, it would run other code than the
 researcher's session does. So each function and class of the loaded module is compared with the file's text.
+The comparison of classes is inexact, so it is skipped if the file is known to be unedited.
 """
 
 from __future__ import annotations
@@ -19,8 +20,9 @@ from typing import TypeVar
 from .._errors import AskeeError
 from .._guest.codec import field_names
 from .class_fit import Severity, Statement, compare_class, written_tuple_fields
+from .load_record import is_unedited
 from .session import functions_in
-from .source import DefinitionNode, compiles_to, index_definitions, is_outdated, stored_names
+from .source import DefinitionNode, compiles_to, index_definitions, is_outdated, patched_names, stored_names
 from .texts import describe_mismatch, file_of, may_be_rewritten, remember_text
 
 _Node = TypeVar("_Node", bound=DefinitionNode)
@@ -37,7 +39,9 @@ def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
     text = ""
     with contextlib.suppress(SyntaxError, UnicodeError):
         text = importlib.util.decode_source(source)
-    outdated = [*_outdated_functions(module, text), *_outdated_classes(module, text)]
+    outdated = list(_outdated_functions(module, text))
+    if not is_unedited(module, file, source):
+        outdated += _outdated_classes(module, text)
     if outdated:
         raise AskeeError(
             "askee/no-source",
@@ -95,7 +99,10 @@ def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
     nodes = _without_overridden(index_definitions(text).classes.get(kind.__name__, []))
     for node in nodes:
         differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
-        if not any(found.severity in (Severity.CONFLICT, Severity.OUTDATED) for found in differences):
+        severities = {found.severity for found in differences}
+        # A line such as `del Point.scale` explains other members, and a task runs that line too.
+        is_outdated_member = Severity.OUTDATED in severities and node.name not in patched_names(text)
+        if Severity.CONFLICT not in severities and not is_outdated_member:
             return False
     values = _assigned_values(text).get(kind.__name__, [])
     # Reloading a module does not remove the classes that were deleted from its file.

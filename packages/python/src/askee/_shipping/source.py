@@ -10,6 +10,7 @@ from __future__ import annotations
 import __future__
 
 import ast
+import collections
 import contextlib
 import functools
 import os
@@ -234,6 +235,35 @@ def stored_names(statement: ast.stmt) -> list[str]:
     """Returns the variables that a statement, or any part of it, assigns."""
     names = [node for node in ast.walk(statement) if isinstance(node, ast.Name)]
     return [name.id for name in names if isinstance(name.ctx, ast.Store)]
+
+
+@functools.lru_cache(maxsize=32)
+def rebound_names(text: str) -> set[str]:
+    """Returns the names that a valid text assigns or imports again, or assigns in a `for` statement."""
+    names: list[str] = []
+    for node in ast.walk(ast.parse(text)):
+        if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+            names.append(node.id)
+        elif isinstance(node, ast.alias):
+            names.append(node.asname or node.name)
+        elif isinstance(node, ast.ClassDef):
+            names.append(node.name)
+        elif isinstance(node, ast.For):
+            names += stored_names(ast.Expr(node.target))
+    return {name for name, count in collections.Counter(names).items() if count > 1}
+
+
+@functools.lru_cache(maxsize=32)
+def patched_names(text: str) -> set[str]:
+    """Returns the variables from which a valid text deletes an attribute, or whose methods it modifies."""
+    names: set[str] = set()
+    for node in ast.walk(ast.parse(text)):
+        if isinstance(node, ast.Attribute):
+            # As in `Point.__init__.__defaults__ = (5,)`.
+            modifies_member = isinstance(node.ctx, ast.Store) and isinstance(node.value, ast.Attribute)
+            if modifies_member or isinstance(node.ctx, ast.Del):
+                names.add(ast.unparse(node).partition(".")[0])
+    return names
 
 
 def first_line(node: DefinitionNode) -> int:

@@ -95,10 +95,16 @@ def may_be_rewritten(filename: str, scope: Scope) -> bool:
 
 def describe_mismatch(filename: str) -> str:
     """Says that a file does not fit the loaded code. It claims a change only if the file's time shows one."""
-    with contextlib.suppress(OSError):
-        if os.path.getmtime(filename) > _IMPORT_TIME:
-            return f"{filename} has changed since it was loaded"
+    if has_changed(filename):
+        return f"{filename} has changed since it was loaded"
     return f"the text of {filename} does not match what is loaded"
+
+
+def has_changed(filename: str) -> bool:
+    """Whether a file was modified during this session."""
+    with contextlib.suppress(OSError):
+        return os.path.getmtime(filename) > _IMPORT_TIME
+    return False
 
 
 def _cached_text(filename: str, scope: Scope) -> str:

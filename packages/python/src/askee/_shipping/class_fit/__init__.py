@@ -8,7 +8,15 @@ Throughout, *written* is what the statement's text says, and *loaded* what the c
 """
 
 from .comparison import compare_class
+from .rebinding import with_loaded_values
 from .statement import Difference, Severity, Statement
 from .values import written_tuple_fields
 
-__all__ = ["Difference", "Severity", "Statement", "compare_class", "written_tuple_fields"]
+__all__ = [
+    "Difference",
+    "Severity",
+    "Statement",
+    "compare_class",
+    "with_loaded_values",
+    "written_tuple_fields",
+]

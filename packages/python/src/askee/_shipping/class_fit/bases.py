@@ -9,14 +9,16 @@ from __future__ import annotations
 import ast
 import typing
 from collections.abc import Iterator
+from types import FunctionType
 
 from ..._guest.codec import field_names
 from ..bytecode import behaves_alike
 from ..members import own_methods
+from ..source import rebound_names
 from ..syntax import last_name
 from .fields import is_named_tuple
 from .statement import Difference, Severity, Statement, conflict_unless
-from .values import UNKNOWN, Match, look_up, written_tuple_fields
+from .values import UNKNOWN, Match, look_up, names_in, written_tuple_fields
 
 #: Python may add these to the written bases, so neither side counts them.
 _IMPLICIT_BASES = (object, typing.Generic)
@@ -29,22 +31,38 @@ def compare_bases(kind: type, statement: Statement) -> Iterator[Difference]:
     if len(written) == len(loaded):
         for expression, base in zip(written, loaded):
             yield from conflict_unless(_match_base(expression, base, kind, statement), "bases", expression)
-    elif any(look_up(expression, statement.scope) is UNKNOWN for expression in written):
+    elif any(_look_up_base(expression, statement) is UNKNOWN for expression in written):
         # An unknown expression may stand for an implicit base, or for several as in `*bases`.
         yield Difference(Severity.UNCHECKED, "bases")
     else:
-        yield Difference(Severity.CONFLICT, "bases")
+        names = names_in(ast.Tuple(statement.node.bases, ast.Load()))
+        yield Difference(Severity.CONFLICT, "bases", variables=tuple(sorted(names)))
 
 
 def _written_bases(statement: Statement) -> list[ast.expr]:
     """Returns the expressions of the bases, with `Box` for `Box[int]`."""
     written = []
     for base in statement.node.bases:
-        expression = base.value if isinstance(base, ast.Subscript) else base
-        value = look_up(expression, statement.scope)
-        if not any(value is implicit for implicit in _IMPLICIT_BASES):
+        expression = base
+        if isinstance(base, ast.Subscript) and not _has_own_subscript(look_up(base.value, statement.scope)):
+            expression = base.value
+        named = _look_up_base(expression, statement)
+        if not any((typing.get_origin(named) or named) is implicit for implicit in _IMPLICIT_BASES):
             written.append(expression)
     return written
+
+
+def _has_own_subscript(value: object) -> bool:
+    """Whether `value[3]` runs code other than that of `typing`, which may return any class."""
+    hook = getattr(getattr(value, "__class_getitem__", None), "__func__", None)
+    return isinstance(hook, FunctionType) and hook.__module__ != "typing"
+
+
+def _look_up_base(expression: ast.expr, statement: Statement) -> object:
+    """Returns the value that a base's expression would have in a task, or `UNKNOWN`."""
+    if statement.is_imported and names_in(expression) & rebound_names(statement.text):
+        return UNKNOWN
+    return look_up(expression, statement.scope)
 
 
 def _match_base(expression: ast.expr, base: type, kind: type, statement: Statement) -> Match:
@@ -53,7 +71,7 @@ def _match_base(expression: ast.expr, base: type, kind: type, statement: Stateme
     if fields is not None:
         # As in `class Point(namedtuple("Point", "x y"))`.
         return Match.of(fields == field_names(base))
-    named = look_up(expression, statement.scope)
+    named = _look_up_base(expression, statement)
     if named is typing.NamedTuple or (named is UNKNOWN and last_name(expression) == "NamedTuple"):
         return Match.of(is_named_tuple(kind))
     # `typing.List` stands for `list`.

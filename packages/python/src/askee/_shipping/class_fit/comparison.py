@@ -13,16 +13,17 @@ import dataclasses
 import enum
 from collections.abc import Iterator
 
-from ..members import member_nodes
+from ..source import patched_names
 from .bases import compare_bases
 from .enums import compare_enum
 from .fields import compare_fields, has_lost_or_moved_fields
 from .methods import compare_methods
 from .statement import Difference, Severity, Statement
-from .values import IMMUTABLE_TYPES, Match, callee_name, is_literal
+from .values import IMMUTABLE_TYPES, Match, is_literal
 
 #: The class decorators that leave fields and members as they are written. The last three are those of attrs.
-_PLAIN_DECORATORS = {"dataclass", "total_ordering", "unique", "final", "define", "frozen", "mutable"}
+_PLAIN_DECORATORS = ("dataclass", "total_ordering", "unique", "final", "define", "frozen", "mutable")
+_DECORATOR_MODULES = ("dataclasses", "functools", "enum", "typing", "typing_extensions", "attr._next_gen")
 _PLAIN_METACLASSES = (type, abc.ABCMeta, enum.EnumMeta)
 
 
@@ -50,11 +51,12 @@ def compare_class(kind: type, statement: Statement) -> list[Difference]:
 
 def _is_made_as_written(kind: type, statement: Statement) -> bool:
     """Whether neither its body nor a decorator, metaclass or base runs code of unknown effect on a class."""
+    decorators = statement.node.decorator_list
     bases_with_hook = [base for base in kind.__mro__[1:] if "__init_subclass__" in vars(base)]
     return (
         statement.only_declares
         and type(kind) in _PLAIN_METACLASSES
-        and all(callee_name(decorator) in _PLAIN_DECORATORS for decorator in statement.node.decorator_list)
+        and all(statement.calls(node, _DECORATOR_MODULES, *_PLAIN_DECORATORS) for node in decorators)
         and all(base.__module__ in ("builtins", "typing") for base in bases_with_hook)
     )
 
@@ -72,11 +74,7 @@ def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference
                 yield Difference(Severity.CONFLICT, "slots")
             else:
                 yield _later_assignment(kind, name)
-    written = {
-        *statement.assigned,
-        *statement.annotated,
-        *(node.name for node in member_nodes(statement.node)),
-    }
+    written = {*statement.assigned, *statement.annotated, *statement.defined}
     for name, value in members.items():
         if name not in written and not name.startswith("_") and type(value) in IMMUTABLE_TYPES:
             yield _later_assignment(kind, name)
@@ -100,5 +98,8 @@ def _compare_nested_classes(kind: type, statement: Statement) -> Iterator[Differ
         nested_statement = dataclasses.replace(statement, node=node, scope={**statement.scope, **vars(kind)})
         for difference in compare_class(nested, nested_statement):
             # A nested class is sent only as part of its outer statement, so nothing can make up for it.
-            severity = Severity.CONFLICT if difference.severity is Severity.OUTDATED else difference.severity
-            yield Difference(severity, f"class {node.name}", expression=difference.expression)
+            # But a line such as `del Outer.Inner.size` shows that the statement is still the right one.
+            is_patched = kind.__name__ in patched_names(statement.text)
+            is_conflict = difference.severity is Severity.OUTDATED and not is_patched
+            severity = Severity.CONFLICT if is_conflict else difference.severity
+            yield difference._replace(severity=severity, subject=f"class {node.name}", member=None)

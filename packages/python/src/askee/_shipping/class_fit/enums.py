@@ -1,8 +1,9 @@
 """
 Compares the members and values of a loaded enum, `kind`, with those that a `class` statement writes.
 
-It reads four underscored attributes of `enum`. `_value_`, `_ignore_` and `_generate_next_value_` are
-documented. `_member_type_` is not: it is the type that converts each value, such as `int` in an `IntEnum`.
+It reads five underscored attributes of `enum`. `_value_`, `_ignore_` and `_generate_next_value_` are
+documented. The others are not: `_member_type_` is the type that converts each value, such as `int` in an
+`IntEnum`, and `__new_member__` is the `__new__` that has created the members.
 """
 
 from __future__ import annotations
@@ -11,8 +12,9 @@ import ast
 import contextlib
 import enum
 from collections.abc import Iterator
+from types import FunctionType
 
-from ..members import member_nodes, own_methods
+from ..members import own_methods
 from .statement import Difference, Severity, Statement, conflict_unless
 from .values import IMMUTABLE_TYPES, UNKNOWN, callee_name, is_literal, match_value
 
@@ -21,13 +23,13 @@ def compare_enum(kind: type[enum.Enum], statement: Statement) -> Iterator[Differ
     """Yields one conflict if the names or their order differ, and otherwise the differences in values."""
     written = _written_members(kind, statement)
     # A nested class or a decorated function can be a member too.
-    defined = {node.name for node in member_nodes(statement.node)}
-    if list(written) != [name for name in kind.__members__ if name not in defined]:
+    if list(written) != [name for name in kind.__members__ if name not in statement.defined]:
         yield Difference(Severity.CONFLICT, "members")
         return
-    is_numbered = _is_numbered_by_auto(kind, written)
-    for number, (name, expression) in enumerate(written.items(), start=1):
-        value = number if is_numbered else statement.evaluate(expression)
+    numbers = _numbers_by_auto(kind, written, statement)
+    is_computed = _computes_values(kind)
+    for name, expression in written.items():
+        value = UNKNOWN if is_computed else numbers.get(expression) or statement.evaluate(expression)
         match = match_value(_stored_value(value, kind), kind.__members__[name]._value_)
         yield from conflict_unless(match, "values", expression)
 
@@ -43,15 +45,26 @@ def _written_members(kind: type[enum.Enum], statement: Statement) -> dict[str, a
     return members
 
 
-def _is_numbered_by_auto(kind: type[enum.Enum], written: dict[str, ast.expr]) -> bool:
-    """Whether the values are 1, 2, 3 and so on. `auto` counts differently in a `Flag` or a `StrEnum`."""
+def _numbers_by_auto(
+    kind: type[enum.Enum], written: dict[str, ast.expr], statement: Statement
+) -> dict[ast.expr, int]:
+    """Returns the number that each `auto()` yields, if all members have one and it counts from 1."""
+    # It counts differently in a `Flag` or a `StrEnum`.
     counts_by_one = kind._generate_next_value_ is enum.Enum._generate_next_value_
-    return counts_by_one and all(callee_name(expression) == "auto" for expression in written.values())
+    # In `A = B = auto()`, two names share one call.
+    calls = dict.fromkeys(written.values())
+    are_all_auto = all(
+        isinstance(call, ast.Call) and statement.calls(call, ("enum",), "auto") for call in calls
+    )
+    if not (counts_by_one and are_all_auto and len(written) == len(kind.__members__)):
+        return {}
+    return {call: number for number, call in enumerate(calls, start=1)}
 
 
 def _stored_value(value: object, kind: type[enum.Enum]) -> object:
     """Returns what an enum makes of a written value, or `UNKNOWN`. An `IntEnum` stores "1" as 1."""
-    if value is UNKNOWN or _computes_values(kind):
+    # Some versions of Python store a negative flag as its positive bits.
+    if value is UNKNOWN or (issubclass(kind, enum.Flag) and isinstance(value, int) and value < 0):
         return UNKNOWN
     mixed_in_type = vars(kind)["_member_type_"]
     if mixed_in_type is object:
@@ -64,8 +77,13 @@ def _stored_value(value: object, kind: type[enum.Enum]) -> object:
 
 
 def _computes_values(kind: type[enum.Enum]) -> bool:
-    """Whether a constructor of the researcher's sets the values of the members."""
+    """Whether a constructor of the researcher's may set the values of the members."""
+    creator = getattr(kind, "__new_member__", None)
+    if isinstance(creator, FunctionType) and creator.__module__ != "enum":
+        return True
     bases = [base for base in kind.__mro__ if base.__module__ not in ("enum", "builtins")]
     methods = [method for base in bases for _name, method in own_methods(base)]
-    constructors = [method for method in methods if method.__name__ in ("__new__", "__init__")]
-    return any("_value_" in constructor.__code__.co_names for constructor in constructors)
+    has_constructor = any(method.__name__ in ("__new__", "__init__") for method in methods)
+    # It may call another method, or pass the name to `setattr`.
+    codes = [method.__code__ for method in methods]
+    return has_constructor and any("_value_" in (*code.co_names, *code.co_consts) for code in codes)

@@ -14,7 +14,6 @@ from collections.abc import Iterator, Mapping
 from types import FunctionType
 
 from ..._guest.codec import field_names
-from ..members import member_nodes
 from ..source import compiles_to
 from .statement import Difference, Severity, Statement, conflict_unless
 from .values import UNKNOWN, Match, callee_name, is_literal
@@ -68,12 +67,14 @@ def _own_fields(kind: type) -> list[str] | None:
 
 
 def _compare_tuple_defaults(defaults: Mapping[str, object], statement: Statement) -> Iterator[Difference]:
-    if list(defaults) != [name for name in statement.annotated if name in statement.assigned]:
+    # A method with the name of a field is that field's default.
+    names = [name for name in defaults if name in statement.assigned or name not in statement.defined]
+    if names != [name for name in statement.annotated if name in statement.assigned]:
         yield Difference(Severity.CONFLICT, "defaults")
         return
-    for name, default in defaults.items():
+    for name in names:
         expression = statement.assigned[name]
-        yield from conflict_unless(statement.match(expression, default), "defaults", expression)
+        yield from conflict_unless(statement.match(expression, defaults[name]), "defaults", expression)
 
 
 def _compare_dataclass_decorator(kind: type, statement: Statement) -> Iterator[Difference]:
@@ -99,8 +100,7 @@ def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
     """Whether a field without a written default may have found one in a base, or in a method of its name."""
     if name in statement.assigned:
         return False
-    has_method = any(node.name == name for node in member_nodes(statement.node))
-    return has_method or any(name in vars(base) for base in kind.__mro__[1:])
+    return name in statement.defined or any(name in vars(base) for base in kind.__mro__[1:])
 
 
 def _compare_dataclass_field(field: dataclasses.Field[object], statement: Statement) -> Iterator[Difference]:
@@ -117,7 +117,7 @@ def _written_field_keywords(name: str, statement: Statement) -> dict[str, ast.ex
     expression = statement.assigned.get(name)
     if expression is None:
         return {}
-    if isinstance(expression, ast.Call) and callee_name(expression) == "field":
+    if isinstance(expression, ast.Call) and statement.calls(expression, ("dataclasses",), "field"):
         return _keywords_of(expression)
     if statement.evaluate(expression) is UNKNOWN:
         # Its value may be a default, or a `Field` with any options.

@@ -13,7 +13,7 @@ from types import FunctionType
 from typing import Union
 
 from ..members import mangled, member_nodes, own_methods
-from ..source import compiles_to, first_line
+from ..source import compiles_to, first_line, patched_names
 from ..syntax import last_name
 from ..texts import may_be_rewritten, texts_of
 from .statement import Difference, Severity, Statement
@@ -35,7 +35,11 @@ def compare_methods(kind: type, statement: Statement) -> Iterator[Difference]:
         if not any(_defines(node, method, statement) and not _lacks_descriptor(node, kind) for node in nodes):
             yield Difference(Severity.OUTDATED, f"method {name}", member=name)
     # A task deletes the methods that the loaded class lacks, except from enums and tuples.
-    severity = Severity.CONFLICT if issubclass(kind, (enum.Enum, tuple)) else Severity.OUTDATED
+    # There, only a `del` in the text explains the difference.
+    is_unexplained = issubclass(kind, (enum.Enum, tuple)) and kind.__name__ not in patched_names(
+        statement.text
+    )
+    severity = Severity.CONFLICT if is_unexplained else Severity.OUTDATED
     for name in nodes_by_name:
         if mangled(name, statement.node) not in vars(kind):
             yield Difference(severity, f"method {name}")

@@ -13,9 +13,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ..members import mangled
+from ..members import mangled, member_nodes
 from ..syntax import last_name
-from .values import UNKNOWN, Match, evaluate, match_value, names_in
+from .values import UNKNOWN, Match, callee_name, evaluate, look_up, match_value, names_in
 
 _DECLARATIONS = (ast.Assign, ast.AnnAssign, ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Pass)
 
@@ -43,6 +43,8 @@ class Difference(NamedTuple):
     member: str | None = None
     #: The expression that could not be checked.
     expression: str = ""
+    #: The variables whose present values have led to a conflict.
+    variables: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -60,13 +62,20 @@ class Statement:
 
     @functools.cached_property
     def assigned(self) -> dict[str, ast.expr]:
-        """The expression that the body assigns last to each name, outside of any branch or loop."""
+        """The last expression for each name, outside of any branch or loop, unless a `def` replaces it."""
         assigned: dict[str, ast.expr] = {}
         for part in self.node.body:
             if isinstance(part, (ast.Assign, ast.AnnAssign)) and part.value is not None:
                 for target in part.targets if isinstance(part, ast.Assign) else [part.target]:
                     assigned.update(_unpack(target, part.value))
+            elif isinstance(part, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
+                assigned.pop(part.name, None)
         return {mangled(name, self.node): value for name, value in assigned.items()}
+
+    @functools.cached_property
+    def defined(self) -> set[str]:
+        """The names of the functions and classes that the body defines."""
+        return {mangled(node.name, self.node) for node in member_nodes(self.node)}
 
     @functools.cached_property
     def annotated(self) -> list[str]:
@@ -82,10 +91,17 @@ class Statement:
     def evaluate(self, expression: ast.expr) -> object:
         """Returns the value that an expression of the body would have in a task, or `UNKNOWN`."""
         for name in names_in(expression):
-            # In both cases, `scope` may have another value than the one that the body would read.
-            if name in self.assigned or (self.is_imported and name in self.scope):
+            # In these cases, `scope` may have another value than the one that the body would read.
+            if name in self.assigned or name in self.defined or (self.is_imported and name in self.scope):
                 return UNKNOWN
         return evaluate(expression, self.scope)
+
+    def calls(self, expression: ast.expr, modules: tuple[str, ...], *names: str) -> bool:
+        """Whether a call or decorator has one of these names, and is no namesake from another module."""
+        callee = look_up(expression.func if isinstance(expression, ast.Call) else expression, self.scope)
+        # A `functools.partial` has the module of its class, but no name.
+        is_original = hasattr(callee, "__name__") and getattr(callee, "__module__", None) in modules
+        return callee_name(expression) in names and (callee is UNKNOWN or is_original)
 
     def match(self, expression: ast.expr, loaded: object) -> Match:
         """Compares the value of an expression of the body with a loaded value."""
@@ -96,7 +112,9 @@ def conflict_unless(match: Match, subject: str, expression: ast.expr) -> list[Di
     """Returns the difference, if any, for an expression that must have the loaded value."""
     if match is Match.UNKNOWN:
         return [Difference(Severity.UNCHECKED, subject, expression=ast.unparse(expression))]
-    return [Difference(Severity.CONFLICT, subject)] if match is Match.DIFFERENT else []
+    if match is Match.DIFFERENT:
+        return [Difference(Severity.CONFLICT, subject, variables=tuple(sorted(names_in(expression))))]
+    return []
 
 
 def _unpack(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr]]:

@@ -44,7 +44,7 @@ def evaluate(expression: ast.expr, scope: Mapping[str, object]) -> object:
         return look_up(expression, scope)
     values = {name: scope.get(name, UNKNOWN) for name in names_in(expression)}
     is_arithmetic = all(isinstance(part, _ARITHMETIC) for part in ast.walk(expression))
-    if is_arithmetic and all(map(_is_immutable, values.values())):
+    if is_arithmetic and all(map(is_immutable, values.values())):
         with contextlib.suppress(ArithmeticError, TypeError, ValueError, RecursionError):
             return eval(compile(ast.Expression(expression), "", "eval"), values)
     return UNKNOWN
@@ -74,7 +74,7 @@ def match_value(written: object, loaded: object) -> Match:
     if isinstance(written, (float, complex)):
         # Unlike `==`, this holds for NaN, and tells apart the two zeros.
         return Match.of(repr(written) == repr(loaded))
-    if _is_immutable(written):
+    if is_immutable(written):
         return Match.of(written == loaded)
     # A list, set or dict that differs may have been modified since the statement ran.
     return Match.SAME if repr(written) == repr(loaded) else Match.UNKNOWN
@@ -114,7 +114,7 @@ def is_literal(expression: ast.expr) -> bool:
     return False
 
 
-def _is_immutable(value: object) -> bool:
+def is_immutable(value: object) -> bool:
     if type(value) is tuple:
-        return all(map(_is_immutable, value))
+        return all(map(is_immutable, value))
     return type(value) in IMMUTABLE_TYPES
