@@ -147,12 +147,15 @@ def compiles_to(node: FunctionNode, code: CodeType, text: str, owner: str | None
     :param owner: the name of the enclosing class, if it is known
     """
     flags = code.co_flags & __future__.annotations.compiler_flag
-    in_line = _compile_text(text, flags).get(_name_of(node), {}).get(first_line(node), [])
-    if len(in_line) == 1 and behaves_alike(in_line[0], code):
+    # The code objects that the whole text yields for this name and line.
+    candidates = _compile_text(text, flags).get(_name_of(node), {}).get(first_line(node), [])
+    if len(candidates) == 1 and behaves_alike(candidates[0], code):
         return True
-    # With several lambdas in the line, an equal code object may belong to another one than `node`.
-    if code in in_line and _may_cover(node, code):
+    # With several lambdas in the line, the loaded code may be that of another one than `node`, so its
+    # position must fit too.
+    if code in candidates and _may_cover(node, code):
         return True
+    # A notebook may have compiled the definition without the rest of the text.
     alone = _compile_alone(node, owner or _class_around(code), code.co_freevars, flags)
     return alone is not None and behaves_alike(alone, code)
 
@@ -183,7 +186,7 @@ def is_outdated(code: CodeType, scope: Scope, text: str) -> bool:
     by_line = codes[code.co_name]
     if code in by_line.get(code.co_firstlineno, []):
         return False
-    return not any(behaves_alike(other, code) for in_line in by_line.values() for other in in_line)
+    return not any(behaves_alike(other, code) for candidates in by_line.values() for other in candidates)
 
 
 @functools.lru_cache(maxsize=32)
