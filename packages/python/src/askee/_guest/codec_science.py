@@ -16,8 +16,8 @@ from . import codec_numpy, codec_pandas
 from .codec_base import Builder, Node, NodeEncoder, UserValue, expect
 from .codec_numpy import expect_array
 
-#: A matrix travels as compressed rows (CSR) or columns (CSC), and is converted back if it had one of these
-#: formats. Others, such as `dia`, could take far more memory than the message has, so they stay CSR.
+#: A CSC matrix (compressed columns) travels as it is, and any other as CSR (compressed rows). Decoding
+#: converts CSR back to these formats only. Others, such as `dia`, could need far more memory than was sent.
 _RESTORED_FORMATS = ("coo", "lil", "dok")
 
 
@@ -56,8 +56,8 @@ def _build_sparse(
     """Creates a matrix from the untrusted fields that `_encode_sparse` lists. Raises if they are invalid."""
     from scipy import sparse
 
-    # SciPy's compiled code would read out of bounds if the pointers decreased. `check_format` below tests
-    # that too, but skips the test if the last pointer is zero.
+    # SciPy's compiled code would read out of bounds if the pointers decreased. `check_format` below misses
+    # a decrease if the last pointer is zero, as in `[0, 5, 0]`.
     pointers = expect_array(index_pointers)
     if np.any(pointers[1:] < pointers[:-1]):
         raise ValueError("the index pointers decrease")

@@ -19,7 +19,8 @@ from .codec_base import Builder, Node, NodeEncoder, UserValue, expect, is_a, wit
 
 def encode_stdlib(encoder: NodeEncoder, value: UserValue) -> Node | None:
     """Encodes a value of the standard library. Returns None if its type is not supported."""
-    # `encoder.node` encodes its fields. Those in a literal list need no encoding.
+    # `encoder.node(tag, *fields)` encodes each field. A node whose fields are plain strings or small integers
+    # needs no encoding, and is written directly as the list `[tag, *fields]`.
     if isinstance(value, collections.deque):
         return encoder.node("deque", value.maxlen, *value)
     if isinstance(value, types.SimpleNamespace):

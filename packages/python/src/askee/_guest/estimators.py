@@ -30,13 +30,14 @@ def remake_estimator(
     task_defaults = constructor_defaults(kind)
     kept = {}
     for name, value in defaults.items():
-        # Such a placeholder has a meaning only in the researcher's version.
+        # A default such as `n_init="warn"` has a meaning only in the researcher's version.
         if _is_placeholder(value, "deprecated", "warn"):
             continue
         is_stated = name in stated
-        is_deprecated = _is_placeholder(task_defaults.get(name), "deprecated")
-        is_wanted = is_stated or not is_deprecated
-        if name in task_defaults and is_wanted and _is_valid(kind, name, value):
+        is_deprecated_in_task = _is_placeholder(task_defaults.get(name), "deprecated")
+        if is_deprecated_in_task and not is_stated:
+            continue
+        if name in task_defaults and _is_valid(kind, name, value):
             kept[name] = value
         elif is_stated:
             _report_dropped(kind, name, value, task_defaults)
@@ -68,7 +69,7 @@ def _is_valid(kind: type, name: str, value: object) -> bool:
 
 def _report_dropped(kind: type, name: str, value: object, task_defaults: dict[str, object]) -> None:
     """
-    Adds a warning to those that each call of the task issues.
+    Adds a warning to `problems`, which each call of the task issues.
 
     For example: "Model(solver='old') does not reach the task: the volunteers' scikit-learn uses 'new'".
     """

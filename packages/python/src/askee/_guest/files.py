@@ -91,15 +91,20 @@ class FileTracker:
     def _record_change_by_call(self, path: str) -> None:
         if not os.path.lexists(path):
             self._created_by_call.add(path)
-        elif path in self._created_by_setup and path not in self._created_by_call:
+            return
+        if path in self._created_by_call:
+            # The call is changing its own file, which `set_aside` will move anyway.
+            return
+        if path in self._created_by_setup:
+            # For example, the call appends to a log that the initializer created.
             self.unrestorable_file = os.path.basename(path)
-        # Any other file is the call's own and already recorded, or came with the task and is read-only.
+        # Any other existing file came with the task, and is read-only.
 
     def set_aside(self, index: int) -> bool:
         """
         Moves what the call at `index` created to its own folder, and removes its temporary files.
 
-        Returns whether the call left any files. If one cannot be moved, this sets `unrestorable_file`.
+        Returns whether the call left any files. If a file cannot be moved, this sets `unrestorable_file`.
         """
         paths = sorted(filter(os.path.lexists, self._created_by_call))
         self._created_by_call = set()
@@ -117,7 +122,7 @@ class FileTracker:
         # A batch may repeat a call, and then the files of its first run are discarded.
         _remove(call_folder)
         for path in paths:
-            # The paths are sorted, so a new folder has already moved with all of its content.
+            # The paths are sorted, so `out/a.csv` is gone by its turn if the new folder `out` has moved.
             if not os.path.lexists(path):
                 continue
             relative_path = os.path.relpath(path, self._task_folder)

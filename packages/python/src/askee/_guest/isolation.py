@@ -62,8 +62,11 @@ class Isolation:
         # The definitions are the functions and classes that unpickling has rebuilt.
         objects = list(reachable(scopes, rebuild.definitions))
         self._generators.find(scopes, objects)
-        # A single call needs nothing restored, but gets a warning if it uses a global iterator.
-        self._snapshot.update(objects if self._has_several_calls else filter(is_iterator, objects))
+        if self._has_several_calls:
+            self._snapshot.update(objects)
+        else:
+            # A single call needs nothing restored, but gets a warning if it uses a global iterator.
+            self._snapshot.update(filter(is_iterator, objects))
 
     def restore_watched_objects(self) -> None:
         """
@@ -103,7 +106,7 @@ class Isolation:
         """
         has_created_files = self._files.set_aside(index)
         if has_created_files:
-            # A cached function may have created them, and must do so again for the next call.
+            # A cached function may have created the moved files, and must run again for the next call.
             self._snapshot.clear_caches()
         if self._files.unrestorable_file is not None:
             raise SharedState(f"the file {self._files.unrestorable_file}")
@@ -120,10 +123,12 @@ class Isolation:
         """
         Prepares for the import of one of the researcher's modules in the middle of a call.
 
-        Python runs it only once, so its effects must last for later calls. What the call itself has changed
-        so far must still be undone. If the module imports further ones, all count as one import.
+        Suppose that a call runs `seen.append(1)` and then `import plugin`. Python runs `plugin` only once, so
+        the import's effects must last for later calls, while the `append` must still be undone. Any modules
+        that `plugin` imports count as part of the same import.
         """
-        if self._index is None or module.__name__ == _NUMPY_RANDOM:
+        is_in_call = self._index is not None
+        if not is_in_call or module.__name__ == _NUMPY_RANDOM:
             return
         if self._modules.is_outermost_import(module):
             self._snapshot.exclude_changes_so_far()
@@ -138,8 +143,8 @@ class Isolation:
             self._keep_effects_of_import(module, self._index)
 
     def _keep_effects_of_import(self, module: ModuleType, running_index: int) -> None:
-        # Python makes a submodule an attribute of its package only after this hook. The saved state must
-        # already have that attribute, or restoring the package would remove it.
+        # For `import tools.io`, Python sets the attribute `tools.io` only after this hook. The saved state
+        # must already have the attribute, or restoring `tools` would remove it.
         package, _, name = module.__name__.rpartition(".")
         if package:
             setattr(sys.modules[package], name, module)

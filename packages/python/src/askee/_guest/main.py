@@ -13,13 +13,14 @@ from .observation import observer
 from .report import describe_exception
 from .wire import ALIASES_FILE, ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY, dump_answers
 
-#: The sandbox's descriptors after the standard streams and the root folder.
+#: The descriptors that open files can have. In the sandbox, 0 to 3 are the standard streams and root folder.
 _FILE_DESCRIPTORS = range(4, 1024)
 
 
 def main() -> None:
-    # The initializer may change the working folder.
-    path = os.path.abspath(ANSWER_FILE)
+    """Writes `ANSWER_FILE`: the answers, a request to run each call separately, or the batch's exception."""
+    # The path is resolved now, because the initializer may change the working folder.
+    answer_path = os.path.abspath(ANSWER_FILE)
     stand_ins.install()
     _install_observer()
     try:
@@ -36,7 +37,7 @@ def main() -> None:
     except BaseException as error:
         content = codec.dumps(describe_exception(error))
         exit_code = CALL_RAISED
-    with open(path, "wb") as file:
+    with open(answer_path, "wb") as file:
         file.write(content)
     if sys.platform == "wasi":
         _exit(exit_code)
@@ -44,7 +45,8 @@ def main() -> None:
 
 def _install_observer() -> None:
     observer.install()
-    # It tests each path that a call is about to create.
+    # The module `files` tests whether each path exists before a call creates it. Those tests must not be
+    # reported as paths that the call has missed.
     observer.searchers.add(files.__name__)
     if os.path.exists(ALIASES_FILE):
         with open(ALIASES_FILE, "rb") as file:

@@ -9,8 +9,8 @@ from typing import Any
 
 from .._moved import pickled_as
 
-#: The first bytes of zlib, gzip, bzip2, xz, LZMA and LZ4. A plain pickle that starts with one of them does no
-#: harm, because joblib reads that too.
+#: The first byte of data that zlib, gzip, bzip2, xz, LZMA or LZ4 has compressed. Mistaking a plain pickle for
+#: compressed data does no harm, because joblib reads plain pickles too.
 _COMPRESSED = (b"x", b"\x1f", b"B", b"\xfd", b"]", b"\x04")
 
 
@@ -20,7 +20,7 @@ class Model:
     A fitted model that a function can return: `return askee.Model(forest.fit(X, y))`.
 
     A volunteer's pickle could run any code, so it is loaded only in the sandbox. `predict` and `call` start
-    one on this machine, and a function that gets the model can use it on volunteers' computers.
+    a sandbox on this machine, and a function that gets the model can use it on volunteers' computers.
     """
 
     __slots__ = ("_pickled",)
@@ -65,10 +65,11 @@ class Model:
 
     def call(self, method: str, /, *args: Any, **kwargs: Any) -> Any:
         """Calls a method of the fitted object in the sandbox, as in `model.call("predict_proba", X)`."""
-        # Only the client has `starmap`. Without it, this already runs in a task, or in its native comparison.
         starmap = getattr(sys.modules["askee"], "starmap", None)
         if starmap is None:
+            # Only the client's `askee` has `starmap`, so this is already a task, or a task's native run.
             return _call(self, method, args, kwargs)
+        # On the client, a local job of one call loads the model in the sandbox.
         results = starmap(_call, [(self, method, args, kwargs)], local=True, compare="off", progress=False)
         (value,) = results.values()
         return value

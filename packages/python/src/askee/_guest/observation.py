@@ -61,16 +61,8 @@ _SETTINGS_SUFFIXES = ("rc", ".cfg", ".conf", ".ini", ".toml")
 _TIMEKEEPERS = {"joblib", "logging", "scipy", "sklearn", "tqdm"}
 #: These functions of `time` read a clock, but not the date.
 _TIMERS = ("monotonic", "perf_counter", "process_time", "thread_time")
-#: Each of these functions of `time` reads the date if it lacks the argument at this position.
-_DATE_DEFAULTS = {
-    "time": 0,
-    "time_ns": 0,
-    "asctime": 0,
-    "ctime": 0,
-    "gmtime": 0,
-    "localtime": 0,
-    "strftime": 1,
-}
+#: These functions of `time` read the date unless they are given a time: `gmtime()` does, `gmtime(0)` not.
+_DATE_READERS = ("time", "time_ns", "asctime", "ctime", "gmtime", "localtime", "strftime")
 #: The sandbox's clock advances only by sleeping, and by this much whenever any code reads it.
 _TICK_NANOSECONDS = 1000
 _STANDARD_LIBRARY = os.path.dirname(getattr(os, "__file__", "/usr/"))
@@ -108,7 +100,7 @@ class Observer:
         self.searchers = set(_SEARCHERS)
         self._is_installed = False
         self._task_folder = os.curdir
-        #: What imports and the setup did. They run once, so it counts for every later call.
+        #: The findings of imports and of the setup, which run only once and so count for every later call.
         self._lasting = Findings()
         self._current = self._lasting
         #: What the clock shows if only the replaced functions have read it, in nanoseconds.
@@ -127,7 +119,7 @@ class Observer:
             _replace(os, name, self._change_paths)
         _replace(io, "open", self._access_path)
         vars(builtins)["open"] = io.open
-        for name in _DATE_DEFAULTS:
+        for name in _DATE_READERS:
             _replace(time, name, self._convert_time)
         for name in _TIMERS:
             _replace(time, name, self._read_timer)
@@ -151,14 +143,14 @@ class Observer:
 
     def finish(self, is_own: Callable[[str], bool]) -> tuple[bool | None, list[str], list[str]]:
         """
-        Ends the setup or a call. Returns whether it read the date, its missed paths and its listed folders.
+        Ends the setup or a call. Returns `(has_read_date, missed_paths, listed_folders)`.
 
-        The first is None if a clock was read that may or may not have been the date.
+        `has_read_date` is None if compiled code has read a clock that may or may not have been the date.
 
         :param is_own: whether the researcher has written the module of that name
         """
         current, lasting = self._current, self._lasting
-        # The additional tick is that of this very reading.
+        # `_read_clock` itself costs one tick. Any further tick comes from compiled code.
         if sys.platform == "wasi" and self._read_clock() > self._expected_clock + _TICK_NANOSECONDS:
             current.has_unknown_reading = True
         # What happens until the next start is recorded here, and never reported.
@@ -176,8 +168,8 @@ class Observer:
         self._expected_clock = self._read_clock()
 
     def _read_clock(self) -> int:
-        """Returns the time without the ticks that Python causes for its own purposes."""
-        # No collection may happen between counting them and reading the clock.
+        """Returns the clock's nanoseconds, minus the ticks of garbage collections and of `selectors`."""
+        # A collection between `get_stats` and `_clock` would advance the clock without being counted.
         was_enabled = gc.isenabled()
         gc.disable()
         collections = sum(generation["collections"] for generation in gc.get_stats())
@@ -191,32 +183,31 @@ class Observer:
         """
         Returns where to record what the running code does, or None if a library does it for itself.
 
-        It walks the stack outwards, and the first of these frames decides:
+        Examples, with `sklearn` among the `ignored_modules`:
 
-        - One of an ignored module, if only libraries have run since: None. If the researcher's code has run
-          since, as when scikit-learn calls a scorer, the walk goes on.
-        - The import of a library: None.
-        - The import of any other module: the lasting findings.
-
-        Without such a frame, it returns the current findings.
+        - scikit-learn reads the date, directly or through other libraries: None.
+        - scikit-learn calls the researcher's scorer, which reads the date: the current findings.
+        - A library reads the date while it is imported: None.
+        - A sent module reads the date while it is imported: the lasting findings.
         """
-        is_within_library = True
+        are_inner_frames_libraries = True
         for frame in _stack():
             module = str(frame.f_globals.get("__name__"))
             is_ignored = module in ignored_modules or module.partition(".")[0] in ignored_modules
-            # `realpath` tests each folder on the way, and works without them.
-            if is_within_library and (is_ignored or frame.f_code.co_name == "realpath"):
+            # `realpath("a/b")` tests whether `a` and `a/b` are links, and succeeds even if both are missing.
+            is_resolving_links = frame.f_code.co_name == "realpath"
+            if are_inner_frames_libraries and (is_ignored or is_resolving_links):
                 return None
             if _is_module_body(frame):
                 return None if _is_library(frame) else self._lasting
-            is_within_library = is_within_library and _is_library(frame)
+            are_inner_frames_libraries = are_inner_frames_libraries and _is_library(frame)
         return self._current
 
     # Paths. Each handler gets the original function, and then the arguments of its replacement's call.
 
     def _access_path(self, function: Function, *args: Any, **options: Any) -> Any:
         """Calls a function that reads a path, or the path's alias. Records a listing, and a missing path."""
-        # As a keyword, the path is `file` for `open`, and `path` for `os`. A listing may have none.
+        # The forms are `open("a")`, `open(file="a")`, `os.stat(path="a")` and `os.listdir()`.
         given = args[0] if args else options.pop("file" if "file" in options else "path", os.curdir)
         alias = self._alias_of(given)
         path = alias or given
@@ -230,6 +221,7 @@ class Observer:
         elif function.__name__ in ("listdir", "scandir"):
             self._record(path, options, is_missing=False)
         elif function.__name__ == "open" and self._current.missed_paths:
+            # The code may have just created a path that it missed before. See `_was_created`.
             self._record_use(_absolute_paths([path], options))
         if alias and function.__name__ == "scandir":
             return _AliasListing(result, os.fspath(given))
@@ -238,7 +230,7 @@ class Observer:
     def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
         """Calls a function such as `os.rename`, with each path replaced by its alias. Records their use."""
         arguments = [self._alias_of(argument) or argument for argument in args]
-        # The call may remove the working folder.
+        # This comes first, because it needs the working folder, which `function` may remove.
         paths = _absolute_paths(arguments, options)
         result = function(*arguments, **options)
         self._record_use(paths)
@@ -255,7 +247,7 @@ class Observer:
         return function(self._alias_of(database) or database, *args, **options)
 
     def _alias_of(self, given: object) -> str | None:
-        """Returns the task's own path for one that is in `aliases`, or below one that is."""
+        """Maps `/home/a/data/x` to `<task>/data/x` if `aliases` has `/home/a/data`. None means no alias."""
         path = _as_text(given) if self.aliases else None
         if path is None:
             return None
@@ -303,18 +295,23 @@ class Observer:
 
     def _convert_time(self, function: Function, *args: Any) -> Any:
         """Calls a function such as `time.gmtime`, which reads the date only if it is not given a time."""
-        position = _DATE_DEFAULTS[function.__name__]
+        # The time is the first argument, except in `strftime(format, time)`.
+        position = 1 if function.__name__ == "strftime" else 0
         if len(args) > position and args[position] is not None:
             return function(*args)
         return self._read_date(function, *args)
 
     def _read_date(self, function: Function, *args: Any, **options: Any) -> Any:
-        # Walking the stack is slow. Once a call is dated, only a new import, which lasts, can add anything.
-        is_recorded = self._lasting.has_read_date or self._current.modules_at_date == len(sys.modules)
-        findings = None if is_recorded else self._findings_of_caller(_TIMEKEEPERS)
-        if findings is not None:
-            findings.has_read_date = True
-            findings.modules_at_date = len(sys.modules)
+        """Calls a function that reads the date, and records the reading."""
+        # Walking the stack is slow, so a call's repeated reading is skipped. After a new import it is not,
+        # because a reading by the imported module would count for later calls too.
+        is_recorded_for_all_calls = self._lasting.has_read_date
+        is_repeated = self._current.modules_at_date == len(sys.modules)
+        if not (is_recorded_for_all_calls or is_repeated):
+            findings = self._findings_of_caller(_TIMEKEEPERS)
+            if findings is not None:
+                findings.has_read_date = True
+                findings.modules_at_date = len(sys.modules)
         return self._read_timer(function, *args, **options)
 
     def _read_timer(self, function: Function, *args: Any, **options: Any) -> Any:
@@ -334,7 +331,7 @@ class Observer:
 
 
 class _Replacement:
-    """Stands for a built-in function. Like that, and unlike a Python function, it never becomes a method."""
+    """Stands for a built-in function. A `def` would wrongly get `self` after `class A: opener = open`."""
 
     def __init__(self, original: Function, handler: Function) -> None:
         self.__wrapped__ = original
@@ -443,7 +440,7 @@ def _has_read_date(*findings: Findings) -> bool | None:
 
 
 def _settings_searcher(path: str) -> str | None:
-    """Returns the imported module that is looking for a path, if that is named like a file of settings."""
+    """Names the module that seeks a file of settings, such as `.env`. With None, any miss is reported."""
     name = os.path.basename(path)
     if not name.startswith(".") and not name.endswith(_SETTINGS_SUFFIXES):
         return None

@@ -51,6 +51,7 @@ class OwnModules:
             if key in self._class_keys:
                 codec.CLASS_KEYS[kind] = key
         for assignment in self._assignments.get(module.__name__, ()):
+            # For `config.Model.size = 7`, the owner is `config.Model` and the name is `size`.
             *owner_path, name = assignment.path
             # The owner may be read-only, or exist only on the researcher's platform.
             with contextlib.suppress(AttributeError):
@@ -58,7 +59,7 @@ class OwnModules:
                 setattr(owner, name, assignment.value)
 
     def is_outermost_import(self, module: ModuleType) -> bool:
-        """Whether no other own module is in the middle of its import."""
+        """False while another own module is being imported, as for `b` when the own `a` runs `import b`."""
         others = [name for name in sys.modules if self.is_own(name) and name != module.__name__]
         return not any(_is_being_imported(sys.modules[name]) for name in others)
 

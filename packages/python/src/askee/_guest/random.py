@@ -35,10 +35,10 @@ GeneratorState = Any
 #: module and its private name there.
 GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 
-#: The values of an answer's field `draws`, besides 0. With this one, the result depends on unseeded numbers
-#: that the call drew, and so on its own position.
+# The values of an answer's field `draws`, besides 0:
+#: The result depends on unseeded numbers that the call drew, and so on the call's position.
 OWN_DRAWS: Final = 1
-#: With this one, it depends on unseeded numbers that the initializer drew for all calls.
+#: The result depends on unseeded numbers that the initializer drew for all calls.
 SHARED_DRAWS: Final = 2
 
 #: The index whose streams are in use before the first call.
@@ -54,12 +54,12 @@ class _ImportDraw(NamedTuple):
 
     module: str
     size: int
-    #: The generator that they seeded, if any.
+    #: The generator that the bytes seeded, if any.
     generator: random.Random | None
 
 
 #: What all imports have read so far. A task may start from the saved memory of an interpreter in which
-#: `preload` has imported libraries, under another `Entropy`. The task's own then repeats these reads.
+#: `preload` has imported libraries, under another `Entropy`. The task's `Entropy` repeats these reads.
 _import_draws: list[_ImportDraw] = []
 
 
@@ -71,7 +71,8 @@ class Entropy:
         self._seed = seed
         #: The stream that serves each module's import.
         self._import_streams: dict[str, random.Random] = {}
-        #: The state in which the call has found each global generator that it has not seeded itself.
+        #: Each global generator's state at the start of the call. A different state later means a draw.
+        #: The entry is removed when the call seeds the generator, as in `random.seed(1)`.
         self._unseeded_states: dict[RandomGenerator, object] = {}
         self._original_numpy_seed: Callable[[object], None] | None = None
         self.start(_SETUP_INDEX)
@@ -106,13 +107,14 @@ class Entropy:
 
     def start(self, index: int) -> None:
         """Starts the stream of the call at `index`, and seeds the global generators from it."""
-        # This comes first, or the seeding below would take the previous call's draws for this one's.
+        # `random.seed` below runs `_check_for_draws`, which must not see the previous call's states.
         self._unseeded_states.clear()
         #: Whether the call has used unseeded random numbers.
         self.has_drawn = False
         #: The modules from whose global generator the call has drawn before seeding it.
         self.used_modules: set[str] = set()
-        # Adding 1 keeps `_SETUP_INDEX` from being negative.
+        # The stream's seed has the job's seed in its high bits, and the index in its low 64 bits.
+        # Adding 1 turns `_SETUP_INDEX`, which is negative, into 0.
         self._stream = random.Random((self._seed << 64) | (index + 1))
         random.seed(self._stream.getrandbits(128))
         self._unseeded_states[_global_python_generator()] = random.getstate()
@@ -162,7 +164,11 @@ class Entropy:
             self.used_modules.add("random" if isinstance(generator, random.Random) else "numpy.random")
 
     def _counting_as_draw(self, restore: Callable[[GeneratorState], None]) -> Callable[[object], None]:
-        """Makes restoring a generator's state count as a draw, because that state may be the unseeded one."""
+        """
+        Wraps `random.setstate` or `np.random.set_state`, so that using it counts as a draw.
+
+        In `state = getstate(); random(); setstate(state)`, comparing states would miss the unseeded draw.
+        """
 
         def set_state(state: object) -> None:
             self.has_drawn = True
@@ -217,11 +223,12 @@ def is_generator(value: object) -> bool:
 
 
 def is_global_generator(value: object) -> bool:
-    """Whether the value is one of the `GLOBAL_GENERATORS`. One in a researcher's global variable is not."""
+    """Whether the value is among the `GLOBAL_GENERATORS`. A script's global `rng = Random()` is not."""
     return any(value is getattr(sys.modules.get(module), name, None) for module, name in GLOBAL_GENERATORS)
 
 
 def get_state(generator: RandomGenerator) -> GeneratorState:
+    """Reads the state of NumPy's `Generator`, of `random.Random`, or else of NumPy's `RandomState`."""
     if hasattr(generator, "bit_generator"):
         return generator.bit_generator.state
     if isinstance(generator, random.Random):
