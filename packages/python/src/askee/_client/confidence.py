@@ -24,7 +24,7 @@ def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, A
     """
     Returns the fields of `Confidence` for some tasks of several campaigns, or None if none has figures.
 
-    The sum gives no bound if one of the campaigns has none.
+    If any campaign gives no bound, all results count as possibly wrong: `wrongAtMost` equals `results`.
 
     :param suppliers: by campaign, the indexes of the tasks whose results were delivered
     """
@@ -33,14 +33,16 @@ def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, A
     for campaign, tasks in suppliers.items():
         overview: CampaignOverview = campaign._agent.ask("GET", f"/v1/campaigns/{campaign.id}/overview")
         figures = overview.get("confidence")
-        has_figures = has_figures or figures is not None
+        if figures is not None:
+            has_figures = True
         accepted = {index for index in tasks if overview["tasks"][index]["result"]}
         if accepted:
             parts.append(_unverified(len(accepted)) if figures is None else _restrict(figures, accepted))
     if not has_figures:
         return None
-    # Only the unchanged figures of a whole campaign still have the agent's own summary.
-    if len(parts) == 1 and parts[0]["summary"]:
+    # `_restrict` and `_unverified` leave the summary empty, except for the agent's unchanged figures.
+    is_one_whole_campaign = len(parts) == 1 and bool(parts[0]["summary"])
+    if is_one_whole_campaign:
         return dict(parts[0])
     total = _sum(parts)
     if not all(map(_has_bound, parts)):
@@ -64,7 +66,13 @@ def _unverified(count: int) -> Confidence:
 
 
 def _restrict(figures: Confidence, tasks: Collection[int]) -> Confidence:
-    """Returns figures that hold for these tasks, even if all checks went to the campaign's other tasks."""
+    """
+    Returns figures for some of a campaign's tasks, assuming that the checks went to the unused tasks first.
+
+    For example, a job uses 70 of 100 results, and 40 were audited. The 30 unused results may all be among the
+    audited ones, so only 10 audits count. All wrong results may be among the 70, so `wrongAtMost` stays,
+    unless it exceeds 70.
+    """
     count = len(tasks)
     unused = figures["results"] - count
     if unused <= 0:
@@ -92,9 +100,12 @@ def _sum(parts: Collection[Mapping[str, Any]]) -> dict[str, Any]:
 
 
 def _has_bound(figures: Mapping[str, Any]) -> bool:
-    """Whether `wrongAtMost` promises anything: it is 0, or less than the results that may be wrong at all."""
-    not_refereed = figures["results"] - figures["refereed"]
-    return bool(figures["wrongAtMost"] < max(1, not_refereed))
+    """Whether `wrongAtMost` promises anything. "At most 80 wrong" does not, if only 80 can be wrong."""
+    if figures["wrongAtMost"] < 1:
+        return True
+    # The results that the referee has computed itself cannot be wrong.
+    possibly_wrong = figures["results"] - figures["refereed"]
+    return bool(figures["wrongAtMost"] < possibly_wrong)
 
 
 def _summarize(total: Mapping[str, Any]) -> str:

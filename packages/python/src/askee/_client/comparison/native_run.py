@@ -31,7 +31,7 @@ from .verdict import NotComparable, Outcome
 
 _Process = Union["subprocess.Popen[bytes]", Fork]
 
-#: The child gets copies of the files, so that it cannot change the originals. With more, nothing is run.
+#: The child gets copies of the files, to protect the originals. Above this total size, no child is started.
 _MAX_COPIED_BYTES = 2**30
 _POLL_SECONDS = 0.02
 #: The program of a new process. Its arguments are the seed offset, the time limit and all of `sys.path`.
@@ -174,8 +174,9 @@ class NativeRun:
             # The poll comes first, so that the last answers of a child that has exited are still read.
             exit_code = process.poll()
             self._read_new_answers(scratch)
-            # After the deadline the child ends itself, which is no crash.
-            if exit_code is not None and time.monotonic() < deadline:
+            has_exited = exit_code is not None
+            # The child ends itself at the time limit, so an exit after the deadline is not a crash.
+            if has_exited and time.monotonic() < deadline:
                 return exit_code
         return None
 
@@ -186,13 +187,15 @@ class NativeRun:
             self._why_unanswered = reason_file.read_text("utf-8")
             return
         signal_name = _signal_name(exit_code)
-        self._why_unanswered = f"its process ended with {signal_name or f'code {exit_code}'}"
-        crash = Outcome(signal_name or "failure", self._why_unanswered)
-        # The child removes a call's marker when the call returns, so a remaining one shows a crash.
+        cause = signal_name or f"code {exit_code}"
+        self._why_unanswered = f"its process ended with {cause}"
+        crash = Outcome(ending=signal_name or "failure", value=self._why_unanswered)
+        # The child removes `3.running` when call 3 ends. If the marker remains, call 3 has crashed.
         self.crashes = {int(marker.stem): crash for marker in scratch.glob("*.running")}
 
     def _read_new_answers(self, scratch: Path) -> None:
         for marker in scratch.glob("*.answer.done"):
+            # The marker `3.answer.done` belongs to the file `3.answer`, of call 3.
             file = marker.with_suffix("")
             index = int(file.stem)
             if index not in self._answers:

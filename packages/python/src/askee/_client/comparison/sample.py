@@ -4,12 +4,13 @@ Compares the results of sampled calls with those of the researcher's own Python.
 `Sample.check` compares a volunteer's result in up to three steps, and turns a difference into a warning or a
 failure. In each step, `judge` returns a verdict on the outcomes that it is given.
 
-1. The first native run is in a fork: a copy of the script's process, with all of its state. Without a fork,
-   it is in a new process, which has only what a task gets. Unless the outcomes clearly differ, that is all.
-2. Otherwise two new processes decide: a "plain" one with the task's seeds, and a "reseeded" one. What differs
-   between those two is random or a timing, and is ignored.
-3. If the task does not differ from the plain process, but did from the fork, the fork is judged in the task's
-   place. A difference then shows that the script has state which the task did not get.
+1. The task is judged against the first native run. That run is in a fork: a copy of the script's process,
+   with all of its state. Without a fork, the run is in a new process, which has only what a task gets. The
+   next steps follow only if the two outcomes clearly differ.
+2. The task is judged against two new processes: a "plain" one with the task's seeds, and a "reseeded" one.
+   What differs between the two processes is random or a timing, and is ignored.
+3. If the task differed from the fork, but not from the plain process, the fork is judged against the two new
+   processes. A difference then shows that the script has state which the task did not get.
 """
 
 from __future__ import annotations
@@ -99,23 +100,26 @@ class Sample:
         try:
             verdict, difference = self._compare(result)
         except Exception as error:
-            # A failure to compare must not cost the result.
+            # The researcher gets the result even if the comparison fails.
             comparison.skipped[result.index] = printable(str(error))
             return result
-        # This result may correct an earlier one, which was skipped.
+        # A corrected result is the second for its index, and the first may have been skipped.
         comparison.skipped.pop(result.index, None)
+        is_different = verdict["type"] == "different"
         has_missed_file = result.index in comparison.unsent
-        if has_missed_file and verdict["type"] != "different":
-            # The native run has only the files that were sent, so it repeats the mistake.
+        if has_missed_file and not is_different:
+            # Agreement proves nothing: the native run has only the sent files, so it missed the same file.
             return result
-        comparison.outcomes[result.index] = verdict["type"] == "different"
-        # The error of a task that died already names the cause.
-        has_died = not (_has_returned(result) or result._exception)
-        if verdict["type"] == "same" or has_died:
+        comparison.outcomes[result.index] = is_different
+        if verdict["type"] == "same":
+            return result
+        if _has_died(result):
+            # The result's error already names the cause, so it needs no warning.
             return result
         description = _describe(result, difference)
         if verdict["type"] == "doubtful":
-            comparison.doubt = comparison.doubt or f" Taken for rounding noise in {description}"
+            if not comparison.doubt:
+                comparison.doubt = f" Taken for rounding noise in {description}"
             return result
         return self._mark_as_different(result, description + self._explain(result, verdict, difference))
 
@@ -209,7 +213,10 @@ class Sample:
 
     def _outcome_in_fork(self, index: int) -> Outcome | None:
         """
-        Returns None if there is no fork, or if the call crashed or could not run there.
+        Waits for the call's outcome in the fork.
+
+        Returns None if there is no fork, or if the call crashed or could not run there. The caller then
+        compares with a new process instead.
 
         :raises NotComparable: if the fork was stopped or ran out of time, so that no new process is tried
         """
@@ -217,7 +224,10 @@ class Sample:
             return None
         try:
             answer = self._first_run.answer(index)
-            return self._decode(index, answer) if isinstance(answer, bytes) else None
+            if isinstance(answer, Outcome):
+                # The call has crashed the fork.
+                return None
+            return self._decode(index, answer)
         except NotComparable:
             if self._first_run.is_cut_short:
                 raise
@@ -236,19 +246,25 @@ class Sample:
                 env=env,
             )
         answer = self._new_processes[variant].answer(index)
-        return self._decode(index, answer) if isinstance(answer, bytes) else answer
+        if isinstance(answer, Outcome):
+            # The call has crashed the process.
+            return answer
+        return self._decode(index, answer)
 
     def _decode(self, index: int, answer: bytes) -> Outcome:
         """:raises NotComparable: if the answer cannot be read, or the call failed because of this computer"""
         (result,) = read_answers({ANSWER_FILE: answer}, [(index, None)], self._classes)
-        if result.error and (result._exception is None or isinstance(result._exception, _ENVIRONMENT_ERRORS)):
-            raise NotComparable(result.error)
+        if result.error:
+            is_unreadable = result._exception is None
+            if is_unreadable or isinstance(result._exception, _ENVIRONMENT_ERRORS):
+                raise NotComparable(result.error)
         return _outcome_of(result)
 
 
 def _require_comparable(result: Result) -> None:
-    # Despite its name, this flag is also true for a success. It is false if a failure may not be this call's.
-    if not result._is_own_failure:
+    # The flag is false only for a failure that may not be this call's, as when the campaign ended first.
+    has_own_outcome = result._is_own_failure
+    if not has_own_outcome:
         raise NotComparable("a sampled item has no result")
     if not result.error and isinstance(result.value, Model):
         raise NotComparable("the function returns only a model")
@@ -257,6 +273,11 @@ def _require_comparable(result: Result) -> None:
 def _has_returned(result: Result) -> bool:
     # The tuple holds the return value, even if that is None, and is empty after a failure.
     return bool(result._value)
+
+
+def _has_died(result: Result) -> bool:
+    """Whether the call ended with neither a return value nor an exception."""
+    return not _has_returned(result) and not result._exception
 
 
 def _needs_reseeded_run(verdict: Verdict) -> bool:
@@ -283,7 +304,7 @@ def _judge_unsent_state(forked: Outcome, plain: Outcome, reseeded: Outcome) -> t
 
 
 def _why_unknown(verdict: Verdict, result: Result, native_runs: list[Outcome]) -> str:
-    # The value of a run that a signal has ended is the description of that.
+    # If a signal ended a run, `run.value` is a text like "its process ended with SIGSEGV".
     killed = [str(run.value) for run in native_runs if run.ending not in ("value", "nothing", "failure")]
     both_failed = "the function raises an exception" if result._exception else "the call fails on both sides"
     texts = {

@@ -40,7 +40,8 @@ class _GroupSchedule:
 
     def is_next_due(self, function: object) -> bool:
         key = _identify(function)
-        return self._counts[key] + 1 >= self._next_sampled.get(key, 1)
+        next_group = self._counts[key] + 1
+        return next_group >= self._next_sampled.get(key, 1)
 
     def count(self, function: object) -> None:
         self._counts[_identify(function)] += 1
@@ -71,7 +72,7 @@ class Comparison:
         self.doubt = ""
         #: Whether an item was compared without a copy of the script's process.
         self.lacks_state = False
-        #: Why no further groups of calls are sampled.
+        #: Why no further groups of calls are sampled. Empty while the sampling goes on.
         self._obstacle = ""
         #: Whether a group was left out because earlier jobs of its function were compared.
         self._is_repetition = False
@@ -94,9 +95,9 @@ class Comparison:
         """
         Counts a group of calls, and returns the positions of those to compare.
 
-        :param history: what the function's earlier jobs have shown. A job's first group is counted there too
+        :param history: what the function's earlier jobs have shown. This adds the job to `history.jobs`
         :param has_larger_values: whether the group has larger values than the function's earlier groups
-        :param arguments: those of each call
+        :param arguments: the arguments of each call
         :param sampling: the rules of the `askee` command, or None if it is too old to have them
         :raises AskeeError: if `compare="error"` demands a comparison, but the command is too old
         """
@@ -113,6 +114,7 @@ class Comparison:
             return []
         factor = sampling["groupFactor"]
         self._groups.postpone(function, factor)
+        # The group is due within this job. A job's first group must also be due across jobs.
         if self._groups.is_at_first(function):
             history.jobs += 1
             if not has_larger_values and self._may_skip_job(history, factor):
@@ -150,7 +152,11 @@ class Comparison:
         A loop is still sampled in its first jobs, and in each job whose number is a power of `factor`.
         """
         is_power = any(history.jobs == factor**exponent for exponent in range(32))
-        if history.jobs <= _SAMPLED_JOBS or is_power or self.options.compare == "error":
+        is_scheduled = history.jobs <= _SAMPLED_JOBS or is_power
+        if is_scheduled:
+            return False
+        if self.options.compare == "error":
+            # This option demands a comparison in every job.
             return False
         return history.has_always_agreed()
 

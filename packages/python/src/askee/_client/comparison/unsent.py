@@ -46,22 +46,25 @@ class UnsentPaths:
     def __init__(self, sent: Mapping[str, Path]) -> None:
         """:param sent: the files and folders of the option `files`, by their names in a task"""
         self._sent = sent
-        self._names = {path: name for name, path in sent.items()}
+        self._names_by_path = {path: name for name, path in sent.items()}
         self._folders_above_sent = {folder for path in sent.values() for folder in path.parents}
         self._working_folder = Path.cwd()
         self._home = Path(os.path.expanduser("~"))
         self._script_folder = Path(os.path.abspath(sys.path[0]))
         #: For each folder that was examined, an entry that was not sent, or None if it has none.
         self._unsent_entries: dict[Path, Path | None] = {}
-        #: The package of each withheld file, and of each folder above one, by its path below `CODE_FOLDER`.
+        #: The package of each withheld file, or subfolder with such a file, by its path below `CODE_FOLDER`.
         self._withheld: dict[str, str] = {}
 
     def add_withheld(self, paths: Iterable[str]) -> None:
         """Records the files of sent packages that stay here, because they may hold a secret."""
         for path in map(PurePosixPath, paths):
-            # The path of metadata begins like `name-1.0.dist-info`.
+            # Both `lab/keys/a.pem` and `lab-1.0.dist-info/a.pem` belong to the package `lab`.
             package = path.parts[0].partition("-")[0]
-            self._withheld.update({str(part): package for part in (path, *path.parents) if part.parent.name})
+            # For `lab/keys/a.pem`, this records the file and `lab/keys`, but not the top folder `lab`.
+            for file_or_folder in (path, *path.parents):
+                if len(file_or_folder.parts) > 1:
+                    self._withheld[str(file_or_folder)] = package
 
     def explain(self, result: Result) -> str | None:
         """
@@ -74,8 +77,9 @@ class UnsentPaths:
 
     def _explain_withheld(self, result: Result) -> str | None:
         for missed in result._missed_paths:
-            _, code_folder, path = Path(missed).as_posix().rpartition(f"{CODE_FOLDER}/")
-            if code_folder and path in self._withheld:
+            _, separator, path = Path(missed).as_posix().rpartition(f"{CODE_FOLDER}/")
+            is_in_code_folder = bool(separator)
+            if is_in_code_folder and path in self._withheld:
                 return (
                     f"a task reported that it looked for {path!r}, which is withheld because it may hold "
                     f"secrets. If volunteers may read it, pass modules=[{self._withheld[path]!r}]"
@@ -102,7 +106,8 @@ class UnsentPaths:
             for folder in self._local_paths(listed):
                 if folder not in self._unsent_entries:
                     self._unsent_entries[folder] = self._find_unsent_entry(folder)
-                if (entry := self._unsent_entries[folder]) is not None:
+                entry = self._unsent_entries[folder]
+                if entry is not None:
                     start = f"the function listed {self._quote(folder)}, but {self._quote(entry)}"
                     advice = self._advise(entry, "Add what it should find there to files=")
                     return f"{start} was not sent. {advice}"
@@ -114,22 +119,23 @@ class UnsentPaths:
         if name is None:
             problem, remedy = "was not sent", f"Pass files=[{self._quote(path)}]"
         else:
+            # With `files=["/home/ann/data"]`, a task has `data/a.csv`, but no `/home/ann/data/a.csv`.
             problem = "not at that path in a task"
             remedy = f"Use the relative path {name!r}, and name it in files="
         return f"{start} {problem}. {self._advise(path, remedy)}"
 
     def _advise(self, path: Path, remedy: str) -> str:
         """Returns the remedy, or a caution if following it might publish a secret or a whole project."""
-        # Some file systems ignore case.
-        reported, working_folder, home = (
-            Path(os.path.normpath(given).lower()) for given in (path, self._working_folder, self._home)
-        )
-        if working_folder.is_relative_to(reported) or home.is_relative_to(reported):
+        reported = _ignoring_case(path)
+        working_folder = _ignoring_case(self._working_folder)
+        home = _ignoring_case(self._home)
+        holds_project_or_home = working_folder.is_relative_to(reported) or home.is_relative_to(reported)
+        if holds_project_or_home:
             return _CAUTION
-        # A project may itself be inside a hidden folder.
-        is_inside = reported.is_relative_to(working_folder)
-        names = (reported.relative_to(working_folder) if is_inside else reported).parts
-        return _CAUTION if may_be_private(names) else remedy
+        if reported.is_relative_to(working_folder):
+            # Only the names within the project count: `~/.work/project/a.csv` is not private for its `.work`.
+            reported = reported.relative_to(working_folder)
+        return _CAUTION if may_be_private(reported.parts) else remedy
 
     def _local_paths(self, reported: str) -> Iterator[Path]:
         """Yields what a task's path may stand for here, without the paths that must not be touched."""
@@ -142,7 +148,7 @@ class UnsentPaths:
         """Returns the paths on this computer that the function may have meant by a path in its task."""
         relative = reported.lstrip("/") or "."
         first, _, rest = relative.partition("/")
-        # An absolute path stays as it is.
+        # The path as this computer reads it. If `reported` is absolute, `/` discards the working folder.
         literal = self._working_folder / reported
         if first == CODE_FOLDER:
             # A module that was sent has looked beside its own file.
@@ -153,6 +159,7 @@ class UnsentPaths:
             # `~/data` is `/tmp/data` in a task.
             return [literal, self._home / rest]
         if first in self._sent:
+            # With `files=["/home/ann/data"]`, a task's `data/a.csv` is `/home/ann/data/a.csv` here.
             return [literal, self._sent[first] / rest]
         if reported.startswith("/"):
             # A task works in the root folder, so `Path("data").resolve()` is `/data` there.
@@ -161,9 +168,11 @@ class UnsentPaths:
 
     def _may_test(self, path: Path) -> bool:
         """Whether the path is outside the system, settings and networks, judged without accessing it."""
-        # Any other anchor is another drive, a share or a device.
-        if path.anchor not in (self._working_folder.anchor, self._home.anchor):
+        # On Windows, an anchor such as `D:/` or `//server/share/` names a drive, a share or a device.
+        is_on_own_drive = path.anchor in (self._working_folder.anchor, self._home.anchor)
+        if not is_on_own_drive:
             return False
+        # Settings begin with `~/.`, as `~/.ssh` does. A project in such a folder is still examined.
         is_home_setting = str(path).startswith(os.path.join(self._home, "."))
         if is_home_setting and not path.is_relative_to(self._working_folder):
             return False
@@ -172,39 +181,62 @@ class UnsentPaths:
 
     def _find_unsent_entry(self, folder: Path) -> Path | None:
         """
-        Returns an entry that a task lacks, in a folder that it has only in part.
+        Returns the first entry that a task's listing of the folder lacks, and that the function may need.
 
-        A report does not show the pattern of a `glob`. If `a.csv` was sent, `b.csv` counts, but `b.txt` not.
+        Returns None if there is no such entry, or if the folder is not partly sent.
         """
         if not self._is_partly_sent(folder):
             return None
         entries: list[Path] = []
         with contextlib.suppress(OSError), os.scandir(folder) as listing:
             entries = sorted(folder / entry.name for entry in itertools.islice(listing, _MAX_ENTRIES))
-        sent = {entry for entry in entries if entry in self._names or entry in self._folders_above_sent}
-        # Names without a suffix are mostly folders. They count only where nothing with a suffix was sent.
-        suffixes = {entry.suffix for entry in sent if entry.suffix} or {""}
-        for entry in entries:
-            is_data = not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
-            if is_data and entry not in sent and (not sent or entry.suffix in suffixes):
-                return entry
-        return None
+        sent = {entry for entry in entries if self._is_or_holds_sent_path(entry)}
+        unsent = (entry for entry in entries if _looks_like_data(entry) and entry not in sent)
+        if not sent:
+            return next(unsent, None)
+        # A report does not show the pattern of a `glob`, so the sent entries stand for the pattern: if
+        # `a.csv` was sent, `b.csv` counts, but `b.txt` does not.
+        suffixes = {entry.suffix for entry in sent if entry.suffix}
+        if not suffixes:
+            # Only names without a suffix were sent, which are mostly folders: with `run1`, `run2` counts.
+            suffixes = {""}
+        return next((entry for entry in unsent if entry.suffix in suffixes), None)
+
+    def _is_or_holds_sent_path(self, path: Path) -> bool:
+        return path in self._names_by_path or path in self._folders_above_sent
 
     def _is_partly_sent(self, folder: Path) -> bool:
-        """Whether a task has the folder, as the working folder or one below it, without getting all of it."""
+        """
+        Whether a task has the folder, as the working folder or a subfolder, without getting all its entries.
+
+        With `files=["data/a.csv"]`, that is true of the working folder and of `data`.
+        """
         is_in_task = folder == self._working_folder or folder in self._folders_above_sent
-        return is_in_task and folder.is_relative_to(self._working_folder) and not self._name_in_task(folder)
+        if not is_in_task or not folder.is_relative_to(self._working_folder):
+            return False
+        is_sent_whole = self._name_in_task(folder) is not None
+        return not is_sent_whole
 
     def _name_in_task(self, path: Path) -> str | None:
         """Returns a task's name for a path that the option `files` covers, and otherwise None."""
         for sent in (path, *path.parents):
-            if sent in self._names:
-                return (self._names[sent] / path.relative_to(sent)).as_posix()
+            if sent in self._names_by_path:
+                return (self._names_by_path[sent] / path.relative_to(sent)).as_posix()
         return None
 
     def _quote(self, path: Path) -> str:
         is_inside = path.is_relative_to(self._working_folder)
         return repr((path.relative_to(self._working_folder) if is_inside else path).as_posix())
+
+
+def _ignoring_case(path: Path) -> Path:
+    """Returns the normalized path in lowercase, because some file systems ignore case."""
+    return Path(os.path.normpath(path).lower())
+
+
+def _looks_like_data(entry: Path) -> bool:
+    """Whether a folder's entry is neither hidden, nor Python's own like `__pycache__`, nor code."""
+    return not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
 
 
 def _paths_beside_item(reported: str, item: object) -> Iterator[Path]:
@@ -214,17 +246,25 @@ def _paths_beside_item(reported: str, item: object) -> Iterator[Path]:
     For the item `File("scans/a.png")`, the task's `.askee-items/DIGEST/scans/a.json` is `scans/a.json` here.
     """
     folder, _, name = reported.lstrip("/").rpartition("/")
-    # On Windows, a name could also hold a drive or further folders.
-    if not folder.startswith(ITEMS_FOLDER) or not name or Path(name).name != name:
+    if not folder.startswith(ITEMS_FOLDER):
         return
-    for part in item if isinstance(item, (tuple, list)) else [item]:
+    # On Windows, a name could also hold a drive or further folders.
+    is_plain_name = name != "" and Path(name).name == name
+    if not is_plain_name:
+        return
+    parts = item if isinstance(item, (tuple, list)) else [item]
+    for part in parts:
         if isinstance(part, File) and item_path(part.path).rpartition("/")[0] == folder:
             yield part.path.parent / name
 
 
 @functools.cache
 def _avoided_folders(working_folder: Path) -> tuple[str, ...]:
-    """Returns lowercase prefixes for the system's and network's folders, unless they hold the working one."""
+    """
+    Returns the system's and the network's folders as lowercase prefixes, such as "/etc/".
+
+    A folder that holds the working folder is left out: a project in `/net/lab` is examined despite `/net`.
+    """
     folders = list(_FOREIGN_FOLDERS)
     with contextlib.suppress(OSError), open("/proc/self/mounts", errors="replace") as mounts:
         for _device, folder, kind, *_ in map(str.split, mounts):
