@@ -71,6 +71,42 @@ class _Future(Future[_T]):
         return super().result(timeout)
 
 
+class _Inbox:
+    """Holds the submitted calls until a thread takes them. The executor's lock guards the attributes."""
+
+    def __init__(self) -> None:
+        self.pending: list[_Pending] = []
+        #: The number of calls ever added, including those that have been taken.
+        self.submitted_count = 0
+        #: Whether a thread is about to take the pending calls. If not, the next call must start a thread.
+        self.is_gathering = False
+        #: Set when a caller waits for the result of a pending call.
+        self.awaited = threading.Event()
+
+    def add(self, call: _Pending) -> None:
+        self.pending.append(call)
+        self.submitted_count += 1
+
+    def wait_until_quiet(self) -> None:
+        """Pauses repeatedly, until no call has arrived during a pause or time is up. Needs no lock."""
+        deadline = time.monotonic() + _GATHER_SECONDS
+        count_before_pause = None
+        while count_before_pause != self.submitted_count and time.monotonic() < deadline:
+            count_before_pause = self.submitted_count
+            # The pause ends early if a caller waits for a result, and a much shorter pause follows.
+            is_awaited = self.awaited.wait(_QUIET_SECONDS)
+            if is_awaited:
+                time.sleep(_AWAITED_QUIET_SECONDS)
+
+    def take_all(self) -> list[_Pending]:
+        """Removes and returns the pending calls, and ends the gathering."""
+        self.awaited.clear()
+        taken = self.pending
+        self.pending = []
+        self.is_gathering = False
+        return taken
+
+
 class Executor(concurrent.futures.Executor):
     """
     Runs function calls on volunteers' computers.
@@ -109,23 +145,18 @@ class Executor(concurrent.futures.Executor):
         )
         #: Guards the attributes below, and is notified when a thread ends.
         self._changed = threading.Condition()
-        #: The calls that no thread has taken yet.
-        self._pending: list[_Pending] = []
-        #: Set when a caller waits for one of those.
-        self._awaited = threading.Event()
+        self._inbox = _Inbox()
+        #: The groups that have been sent and have not ended.
         self._running: set[Calls] = set()
         self._thread_count = 0
-        #: Whether a thread is about to take the pending calls.
-        self._is_gathering = False
         self._is_shut_down = False
         self._is_cancelled = False
-        self._submitted_count = 0
         #: The libraries' settings at the last `submit`. The object is replaced only when they change.
         self._settings = Settings.read()
         self._progress: Progress | None = None
 
     def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
-        future: Future[_T] = _Future(self._awaited)
+        future: Future[_T] = _Future(self._inbox.awaited)
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
@@ -134,19 +165,19 @@ class Executor(concurrent.futures.Executor):
             is_callback = threading.current_thread().name == _THREAD_NAME
             if not is_callback:
                 self._update_settings()
-            starts_group = not self._is_gathering
-            # The comparison runs calls natively in a copy of this process, which has the script's state.
+            starts_group = not self._inbox.is_gathering
+            # To compare results, some calls also run natively in a fork: a copy of this process, with the
+            # script's current state. The first call of a group carries the fork for the whole group.
             needs_fork = starts_group and not is_callback and self._job.comparison.is_due(fn)
             fork = fork_process() if needs_fork else None
             item = Item(
-                index=self._submitted_count,
+                index=self._inbox.submitted_count,
                 value=args,
                 call=(fn, args, kwargs),
                 settings=self._settings,
                 fork=fork,
             )
-            self._pending.append(_Pending(item, future))
-            self._submitted_count += 1
+            self._inbox.add(_Pending(item, future))
             if self._progress is None:
                 self._progress = Progress(0, self._job.options.progress)
             self._progress.update(added=1)
@@ -164,14 +195,14 @@ class Executor(concurrent.futures.Executor):
     @property
     def comparison(self) -> dict[str, Any]:
         """The numbers of calls `compared` with your own Python so far and `differing`, and a `summary`."""
-        return self._job.comparison.report(self._submitted_count)
+        return self._job.comparison.report(self._inbox.submitted_count)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Stops accepting calls. `cancel_futures` also cancels the work that volunteers have begun."""
         with self._changed:
             self._is_shut_down = True
             self._is_cancelled = self._is_cancelled or cancel_futures
-            pending = list(self._pending)
+            pending = list(self._inbox.pending)
             running = list(self._running)
         if cancel_futures:
             for call in pending:
@@ -198,7 +229,7 @@ class Executor(concurrent.futures.Executor):
             self._settings = settings
 
     def _start_thread(self, progress: Progress) -> None:
-        self._is_gathering = True
+        self._inbox.is_gathering = True
         self._thread_count += 1
         threading.Thread(target=self._work, args=(progress,), name=_THREAD_NAME, daemon=True).start()
 
@@ -206,7 +237,9 @@ class Executor(concurrent.futures.Executor):
         """Runs in a thread of its own: gathers calls, sends all of them, and then follows them."""
         gathered: list[_Pending] = []
         try:
-            gathered = self._gather()
+            self._inbox.wait_until_quiet()
+            with self._changed:
+                gathered = self._inbox.take_all()
             wanted = [call for call in gathered if call.future.set_running_or_notify_cancel()]
             cancelled_count = len(gathered) - len(wanted)
             progress.update(done=cancelled_count)
@@ -216,8 +249,8 @@ class Executor(concurrent.futures.Executor):
             for calls, pending in sent:
                 self._follow(calls, pending, progress)
         finally:
-            # Only the first call can have a copy of the process, which `submit` made for the comparison.
-            # It is left over if that call was cancelled or could not be sent.
+            # The group's fork is still alive if the first call, which carries the fork, was cancelled or
+            # could not be sent.
             fork = gathered[0].item.fork if gathered else None
             if fork is not None:
                 fork.kill()
@@ -227,30 +260,17 @@ class Executor(concurrent.futures.Executor):
                     progress.clear()
                 self._changed.notify_all()
 
-    def _gather(self) -> list[_Pending]:
-        """Waits until calls stop arriving, and takes the pending ones."""
-        deadline = time.monotonic() + _GATHER_SECONDS
-        seen_count = None
-        # Pause again for as long as calls have arrived during the last pause.
-        while seen_count != self._submitted_count and time.monotonic() < deadline:
-            seen_count = self._submitted_count
-            # The pause ends early if a caller waits for a result, and a much shorter one follows.
-            is_awaited = self._awaited.wait(_QUIET_SECONDS)
-            if is_awaited:
-                time.sleep(_AWAITED_QUIET_SECONDS)
-        with self._changed:
-            self._awaited.clear()
-            gathered = self._pending
-            self._pending = []
-            self._is_gathering = False
-        return gathered
-
     def _send(self, pending: list[_Pending], progress: Progress) -> list[_Sent]:
-        """Sends calls as one group. If one cannot be sent, halves the group until that call fails alone."""
+        """
+        Sends calls as one group, and returns the groups that were sent. The futures of unsent calls fail.
+
+        If a single call may have caused an error, each half is tried separately, until that call fails alone.
+        """
         try:
             calls = Calls([call.item for call in pending], self._job, progress)
         except Exception as error:
-            if len(pending) > 1 and isinstance(error, AskeeError) and error.code in _CALL_ERRORS:
+            may_be_one_call = isinstance(error, AskeeError) and error.code in _CALL_ERRORS
+            if may_be_one_call and len(pending) > 1:
                 middle = len(pending) // 2
                 return self._send(pending[:middle], progress) + self._send(pending[middle:], progress)
             _fail(pending, error, progress)
@@ -260,9 +280,10 @@ class Executor(concurrent.futures.Executor):
         return [_Sent(calls, pending)]
 
     def _follow(self, calls: Calls, pending: list[_Pending], progress: Progress) -> None:
+        """Completes the futures of a sent group as its results arrive."""
         futures = {item.index: future for item, future in pending}
         try:
-            # `shutdown` has missed this group if it was called while the group was being sent.
+            # A `shutdown` during the sending did not find this group in `_running`, so could not cancel it.
             if self._is_cancelled:
                 calls.cancel(_SHUTDOWN_REASON)
             while (results := _next_results_with_retry(calls)) is not None:
@@ -283,8 +304,10 @@ class Executor(concurrent.futures.Executor):
             )
             return
         progress.update(done=1)
-        # The bar must leave the line before the script continues, or a warning is printed.
-        if progress.done == progress.total or result._warnings or result.files:
+        # Other output needs the bar's line: the script's own after the last call, or a warning below.
+        is_last = progress.done == progress.total
+        may_warn = bool(result._warnings or result.files)
+        if is_last or may_warn:
             progress.clear()
         self._job.mention_files([result])
         try:
@@ -335,6 +358,7 @@ def _fail(pending: list[_Pending], error: Exception, progress: Progress) -> None
 def _finish_pending_calls() -> None:
     """Delays the exit until all futures are done, as `concurrent.futures` promises, except after Ctrl-C."""
     is_interactive = hasattr(sys, "ps1")
+    # At an interactive prompt, an earlier Ctrl-C has ended only one statement and is not why Python exits.
     if has_uncaught_interrupt() and not is_interactive:
         return
     # A future's callback may submit further calls, and so start further threads.

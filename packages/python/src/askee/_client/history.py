@@ -10,7 +10,17 @@ informs two decisions about its next one:
   large inputs deserve a comparison most: `exceeds_range` and `largest`.
 
 Work is measured in fuel, the sandbox's count of executed instructions, because short tasks report no CPU
-time. The scale of a value is the largest number or length in it.
+time. The estimates assume that all calls of a function cost the same:
+
+    fuel of a round = tasks * fuel to start a task + calls * fuel to compute a call
+
+Divided by the number of calls, this is a straight line whose slope is the fuel to start a task:
+
+    fuel per call = tasks per call * fuel to start a task + fuel to compute a call
+
+Each round gives one point on the line, so two rounds with different batch sizes give the slope.
+
+The scale of a value is the largest number or length in it: 500 for `[3, -500]`, and 4 for `"text"`.
 """
 
 from __future__ import annotations
@@ -36,11 +46,11 @@ _SHORT_TASK_FUEL = 4e9
 _INSPECTED_ELEMENTS = 100
 
 
-class _CostPerCall(NamedTuple):
-    """The tasks and the fuel of a round, each divided by its number of calls."""
+class _RoundCost(NamedTuple):
+    """The cost of a round, as a point on the line in the module's docstring."""
 
-    tasks: float
-    fuel: float
+    tasks_per_call: float
+    fuel_per_call: float
 
 
 @dataclass
@@ -49,14 +59,14 @@ class History:
 
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
-    #: Contains True if a result has differed from that of a native run, and False if one has agreed.
+    #: The answers so far to "did this result differ from a native run?". Empty before any comparison.
     outcomes: frozenset[bool] = frozenset()
     #: The number of rounds that have ended.
     rounds: int = 0
     #: The `time.monotonic()` at which the history was created, or its last round ended.
     used_at: float = 0.0
     #: None before the first round, and if the cost of the last one is unknown.
-    _last_cost: _CostPerCall | None = None
+    _last_cost: _RoundCost | None = None
     #: The fuel that a task uses before its first call, once two rounds with different batches have shown it.
     _start_fuel: float | None = None
     #: The largest scale so far of each value that `exceeds_range` gets.
@@ -64,7 +74,9 @@ class History:
 
     def has_always_agreed(self) -> bool:
         """Whether results were compared with a native run, and none of them differed."""
-        return bool(self.outcomes) and not any(self.outcomes)
+        was_compared = bool(self.outcomes)
+        has_differed = any(self.outcomes)
+        return was_compared and not has_differed
 
     def exceeds_range(self, values: Iterable[object]) -> bool:
         """
@@ -75,11 +87,14 @@ class History:
         :param values: the function's variables and sample arguments, in the same order in each round
         """
         scales = [_scale(value, numbers.Real, depth=3) for value in values]
-        is_comparable = len(self._scales) == len(scales)
-        # Without earlier scales, every value counts as the largest, because no scale is negative.
-        earlier = list(self._scales) if is_comparable else [-1.0] * len(scales)
+        if len(self._scales) == len(scales):
+            earlier = list(self._scales)
+        else:
+            # No earlier round matches these values. No scale is negative, so each value exceeds -1.
+            earlier = [-1.0] * len(scales)
         self._scales = [max(old, new) for old, new in zip(earlier, scales)]
-        return self._scales != earlier
+        has_grown = self._scales != earlier
+        return has_grown
 
     def record(self, calls: int, tasks: int, fuel: int) -> None:
         """
@@ -89,15 +104,19 @@ class History:
         """
         self.rounds += 1
         earlier = self._last_cost
-        latest = _CostPerCall(tasks / calls, fuel / calls) if fuel else None
+        latest = _RoundCost(tasks / calls, fuel / calls) if fuel else None
         self._last_cost = latest
-        # The cost of a start shows only between two rounds with different numbers of calls per task.
-        if earlier is None or latest is None or earlier.tasks == latest.tasks:
+        if earlier is None or latest is None:
             return
-        # If a call needs the same fuel in both rounds, only the starts of tasks explain the difference.
-        fuel_per_added_task = (earlier.fuel - latest.fuel) / (earlier.tasks - latest.tasks)
-        # The start of a task cannot cost more than a whole task of either round.
-        self._start_fuel = min(max(0, fuel_per_added_task), earlier.fuel / earlier.tasks, fuel / tasks)
+        tasks_change = earlier.tasks_per_call - latest.tasks_per_call
+        if tasks_change == 0:
+            # Rounds with the same batch size give no slope.
+            return
+        slope = (earlier.fuel_per_call - latest.fuel_per_call) / tasks_change
+        # Real calls vary in cost, so the slope may be negative, or more than a whole task has used.
+        earlier_fuel_per_task = earlier.fuel_per_call / earlier.tasks_per_call
+        latest_fuel_per_task = fuel / tasks
+        self._start_fuel = min(max(0, slope), earlier_fuel_per_task, latest_fuel_per_task)
 
     def useful_tasks(self, calls: int) -> int:
         """
@@ -107,16 +126,18 @@ class History:
         """
         if self._last_cost is None:
             return calls
-        # This is what the calls would take in batches like those of the last round.
-        tasks = calls * self._last_cost.tasks
-        fuel = calls * self._last_cost.fuel
+        # The totals for these calls, if their batches had the same size as in the last round.
+        expected_tasks = calls * self._last_cost.tasks_per_call
+        expected_fuel = calls * self._last_cost.fuel_per_call
+        # Until the cost of a start is measured, all fuel counts as computing.
         start_fuel = self._start_fuel or 0
-        computing_fuel = fuel - tasks * start_fuel
-        useful = computing_fuel / max(_TASK_FUEL, start_fuel)
-        if self._start_fuel is None and fuel / tasks < _SHORT_TASK_FUEL:
-            # A round with half as many tasks lets `record` measure the cost of a start.
-            useful = min(useful, tasks / 2)
-        return max(1, math.ceil(useful))
+        computing_fuel = expected_fuel - expected_tasks * start_fuel
+        least_computing_per_task = max(_TASK_FUEL, start_fuel)
+        task_count = computing_fuel / least_computing_per_task
+        if self._start_fuel is None and expected_fuel / expected_tasks < _SHORT_TASK_FUEL:
+            # Such short tasks may do little but start. Halving their number lets `record` measure the slope.
+            task_count = min(task_count, expected_tasks / 2)
+        return max(1, math.ceil(task_count))
 
 
 _lock = threading.Lock()

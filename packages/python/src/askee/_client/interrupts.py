@@ -41,8 +41,8 @@ _unfinished: dict[str, _Tracked] = {}
 def track(campaign: str, agent: Agent, runs_function: bool) -> None:
     """Includes the campaign with this id in the reports until `untrack`, and installs their hooks."""
     _unfinished[campaign] = _Tracked(campaign, agent, runs_function)
-    # This handler needs the tunnel to a remote agent, which another handler removes. Registering it again
-    # makes it the newest handler, and `atexit` runs that one first.
+    # `_leave_unfinished` must run before the exit handler that removes a remote agent's tunnel (remote.py).
+    # `atexit` runs the newest handler first, so `_leave_unfinished` is registered anew each time.
     atexit.unregister(_leave_unfinished)
     atexit.register(_leave_unfinished)
     # A cell may be interrupted outside this package, as in `concurrent.futures.wait`.
@@ -56,7 +56,7 @@ def untrack(campaign: str) -> None:
 
 
 def cancel(campaign: str, agent: Agent, reason: str) -> None:
-    """Cancels and untracks a campaign. Logs that if the caller is handling a `KeyboardInterrupt`."""
+    """Cancels and untracks a campaign. Tells the researcher only if Ctrl-C has caused the cancellation."""
     agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
     _, handled_error, _ = sys.exc_info()
@@ -89,7 +89,7 @@ def _after_cell(result: object) -> None:
 
 def _report(interrupt: KeyboardInterrupt) -> None:
     """Logs the status of each running campaign."""
-    # One interrupt may pass through several `reporting_interrupts` blocks, so the first one marks it.
+    # An interrupt may pass through nested `reporting_interrupts` blocks. A mark prevents a second report.
     if "_askee_reported" in vars(interrupt):
         return
     vars(interrupt)["_askee_reported"] = True
@@ -135,19 +135,23 @@ def _list_running() -> Iterator[tuple[_Tracked, str]]:
     for campaign in campaigns:
         summary = summaries.get(campaign.id)
         if summary is None:
-            # Its agent has not responded, and may be stopped.
+            # The campaign's agent has not listed the campaign, for example because the agent is stopped.
             yield campaign, "goes on whenever its agent runs,"
         elif _has_unfinished_tasks(summary):
             yield campaign, "stays held" if summary.get("held") else "goes on"
 
 
 def _has_unfinished_tasks(summary: CampaignSummary) -> bool:
+    if summary["state"] != "running":
+        return False
     # An undecided task has ended too, although without an accepted result.
-    return summary["state"] == "running" and summary["accepted"] + summary["undecided"] < summary["tasks"]
+    ended_count = summary["accepted"] + summary["undecided"]
+    return ended_count < summary["tasks"]
 
 
 def _fetch_summaries(agents: Iterable[Agent]) -> dict[str, CampaignSummary]:
     """Returns the campaigns of those agents that respond, by id."""
+    # Several `Agent` objects may stand for the same agent, which is asked only once.
     by_socket = {agent.control: agent for agent in agents}
     summaries: dict[str, CampaignSummary] = {}
     for agent in by_socket.values():

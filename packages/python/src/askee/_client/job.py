@@ -24,7 +24,7 @@ _SAME_NUMBERS = (
     "several items got a copy of one random generator, and drew the same numbers. Create it in the function, "
     "with a seed for each item"
 )
-#: Further paths that were not sent get no warning. The summary of the comparison counts their items.
+#: How many different unsent paths get a warning. The comparison's summary still counts all affected items.
 _MAX_NAMED_PATHS = 10
 _MAX_SHOWN_NAME_LENGTH = 200
 
@@ -43,56 +43,69 @@ class Job:
         self.id: str | None = None
         #: Held while a campaign is submitted, so that only one can be the first.
         self.submitting = threading.Lock()
-        #: Derived from the first calls, so that it does not depend on how later ones are grouped.
+        #: The random seed of all calls. None until `preparation.py` derives it from the job's first group.
         self.seed: int | None = None
         #: The registry in which the module `warnings` records the warnings that it has shown.
         self.warned: dict[object, object] = {}
         #: For each state of a random generator, the index of the first call that drew from it.
         self._first_drawer: dict[int, int] = {}
-        self._submitter: Submitter | None = None
+        self._last_submitter: Submitter | None = None
         #: The files and folders of the option `files`, by their names in a task.
         self.named_paths = named_paths(options.files)
         self.unsent_paths = UnsentPaths(self.named_paths)
-        #: The explanations of `unsent_paths` that have become warnings.
-        self._warned_paths: set[str] = set()
+        #: The texts from `unsent_paths.explain` that have become warnings.
+        self._warned_explanations: set[str] = set()
         self._has_mentioned_files = False
 
     def create_submitter(self) -> Submitter:
-        """Returns a submitter for one group of calls. It skips asking the agent if the last one just did."""
-        submitter = None if self._submitter is None else self._submitter.for_next_round()
+        """Returns a submitter for one group of calls. Reuses the last submitter's plan while it is recent."""
+        submitter = None
+        if self._last_submitter is not None:
+            submitter = self._last_submitter.for_next_round()
         if submitter is None:
+            # There is no recent plan, so this asks the agent for a new plan.
             submitter = Submitter(self.options)
-        self._submitter = submitter
+        self._last_submitter = submitter
         return submitter
 
     def check_streams(self, result: Result) -> Result:
-        """Adds a warning to a result whose call drew the same random numbers as another."""
-        # A stream is the state in which the call found a generator. `setdefault` claims the unused ones.
-        first_drawers = [self._first_drawer.setdefault(stream, result.index) for stream in result._streams]
-        if all(index == result.index for index in first_drawers):
-            return result
-        return _with_warning(result, UserWarning(_SAME_NUMBERS))
+        """
+        Adds a warning to a result whose call drew the same random numbers as another call.
+
+        For example, each item is a tuple `(n, rng)` with the same `rng`, of which each task gets a copy.
+        """
+        repeats_other_call = False
+        # Each "stream" is the fingerprint of a generator's state, as the call found the generator.
+        for state in result._streams:
+            first_drawer = self._first_drawer.setdefault(state, result.index)
+            if first_drawer != result.index:
+                repeats_other_call = True
+        if repeats_other_call:
+            return _with_warning(result, UserWarning(_SAME_NUMBERS))
+        return result
 
     def check_paths(self, result: Result) -> Result:
         """
-        Adds a warning to a result whose call has missed a path that exists on this computer.
+        Adds a warning to a result whose call looked for a path that exists here, but was not sent.
 
-        It also records that in `comparison.unsent`, where `Sample.check` looks, so it must run before that.
+        For example, `os.path.exists("data.csv")` is false in the sandbox, but true on this computer.
+        Call this before `Sample.check`, which reads the explanation that this stores in `comparison.unsent`.
         """
         explanation = self.unsent_paths.explain(result)
         if explanation is None:
-            # This result may correct an earlier one.
+            # If this result corrects an earlier result of the call, the earlier explanation is obsolete.
             self.comparison.unsent.pop(result.index, None)
             return result
         self.comparison.unsent[result.index] = explanation
-        if len(self._warned_paths) < _MAX_NAMED_PATHS:
-            self._warned_paths.add(explanation)
-        if explanation not in self._warned_paths:
-            return result
-        return _with_warning(result, ResultDiffersWarning(f"a result may be wrong: {explanation}"))
+        if len(self._warned_explanations) < _MAX_NAMED_PATHS:
+            self._warned_explanations.add(explanation)
+        if explanation in self._warned_explanations:
+            return _with_warning(result, ResultDiffersWarning(f"a result may be wrong: {explanation}"))
+        # The limit was reached before this explanation first appeared.
+        return result
 
     def mention_files(self, results: Iterable[Result]) -> None:
-        """Logs once that calls have created files. It is for results of which the caller gets only values."""
+        """Logs once that calls have created files, for users who get plain values, as from a future."""
         with_files = next((result for result in results if result.files), None)
         if with_files is None or self._has_mentioned_files:
             return

@@ -11,6 +11,8 @@ import math
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from types import ModuleType
+from typing import cast
 
 from .._shipping.files import Files
 from .._shipping.modules import Modules
@@ -27,7 +29,7 @@ from .resume.fingerprint import CallDigests, digest_files, digest_of, digest_run
 from .runtime import Runtime
 from .tasks import Tasks
 
-#: Each element of a shorter tuple counts as an argument of its own.
+#: A tuple below this length, such as the item `(n, seed)`, is taken for several arguments instead of data.
 _LONG_TUPLE = 20
 
 
@@ -38,7 +40,7 @@ class Prepared:
     tasks: Tasks
     #: The batch size that spreads the calls over all volunteers.
     spread_size: int
-    #: Whether the first batches are larger than that, because the function's last calls were short.
+    #: Whether the first round's batches exceed `spread_size`, because the function's last calls were short.
     is_merged: bool
     #: Identifies the function's code, and is the key of its history.
     code: Hashable
@@ -54,13 +56,14 @@ def create_shipment(items: Sequence[Item], options: Options, runtime: Runtime, f
 
     It starts with the modules and the initializer that the options name, but has no calls yet.
     """
-    provided = [path.removesuffix(".py") for path in files if path.endswith(".py")]
-    modules = Modules(runtime, provided)
+    modules_among_files = [path.removesuffix(".py") for path in files if path.endswith(".py")]
+    modules = Modules(runtime, modules_among_files)
     for module in options.exclude_modules:
-        modules.exclude_package(getattr(module, "__name__", module))
+        modules.exclude_package(_module_name(module))
     for module in options.modules:
-        modules.add_package(getattr(module, "__name__", module))
+        modules.add_package(_module_name(module))
     initializer = None if options.initializer is None else (options.initializer, tuple(options.initargs))
+    # An executor's items carry the settings from the time of `submit`. Otherwise the current settings apply.
     settings = items[0].settings if items else None
     return Shipment(modules, settings or Settings.read(), initializer)
 
@@ -88,11 +91,13 @@ def prepare(
     spread_size = choose_batch_size(len(items), job.options, submitter)
     size = spread_size
     if _may_merge(job, history):
-        size = max(spread_size, math.ceil(len(items) / history.useful_tasks(len(items))))
+        worthwhile_size = math.ceil(len(items) / history.useful_tasks(len(items)))
+        size = max(spread_size, worthwhile_size)
     batches = make_batches(shipment, items, size)
 
-    # A single task is faster without making a snapshot first. Whether one is skipped depends on earlier runs,
-    # however, and a job with an idempotency key must submit the same work in each run.
+    # A snapshot spares each task its imports, but making a snapshot for a single task costs more than it
+    # saves. Skipping it makes the submitted files depend on whether an earlier run has needed it. So a
+    # job with an idempotency key, which must submit the same work in each run, never skips the snapshot.
     may_skip_snapshot = len(batches) == 1 and job.options.idempotency_key is None
     names = {name for batch in batches for name in batch.parcel.names}
     tasks = Tasks(job, runtime, shipment, files, names, may_skip_snapshot)
@@ -141,7 +146,8 @@ def identify_group(items: Sequence[Item], tasks: Tasks) -> Group:
 def start_sample(items: Sequence[Item], prepared: Prepared) -> Sample | None:
     """Starts the native run of the sampled calls, if there are any."""
     job, shipment = prepared.tasks.job, prepared.tasks.shipment
-    # An executor has copied the process when it got the group's first call.
+    # The native run happens in a fork, a copy of this process. `Executor.submit` has attached a fork to the
+    # group's first item if a comparison was due. A `map` makes its fork below.
     fork = items[0].fork
     if not prepared.sampled:
         if fork is not None:
@@ -149,10 +155,14 @@ def start_sample(items: Sequence[Item], prepared: Prepared) -> Sample | None:
         return None
     parcel = shipment.pack({item.index: item.call for item in prepared.sampled})
     if job.is_whole_job:
-        # This is a `map`, whose items bring no copy of the process.
         fork = fork_process()
     files = prepared.tasks.shared_files(parcel.values)
     return Sample(job.comparison, parcel, files, shipment.classes, fork)
+
+
+def _module_name(module: ModuleType | str) -> str:
+    """The options `modules` and `exclude_modules` accept both a module and its name."""
+    return cast(str, getattr(module, "__name__", module))
 
 
 def _seed(shipment: Shipment, items: Sequence[Item], job: Job) -> None:

@@ -95,7 +95,9 @@ class Progress:
         elapsed = time.monotonic() - self._started
         text = f"{self.done}/{self.total}, {duration_text(elapsed)}"
         if 0 < self.done < self.total:
-            remaining = elapsed * (self.total / self.done - 1)
+            # The remaining items are assumed to finish at the same rate as the items so far.
+            remaining_per_done = self.total / self.done - 1
+            remaining = elapsed * remaining_per_done
             text += f", about {duration_text(remaining)} left"
         return text
 

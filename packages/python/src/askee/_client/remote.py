@@ -47,12 +47,13 @@ def select_socket(
     :param data: the data folder of an agent on this machine
     :param control: the socket of an agent on this machine
     """
-    if data is None and control is None:
-        host = host or os.environ.get("ASKEE_HOST")
-    elif host:
+    selects_local_agent = data is not None or control is not None
+    if selects_local_agent and host:
         raise ValueError(
             "host= cannot be combined with data= or control=. Write host='user@server/data/directory'"
         )
+    if not selects_local_agent:
+        host = host or os.environ.get("ASKEE_HOST")
     return _connect(host) if host else control_socket(data, control)
 
 
@@ -74,7 +75,8 @@ def _open_tunnel(host: str) -> _Tunnel:
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
     command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
-    # A login may show a link, or ask for a security key. A notebook displays only what passes `sys.stderr`.
+    # The user must see ssh's messages, such as a login link or a request for a security key. A notebook shows
+    # only what is written to `sys.stderr`, and not what a child process writes, so a thread copies them.
     needs_relay = sys.stderr is not None and not sys.stderr.isatty()
     process = subprocess.Popen(
         command,
