@@ -26,8 +26,8 @@ from .snapshot import added_memory, read_content
 _LARGE_SNAPSHOT_BYTES = 80 * 1024 * 1024
 _LARGE_INITIAL_MEMORY_MB = 256
 
-#: `calls` sets it once a task has imported an omitted package. Volunteers then get the whole library, so
-#: omitting saves nothing for the rest of this process.
+#: The module `calls` sets this event once a task has imported an omitted package. Volunteers then get the
+#: whole library, so omitting saves nothing for the rest of this process.
 missed_package = threading.Event()
 
 
@@ -46,19 +46,24 @@ def unreachable_packages(
     """
     Returns the packages that a job cannot import. The choice does not depend on earlier jobs.
 
-    :param names: its imports, and the words in its pickled code
-    :param modules: the files of the modules that it sends
-    :param files: the paths of its other files
+    The job's code is searched for words. `table["possible"]` lists the dotted names that can lead to an
+    import of each package. The package is unreachable if the code mentions none of those names.
+
+    :param names: the job's imports, and the words in its pickled code
+    :param modules: the files of the modules that the job sends
+    :param files: the paths of the job's other files
     """
     sources = {path: file for path, file in modules.items() if path.endswith(".py")}
-    unsearched = [*files, *(path for path in modules if path not in sources)]
-    # Only the sources are searched. If the name of another file shows code, that may import anything.
-    if any(re.search(table["codeFile"], path, re.IGNORECASE) for path in unsearched):
+    other_paths = [*files, *(path for path in modules if path not in sources)]
+    has_unsearched_code = any(re.search(table["codeFile"], path, re.IGNORECASE) for path in other_paths)
+    if has_unsearched_code:
+        # Code outside `sources`, as in `files=["helper.py"]`, may import any package, so none is omitted.
         return []
     texts = [*names, *(read_content(file).decode(errors="replace") for file in sources.values())]
     words = {word for text in texts for word in re.findall(r"\w+", text)}
 
     def is_mentioned(dotted_name: str) -> bool:
+        # The parts may occur separately: `from scipy import stats` mentions `scipy.stats`.
         return words.issuperset(dotted_name.split("."))
 
     unreachable = []

@@ -73,9 +73,9 @@ class Tasks:
             return []
         modules = self.shipment.modules
         if self.job.options.idempotency_key is None:
+            # A guess suffices: this process sends a task again if the task misses a package.
             return unlikely_packages(table, modules.imports, self.names)
-        # If a task misses a package, this process sends it again with the whole library. A job with a key may
-        # have to finish without this process, so it omits only what it cannot import.
+        # A job with a key may have to finish without this process, so a wrong guess could not be corrected.
         files = [*self.files, *map(str, self.shipment.item_files)]
         return unreachable_packages(table, modules.imports | self.names, modules.files, files)
 
@@ -105,11 +105,13 @@ class Tasks:
             response = self._send(contents, submitter, group, refresh=True)
 
         def resend() -> None:
+            """Uploads the data again. The submitter from `for_repeating` creates no second campaign."""
             self._send(contents, submitter.for_repeating(response), group=None, refresh=True)
 
-        # `Calls` has the real inputs, so the campaign needs only their number.
-        campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
-        # The campaign calls this if the agent reports that blocks of its data were damaged.
+        # `Calls` keeps the real inputs. `Campaign` needs only the number of tasks.
+        placeholder_inputs = [b""] * len(batches)
+        campaign = Campaign(submitter.agent, response, placeholder_inputs, runs_function=True)
+        # The campaign calls `resend` if the agent reports that the data on its disk is damaged.
         campaign._resend = resend
         return campaign
 
@@ -127,15 +129,16 @@ class Tasks:
             submitter.agent.control, memory_mb, contents.shared, refresh, contents.store_options
         )
         tasks = [self._describe_task(submitter, batch.parcel, contents.shared) for batch in batches]
-        # The idempotency key is derived from this.
-        work = [self._identify_program(contents), [batch.parcel.digest for batch in batches]]
-        positions = [[item.index for item in batch.items] for batch in batches]
-        task_names = [format_positions(task) for task in positions]
+        # The submitter derives the campaign's idempotency key from these digests.
+        work_digests = [self._identify_program(contents), [batch.parcel.digest for batch in batches]]
+        positions_by_task = [[item.index for item in batch.items] for batch in batches]
+        task_names = [format_positions(positions) for positions in positions_by_task]
         function_name = getattr(batches[0].items[0].function, "__name__", "function")
 
         def post(record: Callable[[str], None] | None = None) -> Submission:
+            """Submits the campaign. The continuation passes `record`, which writes to the job's ledger."""
             return submitter.submit(
-                work=work,
+                work=work_digests,
                 job=job.id,
                 names=task_names,
                 record=record,
@@ -151,7 +154,7 @@ class Tasks:
                 response = post()
             else:
                 # The continuation calls `post`, and records the campaign for a later run of the script.
-                response = job.continuation.submit(submitter, group, positions, post)
+                response = job.continuation.submit(submitter, group, positions_by_task, post)
             job.id = job.id or response["id"]
         return response
 
@@ -180,9 +183,16 @@ class Tasks:
         return {**files, **snapshot}
 
     def _aliases_file(self, batches: Sequence[Batch]) -> Files:
-        """Lets the calls find the files of the option `files` at the absolute paths that they have here."""
-        named, modules = self.job.named_paths, self.shipment.modules
-        aliases = absolute_aliases(named, self.files, shown=[batch.parcel.pickled for batch in batches])
-        for path, name in aliases_beside_modules(named, modules.files, modules.own_files()).items():
-            aliases[f"/{CODE_FOLDER}/{path}"] = name
+        """
+        Returns the file that lists a task's path aliases, or no file if there are no aliases.
+
+        With `files=["data"]`, a task has the folder `data`. An alias leads there from another path.
+        """
+        named_paths, modules = self.job.named_paths, self.shipment.modules
+        # For code such as `open("/home/me/study/data/a.csv")`.
+        aliases = absolute_aliases(named_paths, self.files, shown=[batch.parcel.pickled for batch in batches])
+        # For code such as `Path(__file__).parent / "data"` in one of the researcher's modules.
+        beside_modules = aliases_beside_modules(named_paths, modules.files, modules.own_files())
+        for relative_path, name_in_task in beside_modules.items():
+            aliases[f"/{CODE_FOLDER}/{relative_path}"] = name_in_task
         return {ALIASES_FILE: codec.dumps(aliases)} if aliases else {}

@@ -62,7 +62,8 @@ class Batch:
         changes, variables, self._warning_filters = setup.settings
         apply_state(changes, variables)
 
-        # Unpickling a random generator seeds it before it sets its state. That is no draw of the initializer.
+        # Unpickling a random generator first creates an unseeded one, which looks like a draw. Clear the
+        # flag, so that only the initializer's draws count.
         self._entropy.has_drawn = False
         if work.initializer is not None:
             initializer, args = work.initializer
@@ -75,22 +76,26 @@ class Batch:
         """
         Yields each call's answer. A call may be answered again, and its last answer counts.
 
-        Small objects are restored before every call. Doing that for large ones would take quadratic time, so
-        they are checked only before the second call and the last. If one has changed, the calls since the
-        first may have seen that. They run again, and the object is then restored before each.
+        Small objects are *watched*: they are restored before every call. Watching large objects would take
+        quadratic time, so these are checked only before the second call and the last. A large object that has
+        changed is watched from then on, and the batch starts again at its second call.
+
+        For example, of the calls 0 to 4, call 2 changes a large global list. The check before call 4 finds
+        the change, which call 3 may have seen. So the calls run in the order 0, 1, 2, 3, 1, 2, 3, 4.
 
         :raises SharedState: if each call needs a task of its own
         """
         self._isolation.save_state()
-        last = len(self._calls) - 1
+        second, last = 1, len(self._calls) - 1
         offset = 0
         while offset <= last:
             if offset > 0:
                 self._isolation.restore_watched_objects()
-                if offset in (1, last):
+                if offset in (second, last):
                     has_large_object_changed = self._isolation.restore_other_objects()
                     if has_large_object_changed:
-                        offset = 1
+                        # Only the first call is sure to have seen the object unchanged.
+                        offset = second
             index = self._envelope.indexes[offset]
             yield self._run_call(index, self._calls[offset])
             self._isolation.set_files_aside(index)
@@ -110,7 +115,7 @@ class Batch:
                 self._entropy.start(index)
                 if sys.platform == "wasi":
                     self._imitate_own_process(index)
-                # This comes last, because the steps above read the clock, and that must not count.
+                # The observer starts last, or it would blame the call for the clock readings above.
                 observer.start_call()
                 outcome = encode_result(function(*args, **kwargs))
             except BaseException as error:
@@ -133,26 +138,28 @@ class Batch:
 
     def _imitate_own_process(self, index: int) -> None:
         """Gives a call its own start time, process id and Numba seed. Otherwise all tasks have the same."""
+        # The call at `first_index` starts one interval after `start_time`, the next call two, and so on.
         delay = (index - self._envelope.first_index + 1) * _SECONDS_PER_CALL
-        # The nanoseconds set the call apart even if an earlier one has slept past its start time.
+        # An earlier call may have slept past this call's start time. The nanoseconds still differ then.
         call_process.advance_clock(self._envelope.start_time + delay, nanoseconds=index % 1000)
         call_process.replace_getpid(index, self._entropy, self._modules)
 
         def new_seed() -> int:
+            """Counts as an unseeded draw, and returns the job's seed with the index in the low 64 bits."""
             self._entropy.has_drawn = True
-            return self._seed << 64 | index
+            return (self._seed << 64) | index
 
         hooks.new_seed = new_seed
 
     def _kind_of_draws(self, has_own_draws: bool) -> int:
-        """Returns whether the initializer or the call has drawn unseeded numbers, as in `Answer.draws`."""
+        """Returns `Answer.draws`: who drew unseeded numbers, the initializer, the call, or nobody (0)."""
         if self._has_initializer_drawn:
             return SHARED_DRAWS
         return OWN_DRAWS if has_own_draws else 0
 
     def _differences_from_loop(self, index: int, draws: Draws) -> Iterator[str]:
         """Yields a warning for each reason why the call's result may not be that of a plain loop."""
-        # The first item gets the global generators as they are.
+        # Item 0 needs no warning: its global generators are not seeded again, so it draws as a loop would.
         if index > 0:
             for name in draws.global_names:
                 yield (

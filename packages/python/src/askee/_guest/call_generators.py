@@ -5,8 +5,7 @@ A call has drawn from a generator if its *fingerprint*, a hash of its state, has
 a global variable, as in `rng = default_rng(1)`, is also seeded again for each item. All items would otherwise
 draw the same numbers from it.
 
-The generators behind `random.random()` and `np.random.rand()` are left to `Entropy`. Only those two are meant
-by `is_global_generator`.
+The two *library generators*, behind `random.random()` and `np.random.rand()`, are left to `Entropy`.
 """
 
 from __future__ import annotations
@@ -14,7 +13,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from .random import RandomGenerator, fingerprint, is_generator, is_global_generator, reseed
+from .random import RandomGenerator, fingerprint, is_generator, reseed
+from .random import is_global_generator as is_library_generator
 from .wire import Namespace
 
 #: How many of the generators within the researcher's objects are watched. A list may hold one for each item,
@@ -25,9 +25,9 @@ _MAX_REACHABLE = 16
 class Draws(NamedTuple):
     """The generators that a call drew from."""
 
-    #: Their fingerprints before the call drew.
+    #: The fingerprint of each generator before the call drew.
     fingerprints: list[int]
-    #: The names of those that are global variables.
+    #: The variable's name, for each generator that is a global variable.
     global_names: list[str]
 
 
@@ -36,6 +36,7 @@ class _Variable(NamedTuple):
 
     generator: RandomGenerator
     name: str
+    #: The fingerprint when `find` first saw the generator.
     original_fingerprint: int
 
 
@@ -59,7 +60,7 @@ class CallGenerators:
         """
         for scope in scopes:
             for name, value in scope.items():
-                if is_generator(value) and not is_global_generator(value):
+                if is_generator(value) and not is_library_generator(value):
                     self._variables.setdefault(id(value), _Variable(value, name, fingerprint(value)))
         self._reachable = [value for value in reachable if is_generator(value)][:_MAX_REACHABLE]
 
@@ -67,16 +68,19 @@ class CallGenerators:
         """
         Starts to watch the generators that the call at `index` may use, and seeds those in global variables.
 
-        If the call imports a module, this runs again, and then handles only the new generators.
+        If the call imports one of the researcher's modules, `start` runs again for that module's generators.
 
         :param passed: the generators in the call's arguments
         """
         in_variables = [variable.generator for variable in self._variables.values()]
         for generator in (*in_variables, *self._reachable, *passed):
-            if id(generator) in self._started or is_global_generator(generator):
+            if id(generator) in self._started:
+                continue  # The generator is listed twice, or was started before an import in this call.
+            if is_library_generator(generator):
                 continue
             variable = self._variables.get(id(generator))
-            # The first item continues the researcher's own stream, as it would in a loop.
+            # Item 0 continues the researcher's own stream, as it would in a loop. Each later item gets a seed
+            # that combines the generator's original state (high bits) with the item's index (low 64 bits).
             if variable is not None and index > 0:
                 reseed(generator, (variable.original_fingerprint << 64) | index)
             self._started[id(generator)] = generator, fingerprint(generator)

@@ -10,7 +10,7 @@ The decoder looks each tag up in a fixed table. It never imports, calls or insta
 message names, except for the classes that its caller allows, whose constructors it does not run.
 
 This module handles containers and the researcher's classes. `codec_stdlib` and `codec_science` add the types
-of libraries. The latter imports NumPy, so it is imported only when a value needs it.
+of libraries. `codec_science` imports NumPy, so it is loaded only for a scientific value.
 """
 
 from __future__ import annotations
@@ -141,8 +141,10 @@ def classes_of(module: ModuleType) -> dict[str, type]:
     for name, member in vars(module).items():
         if isinstance(member, type) and member.__module__ == module.__name__:
             key = f"{module.__name__}:{member.__qualname__}"
-            # An alias may hold an earlier class of the same name.
-            if key not in classes or name == member.__qualname__:
+            # After `Old = Point` and a second `class Point`, two classes have the same key. The class in the
+            # variable `Point` wins, in whichever order the two are found.
+            is_under_own_name = name == member.__qualname__
+            if is_under_own_name or key not in classes:
                 classes[key] = member
     return classes
 
@@ -164,8 +166,10 @@ def _is_plain_class(kind: type, own_classes: Container[type]) -> bool:
         # Bases such as `ABC` and `Generic` add no state to an instance.
         if base is object or base.__module__ in ("abc", "typing"):
             continue
-        if base not in own_classes or "__slots__" in vars(base):
-            return False
+        if base not in own_classes:
+            return False  # A base such as `list` may keep state outside the instance's `__dict__`.
+        if "__slots__" in vars(base):
+            return False  # Slots are outside `__dict__` too.
     return not hasattr(kind, "__del__")
 
 
@@ -214,13 +218,21 @@ class Encoder:
             node = encode_science(self, value)
             if node is not None:
                 return node
-        return codec_stdlib.encode_stdlib(self, value) or self._encode_without_class(value)
+        node = codec_stdlib.encode_stdlib(self, value)
+        if node is not None:
+            return node
+        return self._encode_without_class(value)
 
     def _encode_own_instance(self, value: UserValue) -> Node | None:
         """
-        Encodes an instance of the researcher's class. Returns None if the decoder could not rebuild it.
+        Encodes an instance of the researcher's class, with one of three tags:
 
-        An "object" has arbitrary attributes. An "instance" has the fields of a dataclass or a named tuple.
+        - "enum": a member of an enumeration, by its name;
+        - "object": an instance of a plain class, with all its attributes;
+        - "instance": any other dataclass or named tuple, with its declared fields.
+
+        Returns None for other classes, such as `class Route(list)`. `encode` then tries the base types, so
+        that value comes back as a list.
         """
         kind = type(value)
         key = CLASS_KEYS[kind]

@@ -41,8 +41,10 @@ class NodeEncoder(Protocol):
 
 def is_a(value: object, module: str, name: str) -> bool:
     """Works like `isinstance`, but does not import the class's module, which would slow down every task."""
-    # If the module is not loaded, no instance can exist. Nothing is an instance of an empty tuple of classes.
-    return isinstance(value, getattr(sys.modules.get(module), name, ()))
+    kind = getattr(sys.modules.get(module), name, None)
+    if kind is None:
+        return False  # The class is not loaded, so no instance can exist.
+    return isinstance(value, kind)
 
 
 def expect(value: object, *kinds: type[_T]) -> _T:
@@ -60,13 +62,17 @@ def may_set(kind: type, name: object) -> bool:
     """
     Whether an untrusted message may set an attribute on an instance of `kind`.
 
-    It must not replace a method, or set a special name such as `__array_interface__` or `_repr_html_`.
+    A message must not replace a method, or set a name that has a special meaning to Python or a library.
 
     :raises TypeError: if the name is not a string, so that the message is malformed
     """
     name = expect(name, str)
-    is_special = name.startswith("__") or (name.startswith("_") and name.endswith("_"))
-    return not is_special and not callable(getattr(kind, name, None))
+    if name.startswith("__"):
+        return False  # Such as `__array_interface__`, from which NumPy would take a memory address.
+    if name.startswith("_") and name.endswith("_"):
+        return False  # Such as `_repr_html_`, which a notebook would display.
+    is_method = callable(getattr(kind, name, None))
+    return not is_method
 
 
 def with_attributes(instance: object, attributes: object) -> object:

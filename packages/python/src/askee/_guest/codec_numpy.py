@@ -27,7 +27,7 @@ def encode_numpy(encoder: NodeEncoder, value: object) -> Node | None:
     if isinstance(value, np.generic):
         return encoder.node("scalar", np.asarray(value))
     if isinstance(value, np.ndarray):
-        # Mentioning `np.ma` would import it, and no masked array can exist before that.
+        # Reading `np.ma` would import `numpy.ma`. Until that module is loaded, no masked array can exist.
         if "numpy.ma" in sys.modules and isinstance(value, np.ma.MaskedArray):
             return encoder.node("masked", np.asarray(value.data), np.ma.getmaskarray(value))
         if type(value) in (np.matrix, np.recarray):
@@ -39,6 +39,7 @@ def encode_numpy(encoder: NodeEncoder, value: object) -> Node | None:
 
 
 def encode_array(encoder: NodeEncoder, array: np.ndarray) -> Node:
+    """Encodes an array with named fields field by field, objects one by one, and other arrays as bytes."""
     dtype = array.dtype
     if dtype.names is not None:
         fields = {name: np.asarray(array[name]) for name in dtype.names}
@@ -46,14 +47,22 @@ def encode_array(encoder: NodeEncoder, array: np.ndarray) -> Node:
     if dtype.kind in _POINTER_KINDS:
         return encoder.node("objects", array.shape, array.ravel().tolist())
 
-    portable_dtype = _LONG_DOUBLES.get(dtype.char) or _EMPTY_TEXTS.get(dtype.str) or dtype
-    array = array.astype(portable_dtype, copy=False)
+    array = array.astype(_portable_dtype(dtype), copy=False)
     if not _PLAIN_DTYPE.fullmatch(array.dtype.str):
         raise NotData(f"an array of {dtype} is not data")
     shape = encoder.encode(array.shape)
     # A bytearray makes the decoded array writable.
     content = ["bytearray", encoder.buffer(array.tobytes())]
     return ["array", array.dtype.str, shape, content]
+
+
+def _portable_dtype(dtype: np.dtype) -> np.dtype | str:
+    """Returns the type in which an array's bytes are sent, so that any computer can read them."""
+    if dtype.char in _LONG_DOUBLES:
+        return _LONG_DOUBLES[dtype.char]
+    if dtype.str in _EMPTY_TEXTS:
+        return _EMPTY_TEXTS[dtype.str]
+    return dtype
 
 
 def expect_array(value: object) -> np.ndarray:
@@ -93,7 +102,12 @@ def build_object_array(shape: object, items: object) -> np.ndarray:
 
 
 def _build_structured_array(shape: object, fields: object) -> np.ndarray:
-    """Combines one array for each field. A field's dimensions after `shape` belong to its type."""
+    """
+    Combines one array for each field into an array of records.
+
+    Each field's shape starts with `shape`. Any further dimensions belong to the field's type: for 10 records,
+    a field "position" of shape (10, 3) holds 3 numbers in each record.
+    """
     fields = expect(fields, dict)
     shape = expect(shape, tuple)
     dimensions = len(shape)

@@ -58,7 +58,7 @@ def encode_pandas(encoder: NodeEncoder, value: object) -> Node | None:
 
 def _encode_frame(encoder: NodeEncoder, frame: DataFrame) -> Node:
     columns = [_values_of(column) for _, column in frame.items()]
-    # Without a column, the decoder has no data to check the length of a RangeIndex against.
+    # The decoder accepts a RangeIndex only if it can check the range's length against a column.
     index = frame.index if columns else _with_explicit_labels(frame.index)
     return encoder.node("frame", frame.attrs, index, frame.columns, *columns)
 
@@ -95,7 +95,7 @@ def _encode_extension_array(encoder: NodeEncoder, array: ExtensionArray) -> Node
 
 
 def _with_explicit_labels(index: Index) -> Index:
-    """Expands a RangeIndex, for the places where `_expect_index` does not accept one."""
+    """Expands a RangeIndex, because the decoder's `_expect_explicit_index` would reject it."""
     import pandas as pd
 
     if isinstance(index, pd.RangeIndex):
@@ -104,6 +104,7 @@ def _with_explicit_labels(index: Index) -> Index:
 
 
 def _values_of(column: Series | Index) -> np.ndarray | ExtensionArray:
+    """Returns a NumPy array, or pandas' own array for a type that NumPy lacks, such as `category`."""
     return column.to_numpy() if isinstance(column.dtype, np.dtype) else column.array
 
 
@@ -115,18 +116,26 @@ def _expect_column(values: object) -> np.ndarray | ExtensionArray:
     raise TypeError("expected a column")
 
 
-def _expect_index(index: object, length: int | None = None) -> Index:
-    """
-    Returns a decoded index if it fits the `length` of the data, where that is known.
+def _expect_index(index: object, length: int) -> Index:
+    """Returns a decoded index if it has `length` labels, one for each row or column of the data."""
+    import pandas as pd
 
-    Without a `length`, a non-empty RangeIndex is rejected, because a tiny message could describe a range that
-    exhausts memory.
+    if not isinstance(index, pd.Index) or len(index) != length:
+        raise TypeError("expected an index that fits the data")
+    return index
+
+
+def _expect_explicit_index(index: object) -> Index:
+    """
+    Returns a decoded index whose length no data limits, if the message contains each of its labels.
+
+    A tiny message could otherwise describe `RangeIndex(10**12)`, which exhausts memory once it is expanded.
     """
     import pandas as pd
 
-    if not isinstance(index, pd.Index) or (length is not None and len(index) != length):
+    if not isinstance(index, pd.Index):
         raise TypeError("expected an index that fits the data")
-    if length is None and isinstance(index, pd.RangeIndex) and len(index) > 0:
+    if isinstance(index, pd.RangeIndex) and len(index) > 0:
         raise ValueError("expected an index with its labels")
     return index
 
@@ -148,9 +157,10 @@ def _pandas_version() -> tuple[int, int]:
 def _period_frequency(name: object) -> str:
     """Translates a frequency such as `3H` for this pandas, because the sender's may be older or newer."""
     name = expect_match(_FREQUENCY, name)
-    units = _OLD_PERIOD_UNITS if _pandas_version() < (2, 2) else _NEW_PERIOD_UNITS
-    # Only the first word is the unit. A second one is an anchor, as in `A-DEC`.
-    return re.sub("[A-Za-z]+", lambda unit: units.get(unit.group(), unit.group()), name, count=1)
+    local_names = _OLD_PERIOD_UNITS if _pandas_version() < (2, 2) else _NEW_PERIOD_UNITS
+    # A frequency is an optional count, a unit and an optional anchor: `3A-DEC` has the unit `A`.
+    unit = re.findall("[A-Za-z]+", name)[0]
+    return name.replace(unit, local_names.get(unit, unit), 1)
 
 
 def _build_na() -> object:
@@ -205,7 +215,7 @@ def _build_frame(attrs: object, index: object, names: object, *columns: object) 
     import pandas as pd
 
     if not columns:
-        return pd.DataFrame(index=_expect_index(index), columns=_expect_index(names, length=0))
+        return pd.DataFrame(index=_expect_explicit_index(index), columns=_expect_index(names, length=0))
     # Labels may repeat, so the frame is assembled with numbered rows and columns.
     rows = pd.RangeIndex(len(_expect_column(columns[0])))
     numbered = {number: _build_series(rows, None, values) for number, values in enumerate(columns)}
@@ -239,7 +249,7 @@ def _build_multi_index(levels: object, codes: object, names: object) -> Index:
     import pandas as pd
 
     return pd.MultiIndex(
-        [_expect_index(level) for level in expect(levels, list)],
+        [_expect_explicit_index(level) for level in expect(levels, list)],
         [expect_array(level_codes) for level_codes in expect(codes, list)],
         names=expect(names, list),
         verify_integrity=True,
@@ -249,13 +259,17 @@ def _build_multi_index(levels: object, codes: object, names: object) -> Index:
 def _build_categorical(codes: object, categories: object, ordered: object) -> ExtensionArray:
     import pandas as pd
 
-    return pd.Categorical.from_codes(expect_array(codes), _expect_index(categories), expect(ordered, bool))
+    return pd.Categorical.from_codes(
+        expect_array(codes), _expect_explicit_index(categories), expect(ordered, bool)
+    )
 
 
 def _build_intervals(left: object, right: object, closed: object) -> ExtensionArray:
     import pandas as pd
 
-    return pd.arrays.IntervalArray.from_arrays(_expect_index(left), _expect_index(right), expect(closed, str))
+    return pd.arrays.IntervalArray.from_arrays(
+        _expect_explicit_index(left), _expect_explicit_index(right), expect(closed, str)
+    )
 
 
 def _build_periods(ordinals: object, frequency: object) -> ExtensionArray:
@@ -275,7 +289,7 @@ def _build_nullable(dtype: object, items: object) -> np.ndarray | ExtensionArray
     import pandas as pd
 
     items = expect(items, list)
-    # Before pandas 3, plain text was stored as objects.
+    # The type "str" is how pandas 3 stores text. Earlier versions store objects, with NaN for a missing text.
     if dtype == "str" and _pandas_version() < (3, 0):
         texts = [math.nan if item is None else item for item in items]
         return build_object_array((len(texts),), texts)
