@@ -48,7 +48,7 @@ _BLOCK_BYTES = 16_384
 _WITH_SUBPACKAGES = ("scipy", "statsmodels")
 #: The packages that are slow to import. Matplotlib is left out, because its import creates files.
 _SLOW_PACKAGES = (*_WITH_SUBPACKAGES, "networkx", "numpy", "pandas", "patsy", "sklearn", "sympy")
-#: Those of the slow packages that get no `_NUMPY_MODULES` with them.
+#: `_NUMPY_MODULES` are preloaded with each slow package, except with these.
 _WITHOUT_NUMPY = ("networkx", "sympy")
 _NUMPY_MODULES = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._guest.codec_science")
 #: All jobs with scikit-learn get these, which import most of its other subpackages, most of SciPy, and
@@ -89,12 +89,16 @@ def snapshot_files(
     :param imports: the modules that the job imports
     :param names: the names that its code uses
     :param files: its other files
-    :param may_skip: whether only a single task needs it. Making a snapshot costs more than that task's
-        imports, so it is put off until the snapshot is needed again
+    :param may_skip: whether only a single task needs the snapshot. Making a snapshot costs more than one
+        task's imports, so it is put off until a second job needs the same snapshot
     """
-    # A module in the snapshot would hide one of the same name that is sent.
-    if runtime.snapshots is None or any(runtime.has(module) for module in _sent_modules(files)):
+    if runtime.snapshots is None:
         return {}
+    if any(runtime.has(module) for module in _sent_modules(files)):
+        # The job sends, say, its own `random.py`. The runtime's `random` in a snapshot would hide that file.
+        return {}
+    # A job that sets `os.environ` before `import numpy` needs that import to run in the task. It gets a
+    # snapshot without any of the slow packages.
     modules = [] if _may_configure_imports(names, files) else _select_modules(imports)
     source = PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
     path = Path(runtime.snapshots, _file_name(source))
@@ -149,18 +153,26 @@ def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
     """Whether the job may change environment variables, which a library may read when it is imported."""
     texts = [" ".join(names).encode()]
     for path, file in files.items():
-        # In the code folder, the researcher's modules are bytes, and the files of packages are paths.
-        is_installed_package = path.startswith(CODE_FOLDER) and not isinstance(file, bytes)
-        if path.endswith(".py") and not is_installed_package:
+        if _is_researchers_source(path, file):
             texts.append(read_content(file))
     return any(re.search(rb"\b(environ|putenv)\b", text) for text in texts)
+
+
+def _is_researchers_source(path: str, file: bytes | Path) -> bool:
+    """Whether a job's file is Python source that belongs to no installed package."""
+    if not path.endswith(".py"):
+        return False
+    if path.startswith(CODE_FOLDER):
+        # Here the researcher's modules are given by their content, and installed packages by their paths.
+        return isinstance(file, bytes)
+    return True
 
 
 def _select_modules(imports: Iterable[str]) -> list[str]:
     """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
     selected = {module for imported in imports for module in _modules_for(imported)}
     if "sklearn" in selected:
-        # Its subpackages import pandas and most of SciPy anyway.
+        # `_SKLEARN_SUBPACKAGES` import pandas and most of SciPy anyway.
         selected = {module for module in selected if not module.startswith(("scipy", "pandas"))}
         selected.update(f"sklearn.{name}" for name in _SKLEARN_SUBPACKAGES)
     return sorted(selected)
@@ -180,16 +192,24 @@ def _modules_for(imported: str) -> list[str]:
 
 
 def _submodules_for(package: str, parts: list[str]) -> list[str]:
-    """Returns what to preload below the package, such as `scipy.stats` for the parts of `stats.norm`."""
+    """
+    Returns what to preload below the package.
+
+    :param parts: the rest of the imported name, such as `["stats", "norm"]` for `scipy.stats.norm`
+    """
     subpackage = parts[0]
     member = parts[1] if len(parts) > 1 else None
-    if subpackage[0].islower():
+    is_public_module = subpackage[0].islower()
+    if is_public_module and member == "api":
         # statsmodels has its public names in modules such as `statsmodels.formula.api`.
-        return [f"{package}.{subpackage}.api" if member == "api" else f"{package}.{subpackage}"]
+        return [f"{package}.{subpackage}.api"]
+    if is_public_module:
+        # `scipy.stats.norm` gives `scipy.stats`.
+        return [f"{package}.{subpackage}"]
     if subpackage.startswith("_") and member is not None:
         # A private module, such as `scipy._lib._util`, with which SciPy's optimizers wrap a function.
         return [f"{package}.{subpackage}.{member}"]
-    # A name with a capital letter is a class, and no module.
+    # What remains is a class, such as `scipy.LowLevelCallable`, or a name such as `scipy.__version__`.
     return []
 
 
@@ -281,8 +301,10 @@ def _postpone_eviction(path: Path) -> None:
 
 def _is_cached(path: Path) -> bool:
     """Whether an intact snapshot is at the path. A process verifies each checksum only once."""
-    is_checked = path in _is_usable
-    return path.exists() and (is_checked or _is_intact(path.read_bytes()))
+    if not path.exists():
+        return False
+    was_verified = path in _is_usable
+    return was_verified or _is_intact(path.read_bytes())
 
 
 def _is_intact(snapshot: bytes) -> bool:

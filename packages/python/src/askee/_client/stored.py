@@ -85,12 +85,7 @@ def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSumma
         job_id = _labels_of(campaign).get("id", campaign["id"])
         jobs.setdefault(job_id, []).append(campaign)
 
-    matches = [job_id for job_id, parts in jobs.items() if _name_of(parts[-1]) == word]
-    if not matches and len(word) >= _MIN_PREFIX_LENGTH:
-        for job_id, parts in jobs.items():
-            if any(campaign["id"].startswith(word) for campaign in parts):
-                matches.append(job_id)
-
+    matches = _match_jobs(jobs, word)
     if not matches:
         raise AskeeError(
             "compute/unknown-campaign",
@@ -105,6 +100,21 @@ def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSumma
             f"{len(matches)} jobs match {word!r}. Give an id. The newest comes first: {listed}",
         )
     return jobs[matches[0]]
+
+
+def _match_jobs(jobs: Mapping[str, list[CampaignSummary]], word: str) -> list[str]:
+    """Returns the ids of the jobs with this name, or else of those with a campaign whose id begins so."""
+    # A job goes by the name of its newest campaign.
+    named = [job_id for job_id, campaigns in jobs.items() if _name_of(campaigns[-1]) == word]
+    if named:
+        return named
+    if len(word) < _MIN_PREFIX_LENGTH:
+        return []
+    return [
+        job_id
+        for job_id, campaigns in jobs.items()
+        if any(campaign["id"].startswith(word) for campaign in campaigns)
+    ]
 
 
 def _labels_of(campaign: CampaignSummary) -> JobLabels:
@@ -130,12 +140,13 @@ def _read_tasks(agent: Agent, summary: CampaignSummary) -> list[tuple[str, Resul
 
 
 def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:
-    """Returns the names by the tasks' indexes. A task that was replaced has none."""
+    """Returns the names by the tasks' indexes. It leaves out the tasks that the job no longer uses."""
     names: list[str | None] | None = None
     # An agent that counts no outcomes is too old to store names.
     if "outcomes" in campaign:
         names = agent.ask("GET", f"/v1/campaigns/{campaign['id']}/names").get("names")
     if not names:
+        # In a campaign without names, each task is named by its index.
         return {index: str(index) for index in range(campaign["tasks"])}
     return {index: name for index, name in enumerate(names) if name is not None}
 
@@ -161,8 +172,10 @@ def _read_items(task: Result, positions: Positions, classes: Mapping[str, type])
     # An unused item has no position. It is decoded with the placeholder 0, and dropped at the end.
     indexes = [0 if position is None else position for position in positions]
     if has_answers(task):
-        decoded = read_answers(task.files, [(index, None) for index in indexes], classes)
+        items_without_input = [(index, None) for index in indexes]
+        decoded = read_answers(task.files, items_without_input, classes)
     else:
+        # The task has failed as a whole, or has run a program. Its result stands for each of its items.
         decoded = [replace(task, index=index, input=None) for index in indexes]
     return {position: result for position, result in zip(positions, decoded) if position is not None}
 

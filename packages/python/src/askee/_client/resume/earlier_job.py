@@ -2,12 +2,15 @@
 Decides whether the present run of a script may take over the job of an earlier run.
 
 A run may change that job only after it has *covered* it, which means that the run has submitted every item of
-the job that did not fail. `EarlierJob` tracks the items that remain to be covered. `repeat` removes those
-that the run submits at the same positions, and `cover` all the rest at once. Items are compared by their
-*keys*, which are digests.
+the job that did not fail. `EarlierJob` tracks the items that remain to be covered. Items are compared by
+their *keys*, which are digests. Suppose that the job has the items a, b and c, and that c has failed:
 
-The job's *ledger*, a file in Askee's cache, has the key of every item that was ever sent. Which of them the
-job still has, and at which positions, is in the names of its tasks, which the agent keeps.
+- `repeat({0: a})` removes a from the remaining items, since the job has a at position 0 too.
+- `cover([b, a, d])` removes all remaining items at once, since the run lacks only the failed c.
+- `cover([a, c])` changes nothing, since the job would lose b.
+
+The job's *ledger*, a file in Askee's cache, has the key of every item that was ever sent. The names of the
+job's tasks, which the agent keeps, say which items the job still has, and at which positions.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from ..._agent import Agent
 from ..._campaign import Campaign, Result
 from ..._errors import ignoring
 from ..answers import has_answers, read_answers
-from ..api import CampaignOverview, CampaignSummary
+from ..api import CampaignOverview, CampaignSummary, TaskOverview
 from ..positions import Positions, parse_positions
 from .earlier import GONE, EarlierCampaign
 from .ledger import Ledger, Part
@@ -73,7 +76,7 @@ class EarlierJob:
         return all(self._has(position, key) for position, key in keys.items())
 
     def repeat(self, keys: Mapping[int, str]) -> None:
-        """Records that the run has had those of the items that the job has at the same position."""
+        """Removes from the remaining items each one that `keys` has at the same position."""
         for position, key in keys.items():
             if self._has(position, key):
                 del self._remaining[position]
@@ -81,7 +84,7 @@ class EarlierJob:
 
     def cover(self, keys: Iterable[str]) -> bool:
         """
-        Ticks off all remaining items, if each either has one of these keys, at any position, or has failed.
+        Removes all remaining items, if each either has one of these keys, at any position, or has failed.
 
         Otherwise it changes nothing and returns False.
         """
@@ -94,49 +97,70 @@ class EarlierJob:
         return True
 
     def mark_outdated(self, limits: str) -> None:
-        """:param limits: the digest of the present run's limits"""
+        """
+        Marks the campaigns whose unfinished tasks must be sent again.
+
+        :param limits: the digest of the present run's limits
+        """
         for earlier in self.campaigns:
-            earlier.is_outdated = earlier.part.limits != limits or bool(earlier.overview.get("lostBlocks"))
+            has_other_limits = earlier.part.limits != limits
+            has_lost_data = bool(earlier.overview.get("lostBlocks"))
+            earlier.is_outdated = has_other_limits or has_lost_data
 
     def _has(self, position: int, key: str) -> bool:
         return position in self._remaining and self._remaining[position].key == key
 
     def _have_failed(self, items: Sequence[EarlierItem]) -> bool:
-        """Whether each item has failed. One that is still running, or was cancelled, has not."""
-        #: By campaign and task, the offsets of the items whose outcome only the task's output shows.
-        answered: dict[EarlierCampaign, dict[int, list[int]]] = {}
-        for earlier, index, offset in items:
-            task = earlier.overview["tasks"][index]
+        """Whether all these items have failed. A running or cancelled item has not failed."""
+        # A task without a result shows its failure in the overview. A task with a result may have both
+        # failed and successful items, so its output must be read.
+        needing_output: dict[EarlierCampaign, list[EarlierItem]] = {}
+        for item in items:
+            task = item.campaign.overview["tasks"][item.task]
             if task["result"]:
-                answered.setdefault(earlier, {}).setdefault(index, []).append(offset)
-                continue
-            could_not_be_computed = task["state"] == "undecidable" and "failure" in task
-            if not could_not_be_computed:
+                needing_output.setdefault(item.campaign, []).append(item)
+            elif not _could_not_be_computed(task):
                 return False
-        return all(self._show_failures(earlier, offsets) for earlier, offsets in answered.items())
+        return all(
+            self._outputs_show_failures(earlier, its_items) for earlier, its_items in needing_output.items()
+        )
 
-    def _show_failures(self, earlier: EarlierCampaign, offsets: dict[int, list[int]]) -> bool:
-        """Whether the outputs show a failure at each of the offsets, which are given by task."""
-        # Iterating over a `Campaign` would let Ctrl-C cancel it, and mark it as fetched, although it may be
-        # another run's. So this one follows no task, and only converts the agent's lines to results.
-        decoder = Campaign(self._agent, earlier.submission, [b""] * len(earlier.positions), only=())
-        unchecked = dict(offsets)
+    def _outputs_show_failures(self, earlier: EarlierCampaign, items: Iterable[EarlierItem]) -> bool:
+        """Reads the campaign's outputs from the agent, and returns whether all these items have failed."""
+        unchecked_offsets: dict[int, list[int]] = {}
+        for item in items:
+            unchecked_offsets.setdefault(item.task, []).append(item.offset)
+        # This `Campaign` serves only to convert the agent's lines to results, so it needs no real inputs.
+        # Iterating over it would let Ctrl-C cancel what may be another run's job, and mark that as fetched.
+        placeholder_inputs = [b""] * len(earlier.positions)
+        decoder = Campaign(self._agent, earlier.submission, placeholder_inputs, only=())
         for line in self._agent.lines(f"/v1/campaigns/{earlier.id}/results"):
-            if line.get("index") not in unchecked:
+            if line.get("index") not in unchecked_offsets:
                 continue
             task = line["index"]
-            failures = _list_failures(decoder._result(line), len(earlier.positions[task]))
-            if not all(failures[offset] for offset in unchecked.pop(task)):
+            has_failed = _list_failures(decoder._result(line), len(earlier.positions[task]))
+            offsets = unchecked_offsets.pop(task)
+            if not all(has_failed[offset] for offset in offsets):
                 return False
-            if not unchecked:
+            if not unchecked_offsets:
                 return True
+        # The agent has sent no output for some task, so its items are not known to have failed.
         return False
+
+
+def _could_not_be_computed(task: TaskOverview) -> bool:
+    """Whether a task has ended without a result through a failure of its own, and not by a cancellation."""
+    return task["state"] == "undecidable" and "failure" in task
 
 
 def _list_failures(task: Result, item_count: int) -> list[bool]:
     """Returns for each item of a task whether it has failed."""
-    if task.error is None or not has_answers(task):
-        return [task.error is not None] * item_count
+    if task.error is None:
+        return [False] * item_count
+    if not has_answers(task):
+        # The task has failed as a whole.
+        return [True] * item_count
+    # Some call has raised an exception, and the answers say which.
     results = read_answers(task.files, [(offset, None) for offset in range(item_count)], {})
     return [result._exception is not None for result in results]
 
@@ -154,6 +178,7 @@ def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
         with ignoring(*GONE):
             overview: CampaignOverview = agent.ask("GET", f"/v1/campaigns/{campaign}/overview")
             positions = _fetch_positions(agent, campaign, part)
+            # A run has received the results of the oldest `received_parts` submissions.
             is_received = number < ledger.received_parts
             found.append(EarlierCampaign(campaign, part, overview, positions, is_received))
     return found
@@ -170,7 +195,10 @@ def _fetch_positions(agent: Agent, campaign: str, part: Part) -> list[Positions]
     if not names:
         # The tasks of a program's first campaign have no names until the job is continued.
         return [[item.position for item in task] for task in part.tasks]
-    # A task without a name that states positions has no item that the job still uses.
-    return [
-        parse_positions(name or "", len(task)) or [None] * len(task) for name, task in zip(names, part.tasks)
-    ]
+    return [_positions_in_name(name, len(items)) for name, items in zip(names, part.tasks)]
+
+
+def _positions_in_name(name: str | None, item_count: int) -> Positions:
+    """Returns the positions in a name such as `0-2,9`. With any other name, or none, all items are unused."""
+    unused = [None] * item_count
+    return parse_positions(name or "", item_count) or unused

@@ -25,6 +25,7 @@ from ..._shipping.source import Source
 from ..runtime import Runtime
 from .generation import identify_guest, identify_remade_estimators
 
+#: The types whose values contain no other objects.
 _ATOMS = (int, float, bool, str, bytes, type(None))
 _CODE = (types.FunctionType, type, CACHED_FUNCTION)
 #: From these lengths on, a value is digested only once, however many calls refer to it.
@@ -46,7 +47,8 @@ def digest_files(files: Files, remakes_estimators: bool = False) -> str:
     Returns the digest of the files' paths and contents.
 
     :param remakes_estimators: whether a call has an estimator of another version of scikit-learn than the
-        runtime's. Version 0.6.0 sent one more file for such a call, and the digest must stay as it was then
+        runtime's. Version 0.6.0 sent one more file for such a call. That file's path and digest are still
+        added, so that jobs of 0.6.0 can be continued
     """
     digests = {path: _digest_content(source) for path, source in files.items()}
     if remakes_estimators:
@@ -187,8 +189,7 @@ class _ArgumentPickler(_CanonicalPickler):
     def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call], digests: CallDigests) -> None:
         super().__init__(file, shipment, calls)
         self._digests = digests
-        #: A serial number for each replaced object, by `id`. With it, `f(a, a)` and `f(a, copy(a))` get
-        #: different digests, because the function can distinguish them.
+        #: The numbers that `_number_object` has given out, by the object's `id`.
         self._object_numbers: dict[int, int] = {}
 
     def persistent_id(self, value: object) -> bytes | None:
@@ -196,14 +197,21 @@ class _ArgumentPickler(_CanonicalPickler):
         # This method runs for every object, so the most common ones return at once.
         if kind is int or kind is float:
             return None
-        if not isinstance(value, _CODE) and not _is_large(value):
-            return super().persistent_id(value)
-        if kind in _ATOMS:
-            # The only large atoms are `str` and `bytes`. They are immutable, so their identity is irrelevant.
-            number = 0
-        else:
-            number = self._object_numbers.setdefault(id(value), len(self._object_numbers))
-        return b"%d:%b" % (number, self._digests.of_shared(value))
+        if isinstance(value, _CODE) or _is_large(value):
+            return b"%d:%b" % (self._number_object(value), self._digests.of_shared(value))
+        return super().persistent_id(value)
+
+    def _number_object(self, value: object) -> int:
+        """
+        Gives a new object the next serial number, and a known object the same number as before.
+
+        A function can distinguish `f(a, a)` from `f(a, copy(a))`, although all four arguments have the same
+        digest. The numbers keep the calls apart: 0 and 0 in the first, 0 and 1 in the second.
+        """
+        if type(value) in _ATOMS:
+            # A long `str` or `bytes` is immutable, so it does not matter whether it is a copy.
+            return 0
+        return self._object_numbers.setdefault(id(value), len(self._object_numbers))
 
 
 def _is_large(value: object) -> bool:
@@ -214,7 +222,10 @@ def _is_large(value: object) -> bool:
     if kind in (list, tuple, dict, set, frozenset):
         return len(cast(Sized, value)) >= _LARGE_CONTAINER_LENGTH
     package = kind.__module__.partition(".")[0]
-    return package in ("numpy", "pandas", "scipy") and bool(getattr(value, "shape", ()))
+    if package not in ("numpy", "pandas", "scipy"):
+        return False
+    # A scalar, such as `numpy.float64(1)`, has the empty shape.
+    return bool(getattr(value, "shape", ()))
 
 
 def _is_short_int_or_text(value: object) -> bool:

@@ -45,15 +45,17 @@ class Layout:
 
     def assign(self, campaign: str, task: int, positions: Positions) -> bool:
         """
-        Gives positions to some items of a task. The items with None keep theirs.
+        Gives new positions to some items of a task. The caller must have vacated the new positions.
 
-        The caller must have vacated the new positions.
+        Returns False, and changes nothing, if the task's name would become too long to list its positions.
 
-        Returns False, and changes nothing, if no task name can hold so many scattered positions.
+        :param positions: for each item of the task, its new position, or None to leave the item as it is.
+            For example, `[None, 7]` turns `[3, None]` into `[3, 7]`
         """
         present = self._tasks[campaign][task]
         merged = [old if new is None else new for old, new in zip(present, positions)]
-        if len(format_positions(merged) or "") > MAX_NAME_LENGTH:
+        name = format_positions(merged)
+        if name is not None and len(name) > MAX_NAME_LENGTH:
             return False
         self._tasks[campaign][task] = merged
         self._record_slots(campaign, task, positions)
@@ -75,8 +77,8 @@ class Layout:
         while self._changed:
             campaign = self._changed.pop()
             names = [format_positions(positions) for positions in self._tasks[campaign]]
-            # The names may be lost if the agent is restarting. Where two campaigns then claim a position, the
-            # later one counts. The next submission waits for the agent, so the job goes on.
+            # If the agent is restarting, it may keep the old names. The job goes on, but an old name may
+            # claim the same position as a task of a later campaign. Readers use the later campaign's result.
             with ignoring(*GONE, "client/cut", "client/unreachable"):
                 agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"taskNames": names})
 

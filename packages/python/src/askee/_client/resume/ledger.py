@@ -16,12 +16,11 @@ continuing the same job. The folder has three kinds of files:
 - `WORK-TIME-RANDOM.jsonl` is a ledger. The *work* consists of digests of what the job computes, including
   the script's path but not the items (see `name_work`). A run searches only the ledgers of its own work.
 - `DIGEST.script` has the path of a script, so that a script that was moved can compute its earlier work.
-- `TOKEN.lock` is locked by the process with this random token, for as long as it lives.
+- `TOKEN.lock` is locked by the process with this random token, for as long as it lives (see `ProcessLock`).
 """
 
 from __future__ import annotations
 
-import atexit
 import collections
 import contextlib
 import hashlib
@@ -37,9 +36,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
+from .process_lock import ProcessLock
+
 #: The files of jobs that no script has used for this long are deleted. No campaign lasts longer.
 _RETENTION_SECONDS = 90 * 86_400
-#: An item that is in more jobs than this counts only for the newest. A loop may have sent it in thousands.
+#: Only so many of the newest jobs with an item are considered. A loop may have sent the item in thousands.
 _MAX_CANDIDATES = 16
 #: A moved script is looked for among so many of the scripts that ran last.
 _MAX_SCRIPTS = 100
@@ -100,7 +101,7 @@ class Ledger:
         self.owners: list[str] = []
         #: Whether a script has received all results.
         self.is_received = False
-        #: Whether all of those depend on the date; None if that was not recorded.
+        #: Whether all received results depend on the date; None if that was not recorded.
         self.is_all_dated: bool | None = None
         #: How many parts the job had when a run last ended with all results.
         self.received_parts = 0
@@ -146,8 +147,12 @@ class Ledger:
             self.path = self.path.replace(self.path.with_name(f"{work}-{rest}"))
 
     def _end_run(self, part_count: int) -> None:
-        """Updates `received_parts` at the end of a run's lines, when the job had so many parts."""
-        # An executor writes "received" after each group, so only a run's last line counts.
+        """
+        Counts the job's parts so far as received, if the run that ends here has received all results.
+
+        An executor writes "received" after each group, and may send more afterwards. So a run with the lines
+        part, received, part leaves `received_parts` as it was, and one with part, received sets it.
+        """
         if self.is_received:
             self.received_parts = part_count
 
@@ -159,6 +164,10 @@ def name_work(digest: str, runtime: str) -> str:
     The runtime's digest stands apart, so that a change of it alone can be reported.
     """
     return f"{digest}.{runtime}"
+
+
+#: By an item's key, the ledgers that have the item, oldest first. The inner dict serves as an ordered set.
+_JobsByKey = dict[str, dict[Ledger, None]]
 
 
 class Ledgers:
@@ -178,28 +187,19 @@ class Ledgers:
         self._unread = _list_and_prune(folder)
         #: The paths of the scripts that ran last, newest first.
         self.scripts = _read_scripts(folder)
-        #: The unclaimed jobs that have an item, by work and by key. The innermost dict is an ordered set,
-        #: oldest first.
-        self._unclaimed: dict[str, dict[str, dict[Ledger, None]]] = {}
+        #: The jobs that `find` considers, by their work.
+        self._unclaimed: dict[str, _JobsByKey] = {}
         #: The runtimes that earlier processes have used, by the digest of the rest of their work.
         self._runtimes: dict[str, set[str]] = {}
         for work in self._unread:
             digest, _, runtime = work.partition(".")
             self._runtimes.setdefault(digest, set()).add(runtime)
         self._registered_scripts: set[str] = set()
-        self._token = secrets.token_hex(8)
-        self._pid = os.getpid()
-        self._lock_file = open(folder / f"{self._token}.lock", "wb")  # noqa: SIM115
-        atexit.register(self._close)
-        # On Windows, keeping the file open is the lock: see `_is_alive`.
-        if sys.platform != "win32":
-            import fcntl
-
-            fcntl.lockf(self._lock_file, fcntl.LOCK_EX)
+        self._process = ProcessLock(folder)
 
     def create(self, work: str) -> Ledger:
         ledger = Ledger(self._folder / f"{work}-{time.time_ns():020}-{secrets.token_hex(4)}.jsonl")
-        ledger.append("owner", self._token)
+        ledger.append("owner", self._process.token)
         return ledger
 
     def register_script(self, script: str) -> None:
@@ -213,7 +213,8 @@ class Ledgers:
         """
         Yields the available jobs that have any of these items.
 
-        Those that have the most of them come first, and among equals those with the fewest other items.
+        The best match comes first (see `_rank_candidates`). The first search for a work reads its ledgers. A
+        job that turns out to be unavailable is left out of later searches too.
         """
         with self._lock:
             for path in self._unread.pop(work, ()):
@@ -234,9 +235,9 @@ class Ledgers:
             self._withdraw(work, ledger)
             if not self._is_available(ledger):
                 return False
-            ledger.append("owner", self._token)
+            ledger.append("owner", self._process.token)
             # Another process may have appended its claim first.
-            return self._owner_of(ledger) == self._token
+            return self._owner_of(ledger) == self._process.token
 
     def has_runtime_changed(self, work: str) -> bool:
         """
@@ -249,14 +250,19 @@ class Ledgers:
         return earlier_runtimes is not None and runtime not in earlier_runtimes
 
     def _rank_candidates(self, work: str, keys: Collection[str]) -> list[Ledger]:
+        """Returns the unclaimed jobs that have any of these items, the best match first."""
         jobs_by_key = self._unclaimed.get(work, {})
-        shared: collections.Counter[Ledger] = collections.Counter()
+        shared_counts: collections.Counter[Ledger] = collections.Counter()
         for key in keys:
             newest_first = reversed(jobs_by_key.get(key, {}))
             for ledger in itertools.islice(newest_first, _MAX_CANDIDATES):
-                shared[ledger] += 1
-        # Among equals the newest wins, since a path has the time of its creation.
-        return sorted(shared, key=lambda one: (shared[one], -len(one.keys), one.path), reverse=True)
+                shared_counts[ledger] += 1
+
+        def rank(ledger: Ledger) -> tuple[int, int, Path]:
+            """Prefers more shared items, then fewer items in all, then the later time in the file's name."""
+            return shared_counts[ledger], -len(ledger.keys), ledger.path
+
+        return sorted(shared_counts, key=rank, reverse=True)
 
     def _offer(self, work: str, ledger: Ledger) -> None:
         """Adds a job to those that `find` considers."""
@@ -270,6 +276,7 @@ class Ledgers:
             self._unclaimed[work].get(key, {}).pop(ledger, None)
 
     def _is_available(self, ledger: Ledger) -> bool:
+        """Reads the ledger again. A job whose file is gone or unreadable is not available."""
         try:
             return self._owner_of(ledger) is None
         except OSError:
@@ -278,34 +285,9 @@ class Ledgers:
     def _owner_of(self, ledger: Ledger) -> str | None:
         """Reads the ledger again, and returns the token of its first owner that is still alive."""
         for token in ledger.read().owners:
-            if token == self._token or self._is_alive(token):
+            if self._process.probe(token):
                 return token
         return None
-
-    def _is_alive(self, token: str) -> bool:
-        """Whether a process still locks its file. A dead process's file is deleted."""
-        # The token was read from a file, and must not lead out of the folder.
-        path = self._folder / f"{Path(token).name}.lock"
-        # While the process lives, one step fails: taking the lock, or on Windows deleting the open file.
-        try:
-            if sys.platform != "win32":
-                import fcntl
-
-                with path.open("rb") as file:
-                    fcntl.lockf(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            path.unlink()
-        except FileNotFoundError:
-            return False
-        except OSError:
-            return True
-        return False
-
-    def _close(self) -> None:
-        # A forked process inherits this exit handler.
-        if os.getpid() == self._pid:
-            self._lock_file.close()
-            with contextlib.suppress(OSError):
-                os.unlink(self._lock_file.name)
 
 
 def _list_and_prune(folder: Path) -> dict[str, list[Path]]:
