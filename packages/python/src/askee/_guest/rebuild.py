@@ -90,21 +90,35 @@ def compile_function(
     :param flags: the compiler's flags for imports from `__future__`
     """
     name = getattr(statement, "name", "<lambda>")
-    # Without `global`, a function would find its own name or that of its class in the wrapper.
-    bound_name = owner or name
-    is_global = bound_name.isidentifier() and bound_name not in free_variables
-    declaration = f"global {bound_name}" if is_global else "pass"
+    declaration = _global_declaration(owner or name, free_variables)
     owner_class = f"class {owner}: pass" if owner else ""
     tree = ast.parse(f"def {_WRAPPER}({', '.join(free_variables)}):\n {declaration}\n {owner_class}")
-    block = cast(ast.FunctionDef, tree.body[0]).body
+    wrapper = cast(ast.FunctionDef, tree.body[0])
     if owner:
-        block = cast(ast.ClassDef, block[-1]).body
-    block.append(statement)
+        class_statement = cast(ast.ClassDef, wrapper.body[-1])
+        class_statement.body.append(statement)
+    else:
+        wrapper.body.append(statement)
 
     code = _nested_code(compile_tree(tree, filename, flags), _WRAPPER)
     if owner:
         code = _nested_code(code, owner)
     return _nested_code(code, name)
+
+
+def _global_declaration(defined_name: str, free_variables: list[str]) -> str:
+    """
+    Returns the wrapper's first statement, given the name of the function or class that the wrapper defines.
+
+    Without `global fib`, a recursive `def fib` would look for `fib` in the wrapper instead of the globals.
+    """
+    if not defined_name.isidentifier():
+        # "<lambda>" is not the name of a variable.
+        return "pass"
+    if defined_name in free_variables:
+        # The original was local to an enclosing function too, so the name must come from the closure.
+        return "pass"
+    return f"global {defined_name}"
 
 
 def _nested_code(parent: CodeType, name: str) -> CodeType:
@@ -114,7 +128,7 @@ def _nested_code(parent: CodeType, name: str) -> CodeType:
         # A definition with type parameters, such as `def first[T]`, lies one level deeper.
         if child.co_name == f"<generic parameters of {name}>":
             return _nested_code(child, name)
-    # The lambdas in a lambda's default arguments have the same name, and come before it.
+    # `lambda key=lambda: 0: key()` gives two children named "<lambda>". The outer lambda is the last.
     return [child for child in children if child.co_name == name][-1]
 
 
@@ -125,14 +139,15 @@ def make_class(*fields: Any) -> object:
     location = Location(*arguments.location)
     statement = cast(ast.ClassDef, _parse(location))
     scope = arguments.scope
-    # Other code shares the scope. If the script has redefined this class or a base, that code knows another
-    # class by the same name. So the names that the statement reads or binds get their values back afterwards.
-    earlier = {name: scope[name] for name in (statement.name, *arguments.used_globals) if name in scope}
+    # Running `class Cell(Base)` overwrites `Cell` and `Base` in the scope, which other rebuilt code shares.
+    # If the script has defined `Cell` twice, that code may need the other `Cell`, so old values are put back.
+    overwritten_names = (statement.name, *arguments.used_globals)
+    old_values = {name: scope[name] for name in overwritten_names if name in scope}
     scope.update(arguments.used_globals)
     code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
     exec(code, scope)  # noqa: S102
     kind = scope[statement.name]
-    scope.update(earlier)
+    scope.update(old_values)
     return kind
 
 
@@ -158,8 +173,9 @@ def _replace_defaults(function: FunctionType, defaults: Namespace) -> None:
     """Replaces the default arguments that `defaults` names, and keeps the others."""
     code = function.__code__
     positional = function.__defaults__ or ()
-    # They belong to the last positional parameters.
-    names = code.co_varnames[code.co_argcount - len(positional) : code.co_argcount]
+    # In `def f(a, b=1, c=2)`, the defaults `(1, 2)` belong to the last two positional parameters.
+    first_with_default = code.co_argcount - len(positional)
+    names = code.co_varnames[first_with_default : code.co_argcount]
     function.__defaults__ = tuple(defaults.get(name, old) for name, old in zip(names, positional))
     keyword_only = function.__kwdefaults__ or {}
     function.__kwdefaults__ = {name: defaults.get(name, old) for name, old in keyword_only.items()}
@@ -169,22 +185,33 @@ def _parse(location: Location) -> ast.stmt:
     """Parses a statement or a lambda at its original line and column, and adds its text to `sources`."""
     lines = location.text.split("\n")
     sources.setdefault(location.filename, {}).update(enumerate(lines, location.line))
-    # Each of these forms puts one line before the text, which therefore starts in line 2.
-    if location.span is not None:
-        # In parentheses, a lambda may be indented and span several lines.
-        wrapped = "\n".join(["(", *_cut_to_span(lines, location.span), ")"])
-    elif location.text[0].isspace():
-        # An indented statement needs a block around it, which the last line of this function removes.
-        wrapped = f"if 1:\n{location.text}"
-    else:
-        wrapped = f"\n{location.text}"
-    tree = ast.increment_lineno(ast.parse(wrapped, location.filename), location.line - 2)
+    tree = ast.parse(_parsable_text(location, lines), location.filename)
+    # Moves the definition from line 2 to its line in the researcher's file.
+    ast.increment_lineno(tree, location.line - 2)
     statement = tree.body[0]
-    return statement.body[0] if isinstance(statement, ast.If) else statement
+    if isinstance(statement, ast.If):
+        # This is the `if 1:` that `_parsable_text` has put around an indented definition.
+        return statement.body[0]
+    return statement
+
+
+def _parsable_text(location: Location, lines: list[str]) -> str:
+    """Returns valid Python in which the definition keeps its columns, and always starts in line 2."""
+    if location.span is not None:
+        # Only a lambda has a span. In parentheses, a lambda may be indented and take several lines.
+        return "\n".join(["(", *_cut_to_span(lines, location.span), ")"])
+    is_indented = location.text[0].isspace()
+    if is_indented:
+        return f"if 1:\n{location.text}"
+    return f"\n{location.text}"
 
 
 def _cut_to_span(lines: list[str], span: tuple[int, int]) -> list[str]:
-    """Removes what follows an expression in its last line, and blanks what precedes it in its first."""
+    """
+    Keeps only a lambda, at its original column: `f(lambda: 0, 1)` becomes `  lambda: 0`.
+
+    :param span: the byte offsets of the lambda's start in the first line, and of its end in the last line
+    """
     start, end = span
     cut = list(lines)
     cut[-1] = cut[-1].encode()[:end].decode()
@@ -215,7 +242,7 @@ def patch_classes(_subclass: type, patches: list[tuple[type, Namespace]]) -> Non
     """
     Sets the members that the researcher's script has assigned to an imported class or to its bases.
 
-    :param _subclass: the imported class, which pickle passes to every function that sets a state
+    :param _subclass: the imported class. Unused, but pickle always passes the object that it is restoring
     """
     for kind, members in patches:
         for name, value in members.items():
@@ -259,7 +286,8 @@ def make_path(text: str, _digest: str = "") -> Path:
     """
     Creates a path of this platform.
 
-    :param _digest: that of a `File`'s content. It is only pickled, so that other content makes another call
+    :param _digest: the digest of a `File`'s content. Unused here, but part of the pickled call, so that an
+        earlier result is not reused after the file has changed
     """
     # Only a task with a path pays for this import.
     import pathlib

@@ -107,8 +107,8 @@ def describe_exception(error: BaseException) -> ExceptionDescription:
         summary = "".join(traceback.format_exception_only(type(error), error)).strip()
         text = "".join(traceback.format_exception(type(error), error, frames))
     except Exception:
-        # To suggest "Did you mean ...?", Python searches the frame's variables. That fails if they are not
-        # a dict, as when a library evaluates a formula with its own mapping.
+        # Formatting can fail while Python searches a frame's variables for a "Did you mean ...?" hint:
+        # after `eval(formula, {}, mapping)`, the variables are a library's own mapping instead of a dict.
         summary = f"{type(error).__name__}: {error}"
         text = "".join(["Traceback (most recent call last):\n", *traceback.format_tb(frames), summary])
     attributes = _encode_attributes(error)
@@ -123,26 +123,37 @@ def _cache_sent_sources() -> None:
 
     for filename, sent_lines in rebuild.sources.items():
         lines = [sent_lines.get(number, "") + "\n" for number in range(1, max(sent_lines) + 1)]
-        # `linecache` has no public way to add lines.
-        # Without a modification time, `linecache` never compares the entry with a file.
+        # `linecache` has no public way to add lines, so this writes an entry of its cache directly.
+        # An entry without a modification time is never checked against the file, which the task lacks.
         size, modified = 0, None
         linecache.cache[filename] = (size, modified, lines, filename)
 
 
 def _without_runner_frames(frames: TracebackType | None) -> TracebackType | None:
+    """Skips the leading frames of `_RUNNER_MODULES`. Returns None if the traceback has no other frames."""
     while frames is not None and frames.tb_frame.f_globals.get("__name__") in _RUNNER_MODULES:
         frames = frames.tb_next
     return frames
 
 
 def _drop_observer_frames(frames: TracebackType | None) -> None:
-    """Unlinks the frames of `observation`, so that its replacement of `open` looks like the built-in one."""
-    while frames is not None:
-        following = frames.tb_next
-        if following is not None and following.tb_frame.f_globals is vars(observation):
-            frames.tb_next = following.tb_next
+    """
+    Removes the frames of the module `observation` from a traceback, in place. The first frame always stays.
+
+    `observation` wraps functions such as `open`. The traceback of a failed `open("missing.csv")` should end
+    at the researcher's line, as it does natively, and not in the wrapper.
+    """
+    kept = frames
+    while kept is not None:
+        following = kept.tb_next
+        if following is not None and _is_observer_frame(following):
+            kept.tb_next = following.tb_next
         else:
-            frames = following
+            kept = following
+
+
+def _is_observer_frame(entry: TracebackType) -> bool:
+    return entry.tb_frame.f_globals is vars(observation)
 
 
 def _encode_attributes(error: BaseException) -> dict[str, bytes]:
@@ -159,5 +170,9 @@ def _encode_attributes(error: BaseException) -> dict[str, bytes]:
 
 
 def _class_keys(kind: type) -> tuple[str, ...]:
-    """Names a class and its bases, so that the client can choose the closest one that it knows."""
+    """
+    Names a class and then its bases, as in `("builtins:KeyError", "builtins:LookupError", ...)`.
+
+    The client chooses the closest class that it knows. The researcher's classes are named by `CLASS_KEYS`.
+    """
     return tuple(codec.CLASS_KEYS.get(base) or f"{base.__module__}:{base.__name__}" for base in kind.__mro__)

@@ -30,10 +30,13 @@ _ContainerType = Any
 #: Stands for the content of a closure's cell or an instance's slot that has no value.
 _EMPTY = object()
 
-#: Comparing this many elements of an array counts as much as comparing one reference.
+# `Saved.size` estimates the cost of `has_changed`, so that `state.Snapshot` can pick the objects that are
+# cheap enough to check after every call. One unit is the cost of comparing one element of a list.
+#: An array costs one unit for this many elements.
 _ARRAY_ELEMENTS_PER_UNIT = 100
-#: The fixed costs of comparing a random generator and a data frame, in the units of `Saved.size`.
+#: The units that a random generator costs.
 _GENERATOR_SIZE = 100
+#: The units that a data frame costs in addition to its elements.
 _FRAME_OVERHEAD = 500
 #: Arrays are compared in chunks of this many elements, so that no further full copy is needed.
 _CHUNK_LENGTH = 1 << 16
@@ -45,7 +48,7 @@ class Saved(abc.ABC):
     __slots__ = ("size", "value")
 
     value: UserValue
-    #: The approximate cost of `has_changed`, as a number of compared references.
+    #: The approximate cost of `has_changed`, in the units defined above. It is not a number of bytes.
     size: int
 
     @abc.abstractmethod
@@ -65,7 +68,12 @@ class Saved(abc.ABC):
 
 
 def save(value: UserValue) -> Saved | None:
-    """Saves an object's content. Returns None if it is immutable, or if its content is unknown."""
+    """
+    Saves an object's content.
+
+    Returns None if there is nothing to save, as for a tuple, or no way to save it, as for an open file.
+    The caller then has nothing to restore for this object itself.
+    """
     kind = type(value)
     if kind in DICTS or kind in COLLECTIONS:
         return _SavedContainer(value)
@@ -73,7 +81,8 @@ def save(value: UserValue) -> Saved | None:
         return _SavedCell(value)
     if is_own_class(value):
         return _SavedClass(value)
-    if is_own_class(kind) and _layout_of(value).has_elements():
+    is_own_instance = is_own_class(kind)
+    if is_own_instance and _layout_of(value).has_slots_or_container():
         return _SavedInstance(value)
     if kind is bytearray or is_a(value, "array", "array"):
         return _SavedBuffer(value)
@@ -115,9 +124,10 @@ class _SavedContainer(Saved):
 
 def _read_elements(container: object, kind: _ContainerType) -> tuple[object, ...]:
     """
-    Returns a container's elements, or a dict's keys and then its values.
+    Returns a container's elements. A dict gives its keys and then its values: `("a", "b", 1, 2)`.
 
-    It calls the methods of `kind`, because the researcher's subclass may have overridden them.
+    :param kind: the container's type or base among `DICTS` and `COLLECTIONS`. Calling `kind.keys(container)`
+        instead of `container.keys()` bypasses an override in the researcher's subclass
     """
     if kind in DICTS:
         return (*kind.keys(container), *kind.values(container))
@@ -207,6 +217,7 @@ class _SavedInstance(Saved):
 
     def write_back(self) -> None:
         slots, container_type = _layout_of(self.value)
+        # `instance_elements` lists one value for each slot first, and then the container's elements.
         for slot, content in zip(slots, self._elements):
             _write_slot(self.value, slot, content)
         if container_type is not None:
@@ -218,10 +229,10 @@ class _Layout(NamedTuple):
     """Where the instances of a researcher's class hold values, apart from their `__dict__`."""
 
     slots: list[types.MemberDescriptorType]
-    #: The one of the `DICTS` or `COLLECTIONS` that the class extends.
+    #: The base among `DICTS` and `COLLECTIONS`, such as `list` for `class Route(list)`, or None.
     container_type: type | None
 
-    def has_elements(self) -> bool:
+    def has_slots_or_container(self) -> bool:
         return bool(self.slots) or self.container_type is not None
 
 
@@ -256,10 +267,13 @@ def _read_slot(instance: object, slot: types.MemberDescriptorType) -> object:
 
 
 def _write_slot(instance: object, slot: types.MemberDescriptorType, content: object) -> None:
-    if content is not _EMPTY:
+    """Restores a result of `_read_slot`. For `_EMPTY`, deletes any value that the slot has got since."""
+    if content is _EMPTY:
+        has_value_now = _read_slot(instance, slot) is not _EMPTY
+        if has_value_now:
+            slot.__delete__(instance)
+    else:
         slot.__set__(instance, content)
-    elif _read_slot(instance, slot) is not _EMPTY:
-        slot.__delete__(instance)
 
 
 class _SavedBuffer(Saved):
@@ -331,10 +345,11 @@ class _SavedFrame(Saved):
         self.size = _FRAME_OVERHEAD + frame.size // _ARRAY_ELEMENTS_PER_UNIT
 
     def has_changed(self) -> bool:
-        # The method comes from the class, because `frame.equals = ...` would hide it on the instance.
+        # `equals` is looked up on the class, because a call may have assigned to `frame.equals`.
         return not type(self.value).equals(self.value, self._copy)
 
     def write_back(self) -> None:
-        # pandas has no public way to replace a frame's columns, index and data in place. This private method
-        # is behind its `inplace=True`. It takes over the data that it gets, so it needs a new copy.
+        # pandas has no public way to replace a frame's columns, index and data in place. Its own
+        # `inplace=True` uses `_update_inplace`, after which the frame shares the argument's data.
+        # Passing a further copy keeps later calls from changing `self._copy`.
         self.value._update_inplace(self._copy.copy())

@@ -2,8 +2,9 @@
 Lists the settings of the interpreter and of its libraries that a task gets, and how to read and write them.
 
 A `Group` here is a set of related settings, such as NumPy's print options, and not a group of calls. In the
-client, `settings` reads each group, and sends the values that differ from its defaults. In the sandbox, it
-writes them, and turns an exception into a warning. To support a further library, add to `GROUPS`.
+client, `settings.read_changes` collects the values that differ from a group's defaults. In the sandbox,
+`settings.apply_state` writes those values. If `write` raises, the researcher gets a warning, and the task
+runs without that setting. To support a further library, add to `GROUPS`.
 """
 
 from __future__ import annotations
@@ -73,7 +74,11 @@ class _Attributes(Group):
 
 
 class _Accessors(Group):
-    """One setting with a getter and a setter. Its key is the setter's name."""
+    """
+    One setting that two functions of the module read and write.
+
+    The setter's name serves as the key: `calendar.setfirstweekday(6)` is read as `{"setfirstweekday": 6}`.
+    """
 
     def __init__(self, module: str, getter: str, setter: str, default: object) -> None:
         super().__init__(module)
@@ -95,7 +100,7 @@ class _Accessors(Group):
 
 class _CsvFieldLimit(_Accessors):
     def write(self, csv: ModuleType, key: str, limit: int) -> None:
-        # The usual limit is the researcher's `sys.maxsize`, which does not fit the sandbox's 32 bits.
+        # Scripts often call `csv.field_size_limit(sys.maxsize)`, which exceeds the sandbox's 32-bit integers.
         super().write(csv, key, min(limit, 2**31 - 1))
 
 
@@ -168,7 +173,7 @@ class _NumpyErrors(Group):
         return {"divide": "warn", "over": "warn", "under": "ignore", "invalid": "warn"}
 
     def write(self, np: ModuleType, error: str, action: str) -> None:
-        # These actions need the handler of `np.seterrcall`, which is not sent.
+        # "call" and "log" pass the error to a handler from `np.seterrcall`, and the handler is not sent.
         if action in ("call", "log"):
             action = "warn"
         np.seterr(**{error: action})
@@ -179,7 +184,8 @@ class _ScipyErrors(Group):
         return dict(special.geterr())
 
     def defaults(self, special: ModuleType) -> Values:
-        # Only newer versions have `memory`, whose default is not "ignore". Leaving it out keeps it unsent.
+        # Every error is ignored by default, except "memory", which only newer versions of SciPy have.
+        # "memory" gets no default here, and so is never sent.
         return {error: "ignore" for error in special.geterr() if error != "memory"}
 
     def write(self, special: ModuleType, error: str, action: str) -> None:
@@ -208,9 +214,10 @@ class _PandasOptions(Group):
 
 def _require_engine(engine: str) -> None:
     """
-    Raises if an engine's module is missing, so that the setting is skipped with a warning.
+    Raises if the task lacks the module of an engine, so that the setting is skipped with a warning.
 
-    The library itself would accept the setting, and fail only when the function uses the engine.
+    For example, pandas would accept `io.parquet.engine = "pyarrow"` without PyArrow, and fail only in
+    `read_parquet`. A value that is not in `_ENGINE_MODULES`, such as "auto", is not checked.
     """
     from importlib.util import find_spec
 
@@ -233,7 +240,7 @@ class _SklearnConfig(Group):
         return dict(sklearn.get_config())
 
     def defaults(self, sklearn: ModuleType) -> Values:
-        # `set_config` changes only a copy for its thread, so this private dict keeps the defaults.
+        # `_global_config` still holds the defaults, because `set_config` changes only a per-thread copy.
         return dict(sklearn._config._global_config)
 
     def write(self, sklearn: ModuleType, key: str, value: SettingValue) -> None:
@@ -247,16 +254,18 @@ class _MatplotlibParams(Group):
     _NOT_SENT = ("backend", "backend_fallback", "interactive")
 
     def read(self, mpl: ModuleType) -> Values:
-        # Reading the backend through the methods of `rcParams` would load it.
+        # `rcParams` is a subclass of `dict` whose own `items()` would choose and import a backend.
+        # `dict.items` returns the stored values without that side effect.
         return dict(dict.items(mpl.rcParams))
 
     def defaults(self, mpl: ModuleType) -> Values:
         return {key: value for key, value in dict.items(mpl.rcParamsDefault) if key not in self._NOT_SENT}
 
     def write(self, mpl: ModuleType, key: str, value: SettingValue) -> None:
-        # The colormap may come from a package that the task has not loaded, such as seaborn. Matplotlib would
-        # accept its name here, and fail only when it draws.
-        if key == "image.cmap" and isinstance(value, str) and value not in mpl.colormaps:
+        # A colormap such as "rocket" exists only once seaborn is imported, which the task may never do.
+        # Matplotlib would accept the unknown name here, and fail only when drawing.
+        names_colormap = key == "image.cmap" and isinstance(value, str)
+        if names_colormap and value not in mpl.colormaps:
             raise ValueError("Matplotlib has no such colormap")
         mpl.rcParams[key] = value
 

@@ -10,7 +10,7 @@ The client calls `read_changes`, and `_shipping.settings` selects what a job nee
 `apply_state` once, `apply_filters` before each call, and `reset_precision` after it.
 
 Earlier results are reused only if the pickled bytes are the same. A named tuple would add its class to those
-bytes, so each travels as a plain tuple of the same fields.
+bytes, so `ItemStep`, `Variable` and `Filter` travel as plain tuples of the same fields.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ from .setting_groups import GROUPS, Group
 #: The settings that are not at their defaults, by their group's name in `GROUPS` and their key.
 Changes = dict[str, dict[str, object]]
 
-#: The groups that are reset after each call. The others are not: a package may change them when a call
-#: imports it, and that import does not run again for the next call.
+#: The only groups that are reset after each call. A package that the first call imports may set, say, an
+#: option of pandas. The import does not run again, so resetting pandas would lose the option for later calls.
 PRECISION = ("decimal", "decimal's traps", "mpmath")
 
-#: Warnings about the state that a task has received. Each of its calls issues them.
+#: Warnings about the state that a task has received, such as a failed setting. Every call issues them all.
 problems: list[str] = []
 
 
@@ -104,11 +104,14 @@ def _read_changed_values(group: Group, module: ModuleType) -> dict[str, object]:
 
 
 def is_equal(value: object, other: object) -> bool:
-    """Compares like `==`, but an object always equals itself, and an array of several elements no other."""
+    """Compares like `==`, but also copes with NaN and with arrays."""
+    if value is other:
+        # Even NaN counts as equal to itself.
+        return True
     try:
-        return value is other or bool(value == other)
+        return bool(value == other)
     except ValueError:
-        # An array has no truth value.
+        # `==` on arrays of several elements has no truth value, so two such arrays count as different.
         return False
 
 
@@ -173,13 +176,18 @@ def format_path(module: str, steps: Iterable[Step]) -> str:
 
 
 def reset_precision(wanted: Changes) -> None:
-    """Restores an earlier result of `read_changes(PRECISION)`."""
+    """
+    Undoes a call's changes to the `PRECISION` groups, such as `decimal.getcontext().prec = 50`.
+
+    :param wanted: the result of `read_changes(PRECISION)` before the call
+    """
     present = read_changes(PRECISION)
     for name in PRECISION:
         if present.get(name) == wanted.get(name):
             continue
         group = GROUPS[name]
         module = sys.modules[group.module]
+        # `wanted` omits the settings that were at their defaults, and the call may have changed those too.
         values = {**group.defaults(module), **wanted.get(name, {})}
         for key, value in values.items():
             group.write(module, key, value)
@@ -199,11 +207,14 @@ class _NamedCategory(type):
     """
     The metaclass of a filter's category, which matches warnings by the name of their class.
 
-    `warnings` tests a filter with `issubclass`, so this works without importing the real class.
+    `warnings` tests a filter with `issubclass(warning_class, category)`, which calls `__subclasscheck__`.
+    So a category named "sklearn.ConvergenceWarning" matches the real class and its subclasses, although the
+    task does not import scikit-learn to set the filter.
     """
 
     def __subclasscheck__(cls, kind: type) -> bool:
-        return cls.__name__ in map(category_name, kind.__mro__)
+        names_of_class_and_bases = map(category_name, kind.__mro__)
+        return cls.__name__ in names_of_class_and_bases
 
 
 @functools.cache

@@ -5,9 +5,10 @@ A *stand-in* is such an imitation. `install` adds two kinds of import hooks: `Im
 that exists, such as `multiprocessing.pool`, and `_MissingModules` supplies one that does not, such as `pwd`.
 docs/internals/execution.md, "Stand-ins", describes how each behaves.
 
-Every task compiles this file, so the stand-ins are in other files, and are named here only by strings. Each
-is loaded when the module that it serves is imported. The tasks of `askee run` get this package under another
-name, so it imports nothing else of `askee`.
+Every task spends time compiling this file. To keep the file short, the stand-ins are in other files, which
+load only when needed: `import mmap`, for example, loads `mapped_files`.
+
+This package must import nothing else of `askee`, because the tasks of `askee run` get it under another name.
 """
 
 from __future__ import annotations
@@ -62,13 +63,14 @@ def install() -> None:
         return
     _install_patches(_POOL_PATCHES | _PLOTTING_PATCHES | _NETWORK_PATCHES | _FILE_PATCHES)
     sys.meta_path.insert(0, _MissingModules())
+    # Adds two functions that the sandbox's `os` lacks. The first reports a single processor, number 0.
     vars(os).setdefault("sched_getaffinity", lambda pid: {0})
     # The package platformdirs, which Pint uses, imports `getuid` on every system but Windows.
     vars(os).setdefault("getuid", lambda: 1000)
 
 
 def install_pools() -> None:
-    """Installs only the pools, for a native run of functions that another process could not import."""
+    """Installs only the stand-ins for pools, so that a native run keeps its pools' work in one process."""
     _install_patches(_POOL_PATCHES)
 
 
@@ -98,7 +100,10 @@ class ImportHook:
     """
     Calls `importing` before the code of each wanted module runs, and `imported` afterwards.
 
-    It is both the finder and the loader of these modules, and delegates to the real ones.
+    Python imports a module in two steps, and the hook takes part in both:
+
+    1. `find_spec` gets the module's spec from the other finders, and puts the hook in place of the loader.
+    2. Python therefore calls the hook's `exec_module`, which runs the real loader between the two callbacks.
     """
 
     def __init__(
@@ -118,7 +123,7 @@ class ImportHook:
         if not self._is_wanted(name):
             return None
         for finder in sys.meta_path:
-            # Asking this hook or another one would lead back here.
+            # An `ImportHook` would search `sys.meta_path` in turn, and recurse without end.
             if isinstance(finder, ImportHook):
                 continue
             spec = finder.find_spec(name, path, target)
@@ -143,7 +148,11 @@ class ImportHook:
         self._imported(module)
 
     def get_data(self, path: str) -> bytes:
-        """Serves `pkgutil.get_data`, which takes a package's loader before it imports the package."""
+        """
+        Reads a package's data file for `pkgutil.get_data`.
+
+        If the package is not imported yet, `pkgutil` takes the loader from `find_spec`, and so gets the hook.
+        """
         with open(path, "rb") as file:
             return file.read()
 
@@ -154,10 +163,16 @@ class _MissingModules:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        is_incomplete = name in _INCOMPLETE and _INCOMPLETE[name] not in sys.builtin_module_names
-        is_added = name.partition(".")[0] in ADDED_MODULES
-        if not is_incomplete and not is_added:
-            return None
-        # `missing` looks for the fallback, and returns None if there is one.
-        spec: ModuleSpec | None = _load_function("missing.find_spec")(name, path, is_incomplete)
-        return spec
+        """Returns the spec of a stand-in, or None to leave the import to Python's other finders."""
+        is_incomplete = _lacks_compiled_part(name)
+        package = name.partition(".")[0]
+        if is_incomplete or package in ADDED_MODULES:
+            # Code such as `try: import pwd` has a fallback. It gets None here, and then an `ImportError`.
+            spec: ModuleSpec | None = _load_function("missing.find_spec")(name, path, is_incomplete)
+            return spec
+        return None
+
+
+def _lacks_compiled_part(name: str) -> bool:
+    """Whether a module such as `ssl` needs a compiled part, `_ssl`, that this Python was built without."""
+    return name in _INCOMPLETE and _INCOMPLETE[name] not in sys.builtin_module_names
