@@ -6,8 +6,8 @@ are already loaded, and none of their constructors runs. `codec.expect(value, ki
 fields: it returns the value, or raises `TypeError` if that has another type.
 
 A description names the original class and its bases by keys, such as `numpy.linalg:LinAlgError`. The first
-one that is allowed is used. It is either among `classes`, the researcher's own classes that the job has sent,
-or belongs to one of a few libraries.
+allowed class is used. A key is looked up in `classes`, which has the researcher's own classes that the job
+has sent, and then in `_LIBRARIES`.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ def rebuild_exception(
     else:
         error = _remote_subclass(base)(message)
         _restore_attributes(error, base, description["attributes"], classes)
-    # This comes last, so that no attribute of the original replaces it.
+    # Set last, in case the original exception has its own attribute named `traceback`.
     vars(error)["traceback"] = traceback
     return error
 
@@ -105,13 +105,20 @@ def _restore_attributes(
 
 def _set_attribute(error: RemoteError, base: type, name: str, value: object) -> None:
     """Sets an attribute without running a setter. Ignores one that an answer may not set."""
-    # A subclass may have replaced a built-in attribute by a property, whose setter would run its code.
-    if name in _BUILTIN_ATTRIBUTES and not isinstance(getattr(base, name, None), property):
+    if _is_stored_by_builtin(base, name):
         if name == "args":
             codec.expect(value, tuple)
         object.__setattr__(error, name, value)
     elif codec.may_set(type(error), name):
         vars(error)[name] = value
+
+
+def _is_stored_by_builtin(base: type, name: str) -> bool:
+    """Whether an attribute, such as `errno`, is a built-in one that the class `base` has left as it is."""
+    if name not in _BUILTIN_ATTRIBUTES:
+        return False
+    # If the class defines `errno` as a property, assigning to it would run the class's own setter.
+    return not isinstance(getattr(base, name, None), property)
 
 
 def rebuild_warning(description: WarningDescription, classes: Mapping[str, type]) -> tuple[Warning, str, int]:
@@ -128,9 +135,11 @@ def rebuild_warning(description: WarningDescription, classes: Mapping[str, type]
 
 def _create_warning(category: type[Warning], message: str) -> Warning:
     """Returns an instance of the category that shows the message, without running its constructor."""
-    if category.__str__ is Warning.__str__:
+    has_default_str = category.__str__ is Warning.__str__
+    if has_default_str:
         return Warning.__new__(category, message)
-    # The category's own `__str__` may need attributes that only its constructor sets.
+    # The category's own `__str__` may need attributes that only its constructor sets. The remote subclass
+    # replaces that method by one that returns the message.
     base: type = category
     return cast(Warning, _remote_subclass(base)(message))
 
@@ -159,6 +168,7 @@ def _is_harmless(kind: type[Exception]) -> bool:
     if hasattr(kind, "__del__"):
         # The finalizer would run with attributes that a volunteer has chosen.
         return False
+    # `Exception.__mro__` has the bases that all exceptions share: `Exception`, `BaseException` and `object`.
     builtin_bases = [
         base for base in kind.__mro__ if base.__module__ == "builtins" and base not in Exception.__mro__
     ]

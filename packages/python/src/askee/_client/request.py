@@ -46,9 +46,9 @@ _POLL_SECONDS = 0.5
 #: How long the rounds of one job reuse the agent's plan. The agent checks each submission anyway.
 _PLAN_SECONDS = 5.0
 _LOG = logging.getLogger("askee")
-#: A note that names this option advises its use. A process logs that note only once, because it may run many
-#: jobs in a loop.
+#: The part of a note by which the agent advises `assurance="adaptive"`.
 _ADAPTIVE_ADVICE = {"option": "assurance", "value": "adaptive"}
+#: Set once that advice is logged. A process logs it only once, because it may run many jobs in a loop.
 _has_advised = threading.Event()
 #: The options for the agent that define a job. With other values, a script starts another job.
 _DEFINING_OPTIONS = (
@@ -239,8 +239,8 @@ class Submitter:
         """
         Submits a campaign once, even if the response is lost. An older agent gets only one attempt.
 
-        :param work: identifies the work in the idempotency key. The default is `fields`, which suffices only
-            if they are the same in each run of the script
+        :param work: a JSON value from which the idempotency key is derived. It must be the same in each run
+            of the script. By default, `fields` is used
         :param job: the id of the job's first campaign, whose priority and hold this one inherits
         :param names: a name for each task. A task replaces the job's earlier task with its name
         :param record: called with the idempotency key, before the request
@@ -254,7 +254,7 @@ class Submitter:
             body.update(self._job_fields(job, names))
         submitted: Submission
         if self._is_idempotent:
-            key = self._repeated_key or self._derive_key(work or fields)
+            key = self._idempotency_key(work or fields)
             if record is not None:
                 record(key)
             submitted = self._submit_across_restarts({**body, "idempotencyKey": key})
@@ -267,6 +267,7 @@ class Submitter:
     def _job_fields(self, job: str | None, names: Sequence[str | None]) -> dict[str, object]:
         """Returns the fields of a submission that make its campaign a part of a job."""
         labels: dict[str, str] = {}
+        # `getuser` raises if the user has no name, as in some containers. The job then has no owner.
         with contextlib.suppress(OSError, KeyError):
             labels["owner"] = getpass.getuser()
         fields: dict[str, object] = {"job": labels}
@@ -278,12 +279,16 @@ class Submitter:
             fields["taskNames"] = names
         return fields
 
-    def _derive_key(self, work: object) -> str:
-        # The work is part of the key, so a key that is used again never returns the results of other work.
+    def _idempotency_key(self, work: object) -> str:
+        if self._repeated_key:
+            # The agent knows this key, and therefore creates no second campaign.
+            return self._repeated_key
+        # A user may pass the same `idempotency_key=` with other work, which must not get the earlier results.
         text = json.dumps([self._base_key, self._options, work], sort_keys=True)
         return hashlib.sha256(text.encode()).hexdigest()
 
     def _submit_across_restarts(self, body: object) -> Submission:
+        """Posts a submission. If the agent is down, retries for `_RESTART_SECONDS` from the first failure."""
         deadline: float | None = None
         while True:
             try:
@@ -333,6 +338,7 @@ def _older_agent(problem: str) -> AskeeError:
 
 def _log_notes(notes: Sequence[Phrase]) -> None:
     for note in notes:
+        # A note is a sequence of texts and mentions of options.
         if _ADAPTIVE_ADVICE in note:
             if _has_advised.is_set():
                 continue

@@ -59,7 +59,9 @@ class Results(Iterator[Result], Queued):
             return None
         sentences = [confidence["summary"], self.comparison["summary"]]
         item_count = len(self._results)
-        if 0 < confidence["results"] < item_count:
+        task_count = confidence["results"]
+        if 0 < task_count < item_count:
+            # Some tasks have several items, so the figures are lower than the user expects.
             sentences.insert(1, f"These figures count tasks, which together have {item_count} items.")
         return {**confidence, "summary": " ".join(sentences)}
 
@@ -78,7 +80,8 @@ class Results(Iterator[Result], Queued):
 
     def __next__(self) -> Result:
         index = self._next_index
-        # After the last item, this waits for the job to end, since a result may still be corrected.
+        # After the last item, no result has this index. The call then waits for the job to end, since the
+        # agent may still correct a result.
         self._receive_until(lambda: index in self._results)
         if index not in self._results:
             raise StopIteration
@@ -116,7 +119,7 @@ class Results(Iterator[Result], Queued):
                 results = self._calls.next_results()
                 if results is None:
                     return
-                # A filter may turn a warning into an exception, so all results are stored first.
+                # Under `warnings.simplefilter("error")` a warning raises, so all results are stored first.
                 self._store(results)
                 self._issue_warnings(results)
         finally:
@@ -129,6 +132,7 @@ class Results(Iterator[Result], Queued):
                 self._results[result.index] = result
                 self._progress.update(done=1)
             else:
+                # A second result for an item is a correction. The user may already hold the first object.
                 earlier._correct(result)
         if len(self._results) == len(self):
             self._progress.conclude(self.comparison["summary"])

@@ -8,11 +8,17 @@ A *run* is one execution of the script, and a *ledger* is the file that lists a 
 *key* identifies it across runs. The *work* is a digest of the script's path, the options and the function,
 under which the ledgers are filed.
 
-A run takes over an earlier job once it has *covered* it, which means that it has had all of the job's items,
-except for failed ones. For a `map`, the first group decides that. An executor's calls are not known in
-advance, so it *follows* a job while it repeats that job's calls in their order, and leaves the job if another
-call comes. It only reads a job that it follows. What it must send meanwhile goes to an *interim* job, which
-is merged into the job that the run takes over, or else becomes the run's job.
+A run is in one of three states:
+
+- It has a new job, because `search.py` has found no earlier job that fits.
+- It has *taken over* an earlier job, and may change that job. For this the run must have *covered* the job,
+  which means that it has had all of the job's items, except for failed ones. A `map` knows that at once.
+- It *follows* an earlier job, which it only reads. An executor's calls are not known in advance, so it
+  follows while it repeats the job's calls in their order. It takes the job over after the last of those
+  calls, or leaves the job if another call comes.
+
+While a run follows a job, the calls that it must send again go to an *interim* job. The interim job is merged
+into the job that the run takes over, or else becomes the run's job.
 """
 
 from __future__ import annotations
@@ -38,6 +44,7 @@ from .earlier_job import EarlierItem, EarlierJob
 from .fingerprint import digest_of
 from .layout import Layout
 from .ledger import ItemList, Ledger, LineKind, Part, SentItem, name_work, open_ledgers
+from .search import Claimed, JobSearch, Obstacle, tick_off
 
 __all__ = ["Continuation", "Group", "Rejection", "Reused"]
 
@@ -45,10 +52,8 @@ _LOG = logging.getLogger("askee")
 #: Each round of a loop is a job, so only the first notices of a process are shown by default.
 _MAX_NOTICES = 10
 _notice_numbers = itertools.count()
-#: The search gives up after so many jobs that do not fit, since all jobs of a loop may share an item.
-_MAX_OTHER_JOBS = 4
 
-#: Submits tasks. Before that, it calls its argument with the submission's idempotency key.
+#: `send(record)` calls `record(idempotency_key)`, and then submits the tasks.
 _Send = Callable[[Callable[[str], None]], Submission]
 #: By the index of an earlier task, the present position of each of its items, or None for an unwanted one.
 _WantedTasks = dict[int, list["int | None"]]
@@ -70,7 +75,7 @@ class Group:
     sources: Iterable[Path] = ()
     #: What the items' unseeded random numbers derive from.
     seed: int = 0
-    #: Whether the source text seems to read the clock. It decides only where a task has not reported that.
+    #: Whether the source text seems to read the clock. A task's own report takes precedence.
     reads_clock: bool = False
 
     # `Continuation.join` sets the remaining fields.
@@ -92,6 +97,20 @@ class Group:
 
     def has_unchanged_sources(self) -> bool:
         return all(path.exists() and state_of(path) == state for path, state in self.states.items())
+
+
+@dataclass
+class _InterimJob:
+    """What a run has sent while it follows an earlier job."""
+
+    #: By campaign, the positions of each task's items.
+    tasks: dict[str, Sequence[Sequence[int]]] = field(default_factory=dict)
+    #: The lines that wait for the ledger of the run's job. A separate ledger would hide the followed job from
+    #: a later run.
+    ledger_lines: list[tuple[LineKind, object]] = field(default_factory=list)
+
+    def positions(self) -> set[int]:
+        return {position for tasks in self.tasks.values() for task in tasks for position in task}
 
 
 class Continuation:
@@ -120,7 +139,7 @@ class Continuation:
         self._work = ""
         #: The digest of the tasks' limits. They are no part of the work, so a later run may change them.
         self._limits = ""
-        #: None for an executor.
+        #: Identifies all items of a `map`. None for an executor.
         self._item_list: ItemList | None = None
 
         self._ledger: Ledger | None = None
@@ -134,11 +153,7 @@ class Continuation:
         #: The items of earlier runs that no group has taken yet, by key.
         self._available: dict[str, EarlierItem] = {}
         self._layout = Layout()
-        #: By campaign of the interim job, the positions of each task's items.
-        self._interim_tasks: dict[str, Sequence[Sequence[int]]] = {}
-        #: The lines that record the interim job. A ledger of their own would hide the followed job from a
-        #: later run, so they wait for the ledger of the run's job.
-        self._interim_lines: list[tuple[LineKind, object]] = []
+        self._interim = _InterimJob()
         #: Whether the run has received a value that depends on the date, and one that does not.
         self._has_dated_value = False
         self._has_lasting_value = False
@@ -179,7 +194,7 @@ class Continuation:
         elif job_before is not None and not job_before.is_covered:
             self._follow_or_leave(submitter.agent, job_before, group)
         self._keys.update(group.keys)
-        if self._interim_lines and not self._is_following:
+        if self._interim.ledger_lines and not self._is_following:
             self._merge_interim_job(submitter.agent)
         if self._earlier_job is None:
             return
@@ -201,10 +216,11 @@ class Continuation:
         submission = send(functools.partial(self._record_part, group, tasks))
         self._append("campaign", [submission["idempotencyKey"], submission["id"]])
         if self._is_following:
-            self._interim_tasks[submission["id"]] = tasks
+            self._interim.tasks[submission["id"]] = tasks
         else:
             self._layout.add(submission["id"], tasks)
         if self.id is None and self._earlier_job is not None:
+            # Taking over would have set `id`, so this submission has begun the interim job.
             notify(
                 f"Job {self._earlier_job.id[:12]} stays as it is until this run has repeated all its calls. "
                 f"Until then, job {submission['id'][:12]} has the calls that are sent again, and no others"
@@ -224,7 +240,7 @@ class Continuation:
 
     def finish(self) -> None:
         """Records that the script has received all results so far."""
-        # The other values of a followed job are not known.
+        # A followed job may have lasting values that this run has not seen.
         is_all_dated = self._has_dated_value and not self._has_lasting_value and not self._is_following
         self._append("received", is_all_dated)
 
@@ -237,12 +253,14 @@ class Continuation:
         :param rejections: one for each item
         """
         reasons = set(rejections)
-        if not reasons <= self._explained:
+        new_reasons = reasons - self._explained
+        if new_reasons:
             self._explained |= reasons
             causes = " or of ".join(reason.value for reason in Rejection if reason in reasons)
             notify(f"Sending {len(rejections)} of those again, because of {causes}")
 
     def _assign_keys(self, group: Group) -> None:
+        """Numbers equal items, so that both sevens in `map(f, [7, 7])` get a key of their own."""
         for position, digest in group.digests.items():
             item = group.context + digest
             self._occurrences[item] += 1
@@ -264,69 +282,19 @@ class Continuation:
 
     def _find_earlier_job(self, agent: Agent, group: Group) -> None:
         """Continues the job that fits the group best, or says why one with some of its items does not fit."""
+        search = JobSearch(agent, group.keys, self._keys, group.reads_clock, self._is_whole_job)
         try:
             open_ledgers().register_script(self._script)
-            obstacle = self._search_scripts(agent, group) if self._options.resume else None
+            if not self._options.resume:
+                return
+            outcome = search.claim_job(self._script, self._name_work)
+            if isinstance(outcome, Claimed):
+                self._continue(agent, outcome.job, outcome.ledger, group)
         except OSError as error:
             self._stop_recording(error)
             return
-        if obstacle is not None:
-            notify(f"Starting a new job, because {obstacle}")
-
-    def _search_scripts(self, agent: Agent, group: Group) -> str | None:
-        """
-        Tries this script's jobs, and then those that it may have sent from another path.
-
-        It continues the first job that fits, which sets `is_continued`. If a job with some of the items
-        exists but cannot be continued, it returns the end of "Starting a new job, because ...".
-        """
-        obstacle = self._search_jobs(agent, group, self._work)
-        for script in open_ledgers().scripts:
-            if self.is_continued or obstacle is not None:
-                break
-            work = self._name_work(script)
-            if script == self._script or not any(open_ledgers().find(work, group.keys.values())):
-                continue
-            was_moved = not os.path.exists(script)
-            may_be_copy = os.path.basename(script) == os.path.basename(self._script)
-            if was_moved:
-                obstacle = self._search_jobs(agent, group, work)
-            elif may_be_copy:
-                obstacle = f"the earlier job with these items belongs to {script}, which still exists"
-        return obstacle
-
-    def _search_jobs(self, agent: Agent, group: Group, work: str) -> str | None:
-        """
-        Claims and continues the first job of this work that fits, and deletes the ledgers of deleted jobs.
-
-        Returns why no job can be continued. Returns None if one is continued, or there is nothing to explain.
-        """
-        ledgers = open_ledgers()
-        #: The jobs that belong to runs with other items.
-        others: list[EarlierJob] = []
-        for ledger in ledgers.find(work, group.keys.values()):
-            if _has_only_stale_results(ledger, group):
-                return "the function reads the clock, and the script's last run has received its results"
-            job = EarlierJob(agent, ledger)
-            job.repeat(self._keys)
-            if not job.campaigns:
-                # The user has deleted the job.
-                ledger.path.unlink(missing_ok=True)
-            elif not self._match_group(job, group):
-                others.append(job)
-                if len(others) == _MAX_OTHER_JOBS:
-                    break
-            elif ledgers.claim(work, ledger):
-                self._continue(agent, job, ledger, group)
-                return None
-        return _explain_new_job(others, group, work)
-
-    def _match_group(self, job: EarlierJob, group: Group) -> bool:
-        """Ticks off the group's items in the job. Returns False instead if the job is not this run's."""
-        if not self._is_whole_job and job.has_in_place(group.keys):
-            job.repeat(group.keys)
-            return True
-        return job.cover(group.keys.values())
+        if isinstance(outcome, Obstacle):
+            notify(f"Starting a new job, because {outcome.reason}")
 
     def _continue(self, agent: Agent, job: EarlierJob, ledger: Ledger, group: Group) -> None:
         """Follows the job or takes it over, and makes its usable items available."""
@@ -339,30 +307,32 @@ class Continuation:
         self._take_over_if_covered(agent, job)
         prefixes = _prefixes_to_compare(group, ledger)
         for earlier in job.campaigns:
+            # For example, a run with [a, b, c] extends the campaign of a run with [a, b].
             earlier.is_extended = earlier.part.listed in prefixes
             for task in earlier.usable_tasks():
                 for offset, item in enumerate(earlier.part.tasks[task]):
                     self._available[item.key] = EarlierItem(earlier, task, offset)
 
     def _take_over_if_covered(self, agent: Agent, job: EarlierJob) -> None:
-        """Once the job is known to be this run's, lets its items move, and drops the failed ones."""
+        """Once the job is known to be this run's, makes it the job that the run submits to."""
         if job.is_covered:
             self.id = job.id
+            # Only the items that were repeated in place keep their positions. `_reuse` assigns the others.
             self._layout.vacate_all_but(job.repeated)
             for earlier in job.campaigns:
                 earlier.take_over(agent)
 
     def _merge_interim_job(self, agent: Agent) -> None:
         """Makes the interim campaigns parts of the run's job, where they replace the earlier items."""
-        for campaign, tasks in self._interim_tasks.items():
+        for campaign, tasks in self._interim.tasks.items():
             if self.has_taken_over:
                 with ignoring(*GONE):
                     agent.ask("POST", f"/v1/campaigns/{campaign}/annotate", {"job": {"id": self.id}})
             self._layout.vacate(itertools.chain.from_iterable(tasks))
             self._layout.add(campaign, tasks)
-        for kind, value in self._interim_lines:
+        for kind, value in self._interim.ledger_lines:
             self._append(kind, value)
-        self._interim_tasks, self._interim_lines = {}, []
+        self._interim = _InterimJob()
 
     def _publish_layout(self, agent: Agent) -> None:
         if not self._is_following:
@@ -370,15 +340,18 @@ class Continuation:
 
     def _follow_or_leave(self, agent: Agent, job: EarlierJob, group: Group) -> None:
         """Handles an executor's next group, while the job has calls that the run has not repeated."""
-        if self._match_group(job, group):
+        fits = tick_off(job, group.keys, self._is_whole_job)
+        if fits:
             self._take_over_if_covered(agent, job)
             return
-        resent = {position for tasks in self._interim_tasks.values() for task in tasks for position in task}
-        reused = len(self._keys.keys() - resent)
-        gap = f", which may lack the {reused} reused so far. For one job, pass resume=False" if reused else ""
+        # The results that were reused stay in the job that the run leaves.
+        reused_count = len(self._keys.keys() - self._interim.positions())
+        caveat = ""
+        if reused_count:
+            caveat = f", which may lack the {reused_count} reused so far. For one job, pass resume=False"
         notify(
             f"The calls now differ from those of job {job.id[:12]}, which stays as it is. This run's calls "
-            f"go to another job{gap}"
+            f"go to another job{caveat}"
         )
         self._earlier_job, self._ledger = None, None
         self._available, self._layout = {}, Layout()
@@ -428,15 +401,19 @@ class Continuation:
         )
 
     def _record_part(self, group: Group, tasks: Sequence[Sequence[int]], idempotency_key: str) -> None:
-        # If a file has changed, the tasks are not what the keys stand for. An empty key prevents their reuse.
-        keys = group.keys if group.has_unchanged_sources() else dict.fromkeys(group.keys, "")
+        if group.has_unchanged_sources():
+            keys = group.keys
+        else:
+            # The keys stand for a file's old content. Empty keys keep later runs from reusing the results.
+            keys = dict.fromkeys(group.keys, "")
         items = [[SentItem(keys[position], position) for position in task] for task in tasks]
         self._append("part", vars(Part(idempotency_key, items, self._limits, group.seed, self._item_list)))
 
     def _append(self, kind: LineKind, value: object = None) -> None:
         """Writes a line to the ledger, which a new job creates on first use."""
+        # A "received" line is about the followed job too. All other lines describe the interim job.
         if self._is_following and kind != "received":
-            self._interim_lines.append((kind, value))
+            self._interim.ledger_lines.append((kind, value))
             return
         if self._is_ledger_broken:
             return
@@ -460,32 +437,11 @@ def _script_path() -> str:
     return os.path.realpath(file or ".")
 
 
-def _explain_new_job(other_jobs: Iterable[EarlierJob], group: Group, work: str) -> str | None:
-    """Returns the end of "Starting a new job, because ...", or None if no earlier job is worth a mention."""
-    for job in other_jobs:
-        if shared := job.count_shared(group.keys.values()):
-            return (
-                f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
-                f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
-            )
-    if open_ledgers().has_runtime_changed(work):
-        return (
-            "Askee or its Python runtime has changed. `askee jobs` shows whether the earlier job still runs"
-        )
-    return None
-
-
 def _prefixes_to_compare(group: Group, ledger: Ledger) -> set[ItemList]:
     """Returns the beginning of the group's items, cut to the length of each list that an earlier run had."""
     keys = list(group.keys.values())
     lengths = {part.listed.length for part in ledger.parts if part.listed}
     return {ItemList(length, digest_of(keys[:length])) for length in lengths}
-
-
-def _has_only_stale_results(ledger: Ledger, group: Group) -> bool:
-    """Whether a run has received all results, and each depends on the date. The job then keeps them."""
-    is_all_dated = group.reads_clock if ledger.is_all_dated is None else ledger.is_all_dated
-    return ledger.is_received and is_all_dated
 
 
 def notify(text: str) -> None:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import collections
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from ..._agent import Agent
 from ..._campaign import Campaign, Result
@@ -48,17 +48,19 @@ class ContinuedCampaign(Campaign):
         :param group: all inputs, after `job.join` has found the earlier campaigns that have some of them
         :param send: submits the inputs at the given positions
         """
-        # No submission stands behind this object, so the agent's response to one is made up. With `only=()`,
-        # it reports no interruption, because its campaigns report their own.
-        super().__init__(agent, {"id": job.id, "kind": "program", "advice": {}}, inputs, only=())
+        # This object has no campaign of its own in the agent, so the response to a submission is made up.
+        response: dict[str, object] = {"id": job.id, "kind": "program", "advice": {}}
+        # `only=()` keeps this object out of the report after Ctrl-C, which lists the real campaigns.
+        super().__init__(agent, response, inputs, only=())
         self._job = job
         self._send = send
-        #: A campaign leaves these two queues only once it is read, so that an interrupted loop can resume.
+        #: The campaigns that remain to be read: those of earlier runs, and those that this run has sent.
         self._reused = collections.deque(group.reused)
         self._sent: collections.deque[_Sent] = collections.deque()
         #: The positions whose earlier results cannot be reused.
         self._rejected: dict[int, Rejection] = {}
-        #: By campaign, the indexes of the tasks whose results were yielded. The readers add to these sets.
+        #: By campaign, the indexes of the tasks whose results were yielded. Each set is shared with the
+        #: `Reused` or `Campaign` that reads those results and fills the set.
         self._suppliers = {reused.campaign: reused.used_tasks for reused in group.reused}
         #: The changes of scheduling so far, such as the priority, which later campaigns get too.
         self._changes: dict[str, int] = {}
@@ -88,10 +90,13 @@ class ContinuedCampaign(Campaign):
 
     def _follow(self) -> Iterator[Result]:
         """Yields the remaining results. After an interruption, `Campaign.next_update` calls it again."""
+        # A campaign leaves its queue only after its last result, so that the next call resumes reading it.
         while self._reused:
             yield from self._follow_reused(self._reused[0])
-            self._rejected.update(self._reused.popleft().rejected)
-        while self._rejected and self._is_cancelled:
+            finished = self._reused.popleft()
+            self._rejected.update(finished.rejected)
+        # After `cancel`, each rejected input gets an error instead of being sent again.
+        while self._is_cancelled and self._rejected:
             position, _ = self._rejected.popitem()
             yield Result(position, self._inputs[position], error="cancelled", _is_own_failure=False)
         if self._rejected:
@@ -103,8 +108,9 @@ class ContinuedCampaign(Campaign):
 
     def _follow_reused(self, reused: Reused) -> Iterator[Result]:
         def decode(task: Result, positions: Positions) -> list[Result]:
-            # A program's task has one input, and a wanted task's position is never None.
-            return [self._at_position(task, positions[0] or 0)]
+            # A program's task has one input. `Reused` decodes only wanted tasks, which have a position.
+            position = cast(int, positions[0])
+            return [self._at_position(task, position)]
 
         reused.campaign.progress = self.progress
         while (results := reused.next_results(decode)) is not None:

@@ -3,6 +3,9 @@ Reads those results of an earlier run's campaign that can be reused.
 
 `EarlierCampaign` is what the ledger and the agent know about such a campaign. `Reused` waits for its tasks,
 and sorts the wanted items into results for the script and rejections, which its caller sends again.
+
+A run may change a campaign only after it has *taken over* the campaign's job. Until then it *follows* the
+job, which may turn out to belong to a run with other items (see `continuation.py`).
 """
 
 from __future__ import annotations
@@ -57,7 +60,7 @@ class EarlierCampaign:
     is_outdated: bool = False
     #: Whether its job is known to be the present run's. Until then, the run only reads it.
     is_taken_over: bool = False
-    #: Whether the present run has begun to read it before that.
+    #: Whether a `Reused` has begun to read the campaign before the takeover.
     is_followed: bool = False
     #: Whether the present run has read a task in which a call raised an exception.
     has_call_raised: bool = False
@@ -81,7 +84,7 @@ class EarlierCampaign:
         return [task["index"] for task in self.overview["tasks"] if _is_usable(task, may_finish)]
 
     def take_over(self, agent: Agent) -> None:
-        """Lets the present run change the campaign, and catches up on what it had to leave undone."""
+        """Lets the present run change the campaign, and makes the changes that had to wait until now."""
         self.is_taken_over = True
         self.excuse_exceptions(agent)
         if self.is_running and self.is_outdated:
@@ -90,11 +93,15 @@ class EarlierCampaign:
                 agent.ask("POST", f"/v1/campaigns/{self.id}/cancel", request)
             self.overview = agent.ask("GET", f"/v1/campaigns/{self.id}/overview")
         if self.is_running and self.is_followed:
-            # From now on, Ctrl-C cancels it.
+            # `Campaign` has tracked it as one that Ctrl-C spares. From now on, Ctrl-C cancels the campaign.
             track(self.id, agent, runs_function=True)
 
     def excuse_exceptions(self, agent: Agent) -> None:
-        """Keeps the queue from counting calls as failed that are sent again or no longer wanted."""
+        """
+        Tells the agent's queue not to count a task as failed because one of its calls raised an exception.
+
+        The present run either sends such a call again, or no longer wants its result.
+        """
         if self.is_taken_over and self.has_call_raised:
             with contextlib.suppress(AskeeError):
                 agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"job": {"okExit": [CALL_RAISED]}})
@@ -106,6 +113,7 @@ def is_dated(result: Result, code_reads_clock: bool) -> bool:
 
 
 def _is_usable(task: TaskOverview, may_finish: bool) -> bool:
+    """Whether a task has ended without a trap, or can still get a result if the campaign `may_finish`."""
     if task["result"]:
         return task["result"]["trap"] is None
     return may_finish and task["state"] != "undecidable"
@@ -151,11 +159,11 @@ class Reused:
         self._earlier = earlier
         self._code_reads_clock = code_reads_clock
         self._runs_function = runs_function
-        #: Done once this run no longer waits for a campaign that it must not cancel.
+        #: A signal without a value. `cancel` completes it to end the wait for a followed campaign.
         self._abandoned: Future[Result | None] = Future()
         self._awaited_tasks = set(wanted)
-        #: Whether reading stops before the campaign ends, since nothing waits for the tasks of other items.
-        self._ends_early = earlier.is_running and len(wanted) < task_count
+        #: Whether the campaign may go on after the last wanted task, with tasks for other items.
+        self._may_outlast_wanted = earlier.is_running and len(wanted) < task_count
 
     def next_results(self, decode: Decoder) -> list[Result] | None:
         """
@@ -186,7 +194,8 @@ class Reused:
         """Returns the task's wanted results that can be reused, and adds the others to `rejected`."""
         positions = self.wanted[task.index]
         sent_items = self._earlier.part.tasks[task.index]
-        # If the job was ended after this run began, the user wants nothing more to be sent.
+        # `_is_own_failure` is False only if the campaign ended before the task had a result. If that happened
+        # during this run, as after a cancellation, the script gets the errors and nothing is sent again.
         was_ended_meanwhile = self.is_running and not task._is_own_failure
         results = []
         for result, position, sent in zip(decoded, positions, sent_items):
@@ -202,7 +211,9 @@ class Reused:
 
     def _next_task(self) -> Result | None:
         """Returns None if no wanted task will come, also because the agent no longer has the campaign."""
-        if self._abandoned.done() or (self._ends_early and not self._awaited_tasks):
+        if self._abandoned.done():
+            return None
+        if self._may_outlast_wanted and not self._awaited_tasks:
             return None
         with ignoring(*GONE):
             if self.is_running and not self._earlier.is_taken_over:
@@ -211,7 +222,11 @@ class Reused:
         return None
 
     def _wait_unless_abandoned(self) -> Result | None:
-        """Reads in another thread, because nothing but the campaign's next result ends a read."""
+        """
+        Returns the campaign's next update, or None as soon as `cancel` abandons the wait.
+
+        `next_update` blocks until a result arrives, so it runs in another thread.
+        """
         update: Future[Result | None] = Future()
 
         def read() -> None:
@@ -229,6 +244,7 @@ class Reused:
         return update.result() if update.done() else None
 
     def _find_rejection(self, result: Result, earlier_position: int) -> Rejection | None:
+        """Returns why an item must be sent again, or None if its result can be reused."""
         if result.error is not None:
             return Rejection.NO_VALUE
         # A result that depends on the date serves only to complete an interrupted run.
@@ -240,7 +256,7 @@ class Reused:
 
     def _can_keep_draws(self, result: Result, earlier_position: int) -> bool:
         """Whether the unseeded random numbers behind a result still serve for its item."""
-        # They depend on the item's position, and on the seed, which changes with the list of items.
+        # The numbers depend on the item's position, and on the seed, which changes with the list of items.
         if result.index != earlier_position:
             return False
         if self.has_same_seed:

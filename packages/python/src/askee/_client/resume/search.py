@@ -1,0 +1,134 @@
+"""
+Looks among the ledgers for the earlier job that a group of items continues.
+
+The search tries this script's own jobs, and then those that the script may have sent before it was moved. It
+claims the first job that fits. `continuation.py` explains the terms, and continues the claimed job.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ..._agent import Agent
+from .earlier_job import EarlierJob
+from .ledger import Ledger, open_ledgers
+
+#: The search gives up after so many jobs that do not fit, since all jobs of a loop may share an item.
+_MAX_OTHER_JOBS = 4
+
+
+class Claimed(NamedTuple):
+    """An earlier job that fits, and that no other process can continue now."""
+
+    job: EarlierJob
+    ledger: Ledger
+
+
+class Obstacle(NamedTuple):
+    """Why the run needs a new job, although the user may expect it to continue an earlier job."""
+
+    #: The end of the notice "Starting a new job, because ...".
+    reason: str
+
+
+@dataclass
+class JobSearch:
+    """One search for a group's job. Its methods raise `OSError` if the cache cannot be written."""
+
+    agent: Agent
+    #: The keys of the group's items, by position.
+    group_keys: Mapping[int, str]
+    #: The keys of the run's previous groups, by position. An executor has these after it has left a job.
+    previous_keys: Mapping[int, str]
+    #: Whether the source text seems to read the clock.
+    reads_clock: bool
+    #: Whether the group has all items, as in a `map`.
+    is_whole_job: bool
+
+    def claim_job(self, own_script: str, name_work: Callable[[str], str]) -> Claimed | Obstacle | None:
+        """
+        Claims the first job that fits. None means a new job that needs no explanation.
+
+        :param name_work: returns the name that this run's work would have in a script with the given path
+        """
+        outcome = self._claim_job_of(name_work(own_script))
+        if outcome is not None:
+            return outcome
+        for script in open_ledgers().scripts:
+            work = name_work(script)
+            if script == own_script or not self._has_job_with_items(work):
+                continue
+            was_moved = not os.path.exists(script)
+            may_be_copy = os.path.basename(script) == os.path.basename(own_script)
+            if was_moved:
+                outcome = self._claim_job_of(work)
+                if outcome is not None:
+                    return outcome
+            elif may_be_copy:
+                return Obstacle(f"the earlier job with these items belongs to {script}, which still exists")
+        return None
+
+    def _has_job_with_items(self, work: str) -> bool:
+        return any(open_ledgers().find(work, self.group_keys.values()))
+
+    def _claim_job_of(self, work: str) -> Claimed | Obstacle | None:
+        """Like `claim_job`, but for the ledgers of one work. It also deletes the ledgers of deleted jobs."""
+        ledgers = open_ledgers()
+        # The jobs that belong to runs with other items.
+        other_jobs: list[EarlierJob] = []
+        for ledger in ledgers.find(work, self.group_keys.values()):
+            if self._has_only_stale_results(ledger):
+                return Obstacle(
+                    "the function reads the clock, and the script's last run has received its results"
+                )
+            job = EarlierJob(self.agent, ledger)
+            job.repeat(self.previous_keys)
+            if not job.campaigns:
+                # The user has deleted the job.
+                ledger.path.unlink(missing_ok=True)
+                continue
+            fits = tick_off(job, self.group_keys, self.is_whole_job)
+            if fits:
+                # The claim fails if another process was faster.
+                if ledgers.claim(work, ledger):
+                    return Claimed(job, ledger)
+            else:
+                other_jobs.append(job)
+                if len(other_jobs) == _MAX_OTHER_JOBS:
+                    break
+        return self._explain_new_job(other_jobs, work)
+
+    def _has_only_stale_results(self, ledger: Ledger) -> bool:
+        """Whether a run has received all results of the ledger's job, and each depends on the date."""
+        # Version 0.6.0 did not record `is_all_dated`.
+        is_all_dated = self.reads_clock if ledger.is_all_dated is None else ledger.is_all_dated
+        return ledger.is_received and is_all_dated
+
+    def _explain_new_job(self, other_jobs: Iterable[EarlierJob], work: str) -> Obstacle | None:
+        """Returns None if no earlier job is worth a mention."""
+        for job in other_jobs:
+            if shared := job.count_shared(self.group_keys.values()):
+                return Obstacle(
+                    f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
+                    f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
+                )
+        if open_ledgers().has_runtime_changed(work):
+            return Obstacle(
+                "Askee or its Python runtime has changed. "
+                "`askee jobs` shows whether the earlier job still runs"
+            )
+        return None
+
+
+def tick_off(job: EarlierJob, keys: Mapping[int, str], is_whole_job: bool) -> bool:
+    """Marks a group's items as had by the run. Returns False instead if the job does not fit."""
+    is_executor = not is_whole_job
+    if is_executor and job.has_in_place(keys):
+        # Later groups may repeat the rest of the job.
+        job.repeat(keys)
+        return True
+    # Any other group must have all of the job's remaining items, except for failed ones.
+    return job.cover(keys.values())
