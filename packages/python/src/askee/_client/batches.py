@@ -97,7 +97,7 @@ def _default_batch_size(count: int, options: Options, submitter: Submitter) -> i
 def make_batches(shipment: Shipment, items: Sequence[Item], size: int) -> list[Batch]:
     """Packs batches of `size` items, and splits those with too much input of their own."""
     if not is_consecutive([item.index for item in items]):
-        # Such a task's name lists the positions of its items, as in `0-2,9`, and a name's length is limited.
+        # With gaps, a task's name lists its items' positions, as in `0-2,9`. A name's length is limited.
         size = min(size, MAX_SCATTERED)
     batches = _pack(shipment, items, size)
     shared = shared_values(shipment, batches)
@@ -136,7 +136,7 @@ def _split(shipment: Shipment, batch: Batch, shared: set[str]) -> list[Batch]:
         return [batch]
     parts = []
     for part in _pack(shipment, batch.items, size=math.ceil(len(batch.items) / count)):
-        # The parts have equally many items, but their files differ in size. One may have all the large ones.
+        # The parts have equally many items, so one part may have got all the large files. It is split again.
         has_several_files = len(part.parcel.values - shared) > 1
         if has_several_files and _input_bytes(shipment, part, shared) > 2 * _BATCH_BYTES:
             parts.extend(_split(shipment, part, shared))

@@ -1,14 +1,13 @@
 """
 Sends a group of function calls, and follows it to its results.
 
-A group is all calls of a `map`, or those that an executor has gathered. `preparation` packs it into batches.
-The results that an earlier run of the script has left come first. The other calls go out in a first round.
-When a round ends, further rounds repeat the batches that it has set aside:
+A group is all calls of a `map`, or those that an executor has gathered. `Calls` directs these parts:
 
-- A batch that crashed or exceeded a limit is split, so that fewer calls fail with the guilty one.
-- To send less, packages that seem unneeded are omitted. A batch that needed one is sent with all of them.
-- A batch whose calls share state that cannot be reset gets a task for each call.
-- Calls that were expected to be short are merged into few tasks. If they take long, they are spread out.
+1. `preparation` packs the calls into batches.
+2. `ResumedCalls` supplies the results that earlier runs of the script have left. These come first.
+3. `_Rounds`, below, sends the other calls or runs them locally, and repeats batches where needed.
+4. `Sample` compares some results with a native run, before the script gets them.
+5. `history` remembers what the group has cost, to size the function's later batches.
 """
 
 from __future__ import annotations
@@ -24,26 +23,185 @@ from .._campaign import Campaign, Result
 from .._errors import AskeeError, ignoring
 from .._guest.wire import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from .._shipping.files import user_files
-from .answers import has_answers, read_answers
+from .._shipping.shipment import Shipment
+from .answers import read_answers
 from .batches import Batch, Item, choose_batch_size, make_batches, pack_separately
 from .comparison.sample import Sample
+from .group_campaigns import GroupCampaigns
 from .history import remember
 from .job import Job
-from .positions import Positions
-from .preparation import create_shipment, identify_group, prepare, start_sample
+from .preparation import Prepared, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
 from .request import Submitter
-from .resume.continuation import Group, Rejection, Reused
-from .runtime import find_runtime
+from .resume.continuation import Group
+from .resume.resumed_calls import ResumedCalls
+from .runtime import Runtime, find_runtime
 from .tailoring import missed_package
 
+#: Calls that were merged into few tasks are spread out again if they take this long.
+_MERGED_SECONDS = 10.0
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most `_MAX_SPLITS` times.
 _PARTS = 8
 _MAX_SPLITS = 2
-#: Calls that were merged into few tasks are spread out again if they take this long.
-_MERGED_SECONDS = 10.0
 #: How much of the command's last messages becomes the error of a local task.
 _MAX_MESSAGE_LENGTH = 1000
+
+
+class Calls:
+    """
+    A group of calls in progress. The constructor submits them, and raises `AskeeError` if it cannot.
+
+    One thread reads the results, while others may call `cancel`. Ctrl-C may interrupt the reader, so work
+    leaves its queue only after it has been sent.
+    """
+
+    def __init__(self, items: Sequence[Item], job: Job, progress: Progress | None = None) -> None:
+        self.progress = progress
+        self._job = job
+        self._items = {item.index: item for item in items}
+        #: The positions of the items that have no result yet.
+        self._open = set(self._items)
+        self._campaigns = GroupCampaigns()
+        #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
+        self._is_history_due = bool(items)
+        self._sample: Sample | None = None
+        #: The results that are being compared, stored so that an interruption loses none.
+        self._unchecked: list[Result] | None = None
+
+        # These steps check the options, so they apply to an empty group too. A local job has no submitter.
+        submitter = None if job.options.local else job.create_submitter()
+        runtime = find_runtime(job.options.runtime)
+        files = user_files(job.options.files)
+        self._shipment = create_shipment(items, job.options, runtime, files)
+        self._resumed = ResumedCalls(job, self._items, self._shipment)
+        self._rounds = _Rounds(submitter, runtime, self._shipment, self._campaigns)
+        if not items:
+            return
+
+        prepared, batches = prepare(items, job, submitter, runtime, files, self._shipment)
+        if submitter is not None and job.continuation.applies(submitter):
+            self._resumed.join(submitter, identify_group(items, prepared.tasks), self._campaigns)
+        self._rounds.start(prepared, self._resumed.group)
+        self._send_first_round(batches)
+        self._sample = start_sample(items, prepared)
+
+    @property
+    def campaigns(self) -> list[Campaign]:
+        """The campaigns so far. Batches that fail add more."""
+        return self._campaigns.all
+
+    @property
+    def suppliers(self) -> dict[Campaign, set[int]]:
+        """By campaign, the indexes of the tasks whose results were returned."""
+        return self._campaigns.suppliers
+
+    def next_results(self) -> list[Result] | None:
+        """
+        Waits for the next batch to finish and returns its results. Returns None after the last batch.
+
+        The list is empty if the batch must be sent again. A batch is returned again if its earlier results
+        turn out to be wrong and are corrected. This method may be called again after an interruption.
+        """
+        if self._unchecked is None:
+            self._unchecked = self._receive()
+        if self._unchecked is None:
+            self._finish()
+            return None
+        results = [self._check(result) for result in self._unchecked]
+        self._unchecked = None
+        self._note_delivery(results)
+        return results
+
+    def cancel(self, reason: str) -> None:
+        self._rounds.is_cancelled = True
+        # The reading thread may set `_sample` to None meanwhile.
+        sample = self._sample
+        if sample is not None:
+            sample.stop()
+        self._resumed.cancel(reason)
+        self._rounds.cancel_campaigns(reason)
+
+    def schedule(self, change: dict[str, int]) -> None:
+        """Changes the priority of all campaigns, including later ones, or whether they are on hold."""
+        self._campaigns.schedule(change)
+
+    # Sending
+
+    def _send_first_round(self, batches: list[Batch]) -> None:
+        """Sends the prepared batches, or new ones without the items that earlier runs have sent."""
+        group = self._resumed.group
+        if group is not None and self._resumed.reused:
+            self._send_items(group.unsent())
+        else:
+            self._rounds.send(batches, splits=0)
+            self._rounds[0].is_merged = self._rounds.prepared.is_merged
+
+    def _send_items(self, positions: Iterable[int]) -> None:
+        items = [self._items[position] for position in positions]
+        if items:
+            size = choose_batch_size(len(items), self._job.options, self._rounds.submitter)
+            self._rounds.send(make_batches(self._shipment, items, size), splits=0)
+
+    # Receiving
+
+    def _receive(self) -> list[Result] | None:
+        """Takes the next step, and returns the results that it gives. Returns None if nothing is left."""
+        if self._resumed.should_resend_now():
+            return self._resend_rejected()
+        if self._resumed.reused:
+            return self._resumed.receive(self.progress)
+        return self._rounds.receive(self.progress)
+
+    def _resend_rejected(self) -> list[Result]:
+        """Sends the items whose earlier results cannot be used. After a cancellation, they fail instead."""
+        positions = sorted(self._resumed.rejected)
+        if not self._rounds.is_cancelled:
+            self._job.continuation.explain(self._resumed.rejected.values())
+            self._send_items(positions)
+        self._resumed.rejected.clear()
+        if self._rounds.is_cancelled:
+            return _cancellations([self._items[position] for position in positions])
+        return []
+
+    # Checking and finishing
+
+    def _check(self, result: Result) -> Result:
+        """Returns the result, with a warning or as a failure if it cannot be trusted."""
+        result = self._job.check_paths(result)
+        if self._sample is not None and result.index not in self._resumed.incomparable:
+            result = self._sample.check(result)
+        return self._job.check_streams(result)
+
+    def _note_delivery(self, results: list[Result]) -> None:
+        """Tracks the results that the script gets. After the last one, records that for a later run."""
+        self._open.difference_update(result.index for result in results)
+        if self._resumed.group is None:
+            return
+        self._job.continuation.note_results(self._resumed.group, results)
+        has_all_results = bool(results) and not self._open
+        if has_all_results and not self._rounds.is_cancelled:
+            with self._job.submitting:
+                self._job.continuation.finish()
+
+    def _finish(self) -> None:
+        if self._sample is not None:
+            self._sample.finish()
+            self._sample = None
+        if self._is_history_due:
+            self._record_history()
+            self._is_history_due = False
+
+    def _record_history(self) -> None:
+        history = self._rounds.prepared.history
+        ran_as_planned = len(self.campaigns) == 1
+        history.record(
+            calls=len(self._items),
+            tasks=len(self.campaigns[0]) if self.campaigns else 0,
+            # 0 stands for an unknown cost.
+            fuel=self._rounds.fuel if ran_as_planned else 0,
+        )
+        history.outcomes |= set(self._job.comparison.outcomes.values())
+        remember(self._rounds.prepared.code, history)
 
 
 @dataclass
@@ -70,210 +228,96 @@ class _Round:
     separate: list[Item] = field(default_factory=list)
 
 
-class Calls:
+class _Rounds:
     """
-    A group of calls in progress. The constructor submits them, and raises `AskeeError` if it cannot.
+    Sends a group's batches in rounds, and turns their tasks into results. `rounds[0]` is the oldest round.
 
-    One thread reads the results, while others may call `cancel`. Ctrl-C may interrupt the reader, so work
-    leaves its queue only after it has been sent.
+    `send` queues a round, and `receive` reads one task of the oldest round. The task either gives
+    results, or its batch is set aside. When the round ends, new rounds repeat what was set aside:
+
+    - `failed`: a batch that crashed or exceeded a limit is split, so that fewer calls fail with the guilty
+      one. Calls that were expected to be short and merged into few tasks are spread out if they take long.
+    - `incomplete`: to send less, packages that seem unneeded are omitted. A batch that needed an omitted
+      package is sent with the whole library.
+    - `separate`: a batch whose calls share state that cannot be reset gets a task for each call.
+
+    With `local=True` there is a single round without a campaign, and `receive` runs its next batch.
+
+    Ctrl-C may interrupt `receive`, which is then called again. So work leaves its list only after it is sent.
     """
 
-    def __init__(self, items: Sequence[Item], job: Job, progress: Progress | None = None) -> None:
-        #: The campaigns so far. Batches that fail add more.
-        self.campaigns: list[Campaign] = []
-        self.progress = progress
-        #: By campaign, the indexes of the tasks whose results were returned.
-        self.suppliers: dict[Campaign, set[int]] = {}
-        self._job = job
-        self._items = {item.index: item for item in items}
-        #: The positions of the items that have no result yet.
-        self._open = set(self._items)
-        self._is_cancelled = False
-        #: What `schedule` has changed, which later campaigns inherit.
-        self._scheduled: dict[str, int] = {}
+    # `start` sets these two. An empty group is never started, and has nothing to send.
+    prepared: Prepared
+    _group: Group | None
 
-        #: How a later run of the script recognizes these calls. None if the job cannot be continued.
-        self._group: Group | None = None
-        #: The campaigns of earlier runs that are still to be read.
-        self._reused: collections.deque[Reused] = collections.deque()
-        #: Their items that must be sent again, by position.
-        self._rejected: dict[int, Rejection] = {}
-
-        #: The rounds that are still to be read, oldest first.
-        self._rounds: collections.deque[_Round] = collections.deque()
-        self._has_missed_package = False
+    def __init__(
+        self, submitter: Submitter | None, runtime: Runtime, shipment: Shipment, campaigns: GroupCampaigns
+    ) -> None:
+        """
+        :param submitter: None for calls that run locally
+        :param campaigns: gets the campaign of each round
+        """
+        self.submitter = submitter
+        #: Once it is set, batches that would be sent again or run locally fail as "cancelled" instead.
+        self.is_cancelled = False
         #: The work of all tasks so far, in the sandbox's count of executed instructions.
-        self._fuel = 0
-        #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
-        self._is_history_due = bool(items)
+        self.fuel = 0
+        self._runtime = runtime
+        self._shipment = shipment
+        self._campaigns = campaigns
+        self._queue: collections.deque[_Round] = collections.deque()
+        self._has_missed_package = False
 
-        self._sample: Sample | None = None
-        #: The positions of the results whose unseeded numbers a native run would not repeat.
-        self._incomparable: set[int] = set()
-        #: The results that are being compared, stored so that an interruption loses none.
-        self._unchecked: list[Result] | None = None
+    def __getitem__(self, index: int) -> _Round:
+        return self._queue[index]
 
-        # These steps check the options, so they apply to an empty group too. A local job has no submitter.
-        self._submitter = None if job.options.local else job.create_submitter()
-        self._runtime = find_runtime(job.options.runtime)
-        files = user_files(job.options.files)
-        self._shipment = create_shipment(items, job.options, self._runtime, files)
-        if items:
-            # An empty group lacks `_prepared`, but has nothing to send or to record either.
-            self._prepared, batches = prepare(
-                items, job, self._submitter, self._runtime, files, self._shipment
-            )
-            self._join_earlier_runs(items)
-            self._send_first_round(batches)
-            self._sample = start_sample(items, self._prepared)
-
-    def next_results(self) -> list[Result] | None:
+    def start(self, prepared: Prepared, group: Group | None) -> None:
         """
-        Waits for the next batch to finish and returns its results. Returns None after the last batch.
+        Provides what `send` needs.
 
-        The list is empty if the batch must be sent again. A batch is returned again if its earlier results
-        turn out to be wrong and are corrected. This method may be called again after an interruption.
+        :param group: how a later run of the script recognizes the calls. None if the job cannot be continued
         """
-        if self._unchecked is None:
-            self._unchecked = self._receive()
-        if self._unchecked is None:
-            self._finish()
+        self.prepared = prepared
+        self._group = group
+
+    def send(self, batches: list[Batch], splits: int) -> None:
+        """Starts a round. Local batches are only queued, and run when their results are read."""
+        if self.submitter is None:
+            self._queue.append(_Round(batches, splits))
+            return
+        tasks = self.prepared.tasks
+        omitted = [] if self._has_missed_package else tasks.omittable_packages()
+        campaign = tasks.submit(self.submitter, batches, omitted, self._group)
+        self._campaigns.add(campaign, used_tasks=set())
+        self._queue.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
+        self._campaigns.repeat_schedule(campaign)
+
+    def receive(self, progress: Progress | None) -> list[Result] | None:
+        """
+        Returns the results of the next batch, or None if no round is left.
+
+        The list is empty if the batch was set aside, or if this step has only started new rounds.
+        """
+        if not self._queue:
             return None
-        results = [self._check(result) for result in self._unchecked]
-        self._unchecked = None
-        self._note_delivery(results)
+        current = self._queue[0]
+        if current.campaign is None or self.submitter is None:
+            return self._run_next_locally(current)
+        current.campaign.progress = progress
+        task = _wait_for_task(current, current.campaign)
+        if task is None:
+            return self._end_round(current, self.submitter)
+        results = self._receive_task(current, task)
+        if results:
+            self._campaigns.suppliers[current.campaign].add(task.index)
         return results
 
-    def cancel(self, reason: str) -> None:
-        self._is_cancelled = True
-        # The reading thread may change these attributes meanwhile, so they are copied.
-        sample = self._sample
-        if sample is not None:
-            sample.stop()
-        for reused in list(self._reused):
-            reused.cancel(reason)
-        campaigns = [sent.campaign for sent in list(self._rounds) if sent.campaign is not None]
+    def cancel_campaigns(self, reason: str) -> None:
+        # The reading thread may change the queue meanwhile, so it is copied.
+        campaigns = [sent.campaign for sent in list(self._queue) if sent.campaign is not None]
         for campaign in campaigns:
             with ignoring("compute/over"):
                 campaign.cancel(reason)
-
-    def schedule(self, change: dict[str, int]) -> None:
-        """Changes the priority of all campaigns, including later ones, or whether they are on hold."""
-        for campaign in self.campaigns:
-            campaign._schedule(change)
-        self._scheduled.update(change)
-
-    # Sending
-
-    def _join_earlier_runs(self, items: Sequence[Item]) -> None:
-        """Finds the campaigns in which earlier runs of the script have sent items, and queues them."""
-        job = self._job
-        if self._submitter is None or not job.continuation.applies(self._submitter):
-            return
-        self._group = identify_group(items, self._prepared.tasks)
-        with job.submitting:
-            job.continuation.join(self._submitter, self._group)
-            job.id = job.continuation.id
-            # Once the lock is released, another group may make the run leave the job, and take over another.
-            has_taken_over = job.continuation.has_taken_over
-        self._reused += self._group.reused
-        self.campaigns += [reused.campaign for reused in self._reused]
-        self.suppliers.update({reused.campaign: reused.used_tasks for reused in self._reused})
-        if has_taken_over and job.options.priority is not None:
-            self.schedule({"priority": job.options.priority})
-
-    def _send_first_round(self, batches: list[Batch]) -> None:
-        """Sends the prepared batches, or new ones without the items that earlier runs have sent."""
-        if self._group is not None and self._reused:
-            self._send_items(self._group.unsent())
-        else:
-            self._send(batches, splits=0)
-            self._rounds[0].is_merged = self._prepared.is_merged
-
-    def _send_items(self, positions: Iterable[int]) -> None:
-        items = [self._items[position] for position in positions]
-        if items:
-            size = choose_batch_size(len(items), self._job.options, self._submitter)
-            self._send(make_batches(self._shipment, items, size), splits=0)
-
-    def _send(self, batches: list[Batch], splits: int) -> None:
-        """Starts a round. Local batches are only queued, and run when their results are read."""
-        if self._submitter is None:
-            self._rounds.append(_Round(batches, splits))
-            return
-        tasks = self._prepared.tasks
-        omitted = [] if self._has_missed_package else tasks.omittable_packages()
-        campaign = tasks.submit(self._submitter, batches, omitted, self._group)
-        self.campaigns.append(campaign)
-        self.suppliers[campaign] = set()
-        self._rounds.append(_Round(batches, splits, campaign, omits_packages=bool(omitted)))
-        if self._scheduled:
-            campaign._schedule(self._scheduled)
-
-    # Receiving
-
-    def _receive(self) -> list[Result] | None:
-        """Takes the next step, and returns the results that it gives. Returns None if nothing is left."""
-        if self._rejected and self._should_resend_now():
-            return self._resend_rejected()
-        if self._reused:
-            return self._receive_reused(self._reused[0])
-        if not self._rounds:
-            return None
-        current = self._rounds[0]
-        if current.campaign is None or self._submitter is None:
-            return self._run_next_locally(current)
-        current.campaign.progress = self.progress
-        task = _wait_for_task(current, current.campaign)
-        if task is None:
-            return self._end_round(current, self._submitter)
-        results = self._receive_task(current, task)
-        if results:
-            self.suppliers[current.campaign].add(task.index)
-        return results
-
-    def _should_resend_now(self) -> bool:
-        """
-        Whether to send the rejected items now, instead of reading the earlier runs' campaigns first.
-
-        Those may reject further items, and one campaign for all is cheaper. But the items must not wait
-        behind a campaign that is still running.
-        """
-        if not self._reused:
-            return True
-        following = self._reused[0]
-        return following.is_running and following.is_unread
-
-    def _resend_rejected(self) -> list[Result]:
-        positions = sorted(self._rejected)
-        if not self._is_cancelled:
-            self._job.continuation.explain(self._rejected.values())
-            self._send_items(positions)
-        self._rejected.clear()
-        if self._is_cancelled:
-            return _cancellations([self._items[position] for position in positions])
-        return []
-
-    def _receive_reused(self, reused: Reused) -> list[Result]:
-        reused.campaign.progress = self.progress
-        results = reused.next_results(self._decode_reused)
-        if results is None:
-            self._rejected.update(self._reused.popleft().rejected)
-            return []
-        if not reused.has_same_seed:
-            self._incomparable.update(result.index for result in results if result._draws)
-        return results
-
-    def _decode_reused(self, task: Result, positions: Positions) -> list[Result]:
-        # `Reused` drops the results of the items without a position, so a placeholder suffices for them.
-        inputs = [
-            (-1, None) if position is None else (position, self._items[position].value)
-            for position in positions
-        ]
-        if has_answers(task):
-            return read_answers(task.files, inputs, self._shipment.classes)
-        error = task.error or "no answer"
-        return [Result(position, value, error=error, _is_own_failure=False) for position, value in inputs]
 
     def _run_next_locally(self, current: _Round) -> list[Result]:
         results = self._run_locally(current, current.batches[0])
@@ -281,13 +325,13 @@ class Calls:
         current.batches[:1] = pack_separately(self._shipment, current.separate)
         current.separate = []
         if not current.batches:
-            self._rounds.popleft()
+            self._queue.popleft()
         return results
 
     def _run_locally(self, current: _Round, batch: Batch) -> list[Result]:
-        if self._is_cancelled:
+        if self.is_cancelled:
             return _cancellations(batch.items)
-        files, messages = self._prepared.tasks.run_locally(batch)
+        files, messages = self.prepared.tasks.run_locally(batch)
         if ANSWER_FILE not in files:
             return _failures(batch.items, messages.strip()[-_MAX_MESSAGE_LENGTH:], is_own=True)
         return self._read_results(current, batch, files)
@@ -295,21 +339,26 @@ class Calls:
     def _receive_task(self, current: _Round, task: Result) -> list[Result]:
         """Returns the results of a task's batch, or sets the batch aside for a later round."""
         batch = current.batches[task.index]
-        self._fuel += task._fuel
-        omittable = self._runtime.omittable
-        if current.omits_packages and omittable and task._exit_code == omittable["exitCode"]:
+        self.fuel += task._fuel
+        if self._needs_omitted_package(current, task):
             # The event tells later groups of this process, and the attribute this group's later rounds.
             missed_package.set()
             self._has_missed_package = True
             current.incomplete.append(batch)
             return []
-        if task.error is None or (task._exit_code == CALL_RAISED and ANSWER_FILE in task.files):
+        if task.error is None or _has_reported_exception(task):
             return self._read_results(current, batch, task.files)
         may_split = len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure
-        if (may_split or current.is_overdue) and not self._is_cancelled:
+        if (may_split or current.is_overdue) and not self.is_cancelled:
             current.failed.append(batch)
             return []
         return _failures(batch.items, task.error, task._is_own_failure)
+
+    def _needs_omitted_package(self, current: _Round, task: Result) -> bool:
+        omittable = self._runtime.omittable
+        if not current.omits_packages or not omittable:
+            return False
+        return task._exit_code == omittable["exitCode"]
 
     def _read_results(self, current: _Round, batch: Batch, files: Mapping[str, bytes]) -> list[Result]:
         """Decodes the files that a task has made, unless the task asks to run its items separately."""
@@ -321,76 +370,40 @@ class Calls:
 
     def _end_round(self, ended: _Round, submitter: Submitter) -> list[Result]:
         """Sends what the round has set aside. After a cancellation, returns failures for the unsent items."""
-        if self._is_cancelled:
-            self._rounds.popleft()
+        if self.is_cancelled:
+            self._queue.popleft()
             unsent = [item for batch in (*ended.failed, *ended.incomplete) for item in batch.items]
             return _cancellations([*ended.separate, *unsent])
-        # Each list is emptied only after it is sent, since this method runs again after an interruption.
         self._resend_failed(ended)
         ended.failed = []
         if ended.incomplete:
-            # The order is part of the work that an idempotency key stands for.
-            self._send(sorted(ended.incomplete, key=lambda batch: batch.items[0].index), ended.splits)
+            # Tasks end in any order, but a job with an idempotency key must send the same work in each run.
+            self.send(sorted(ended.incomplete, key=lambda batch: batch.items[0].index), ended.splits)
             ended.incomplete = []
         while ended.separate:
             count = int(submitter.plan["maxTasks"])
-            self._send(pack_separately(self._shipment, ended.separate[:count]), ended.splits)
+            self.send(pack_separately(self._shipment, ended.separate[:count]), ended.splits)
             del ended.separate[:count]
-        self._rounds.popleft()
+        self._queue.popleft()
         return []
 
     def _resend_failed(self, ended: _Round) -> None:
         """Sends the failed batches in smaller parts. Spreading out an overdue round counts as no split."""
         parts: list[Batch] = []
         for batch in ended.failed:
-            size = self._prepared.spread_size if ended.is_overdue else math.ceil(len(batch.items) / _PARTS)
+            size = self.prepared.spread_size if ended.is_overdue else math.ceil(len(batch.items) / _PARTS)
             parts += make_batches(self._shipment, batch.items, size)
         if not parts:
             return
         if ended.is_overdue:
-            self._send(parts, ended.splits)
+            self.send(parts, ended.splits)
         else:
-            self._send(parts, ended.splits + 1)
+            self.send(parts, ended.splits + 1)
 
-    # Checking and finishing
 
-    def _check(self, result: Result) -> Result:
-        """Returns the result, with a warning or as a failure if it cannot be trusted."""
-        result = self._job.check_paths(result)
-        if self._sample is not None and result.index not in self._incomparable:
-            result = self._sample.check(result)
-        return self._job.check_streams(result)
-
-    def _note_delivery(self, results: list[Result]) -> None:
-        """Tracks the results that the script gets. After the last one, records that for a later run."""
-        self._open.difference_update(result.index for result in results)
-        if self._group is None:
-            return
-        self._job.continuation.note_results(self._group, results)
-        has_all_results = bool(results) and not self._open
-        if has_all_results and not self._is_cancelled:
-            with self._job.submitting:
-                self._job.continuation.finish()
-
-    def _finish(self) -> None:
-        if self._sample is not None:
-            self._sample.finish()
-            self._sample = None
-        if self._is_history_due:
-            self._record_history()
-            self._is_history_due = False
-
-    def _record_history(self) -> None:
-        history = self._prepared.history
-        ran_as_planned = len(self.campaigns) == 1
-        history.record(
-            calls=len(self._items),
-            tasks=len(self.campaigns[0]) if self.campaigns else 0,
-            # 0 stands for an unknown cost.
-            fuel=self._fuel if ran_as_planned else 0,
-        )
-        history.outcomes |= set(self._job.comparison.outcomes.values())
-        remember(self._prepared.code, history)
+def _has_reported_exception(task: Result) -> bool:
+    """Whether the task failed only because a call raised an exception, which its answer file describes."""
+    return task._exit_code == CALL_RAISED and ANSWER_FILE in task.files
 
 
 def _wait_for_task(current: _Round, campaign: Campaign) -> Result | None:

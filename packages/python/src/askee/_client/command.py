@@ -59,8 +59,8 @@ def _environment() -> dict[str, str]:
         "NO_COLOR": "1",
         # The command downloads the runtime with pip. This makes it use this environment's pip and settings.
         "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", ""))),
-        # Any value requests messages in the form that `_spell_options` reads. It must not be "1": the command
-        # takes that for a package up to 0.5.0, and selects the earlier runtime of those.
+        # Any value requests messages in the form that `_spell_options` reads. The value "1" is taken: it
+        # tells the command that this package is 0.5.0 or older, and needs the earlier runtime.
         "ASKEE_PHRASES": "2",
     }
     # Notebooks set it, and Node then warns about NO_COLOR.

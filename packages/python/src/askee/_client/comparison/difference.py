@@ -25,6 +25,8 @@ from .verdict import Outcome, UnequalPart, Verdict
 
 #: A result of the user's function or a part of one, which may be an object of NumPy, pandas or SciPy.
 _Value = Any
+#: The contents of a container, by the step that leads to each, such as `[3]` or `.index`.
+_Children = dict[str, _Value]
 
 #: The keys of the durations that scikit-learn returns with its scores. They are not compared.
 _TIMINGS = ("fit_time", "score_time")
@@ -108,16 +110,17 @@ class _UnequalParts:
         # Each of these is a dictionary of children, or None if that run's value is no container.
         remote, native, repeated = map(_children, place.values)
         if native is None:
-            if remote is not None or not _equals(place.remote, place.native):
+            is_equal_scalar = remote is None and _equals(place.remote, place.native)
+            if not is_equal_scalar:
                 self._add_scalar(place, is_repeated_scalar=repeated is None)
             return
-        may_gain_fields = _may_gain_fields(place.native)
-        # A container is alike if its children can be paired with the native ones. Otherwise it is one part.
-        is_remote_alike = remote is not None and (may_gain_fields or remote.keys() == native.keys())
-        is_repeated_alike = repeated is not None and repeated.keys() == native.keys()
-        if remote is None or repeated is None or not (is_remote_alike and is_repeated_alike):
+        is_remote_alike = _can_pair(remote, native, allows_other_keys=_may_gain_fields(place.native))
+        is_repeated_alike = _can_pair(repeated, native, allows_other_keys=False)
+        if not (is_remote_alike and is_repeated_alike):
+            # As with lists of different lengths: the whole container is one part.
             self._add_equality(place, is_remote_alike, is_repeated_alike)
             return
+        remote, repeated = cast(_Children, remote), cast(_Children, repeated)
         for step in native:
             if step in remote:
                 self.search(_Place(place.path + step, remote[step], native[step], repeated[step]))
@@ -193,6 +196,13 @@ class _UnequalParts:
         return start
 
 
+def _can_pair(children: _Children | None, native: _Children, allows_other_keys: bool) -> bool:
+    """Whether another run's value is a container whose children can be compared with the native ones."""
+    if children is None:
+        return False
+    return allows_other_keys or children.keys() == native.keys()
+
+
 def _may_gain_fields(value: _Value) -> bool:
     """
     Whether the value is a library's result, such as SciPy's `OptimizeResult`: a dict with attribute access.
@@ -212,7 +222,7 @@ def _float_width(value: _Value) -> int:
     return min(getattr(value.real, "itemsize", _DOUBLE_BYTES), _DOUBLE_BYTES)
 
 
-def _children(value: _Value) -> dict[str, _Value] | None:
+def _children(value: _Value) -> _Children | None:
     """
     Returns the contents of a container by the step that leads to each, such as `[3]`, or None for a scalar.
 
@@ -263,5 +273,8 @@ def _portable(key: _Value) -> object:
 def _equals(value: object, native: object) -> bool:
     """Like `==`, but two NaNs are equal, and a comparison that raises `TypeError` counts as unequal."""
     with contextlib.suppress(TypeError):
-        return bool(value is native or value == native or (value != value and native != native))  # noqa: PLR0124
+        if value is native or value == native:
+            return True
+        # Only a NaN, or a missing time such as `pd.NaT`, differs from itself.
+        return bool(value != value and native != native)  # noqa: PLR0124
     return False
