@@ -102,10 +102,9 @@ def _choose(kind: type, scope: Scope) -> _Candidate:
         if not candidate.differences and _is_in_place(candidate, kind, methods):
             return candidate
         candidates.append(candidate)
-    fitting = [candidate for candidate in candidates if not candidate.having(Severity.CONFLICT)]
+    fitting = _without_conflicts(candidates)
     if not fitting:
-        restored = [_restore_variables(candidate, kind, scope) for candidate in candidates]
-        fitting = [candidate for candidate in restored if not candidate.having(Severity.CONFLICT)]
+        fitting = _without_conflicts([_restore_variables(candidate, kind, scope) for candidate in candidates])
     if not fitting:
         raise _no_source_error(kind, _describe_misfit(candidates, scope))
     closest = _closest(fitting, kind, methods)
@@ -117,20 +116,32 @@ def _choose(kind: type, scope: Scope) -> _Candidate:
     return closest[0]
 
 
+def _without_conflicts(candidates: list[_Candidate]) -> list[_Candidate]:
+    return [candidate for candidate in candidates if not candidate.having(Severity.CONFLICT)]
+
+
 def _restore_variables(candidate: _Candidate, kind: type, scope: Scope) -> _Candidate:
-    """Returns the candidate with the class's own bases and values in place of the variables that conflict."""
+    """
+    Rewrites a candidate whose variables have changed since the class was defined.
+
+    If `class Model(Base)` was followed by `Base = Other`, the statement would now make another class. So the
+    loaded class's own bases and values replace such variables in the text. A candidate that cannot be
+    rewritten is returned unchanged, with its conflicts.
+    """
     statement = Statement(candidate.written, candidate.text, visible_variables(kind, scope))
     conflicts = candidate.having(Severity.CONFLICT)
     variables = {name for conflict in conflicts for name in conflict.variables if name in statement.scope}
-    if not variables or candidate.compiled is not candidate.written:
+    is_changed_by_marimo = candidate.compiled is not candidate.written
+    if not variables or is_changed_by_marimo:
         return candidate
-    text = with_loaded_values(kind, statement, variables)
-    for node in index_definitions(text).classes.get(candidate.written.name, []):
-        if node.lineno == candidate.written.lineno:
-            # The methods were compiled from the original text, and still have their lines in it.
-            differences = compare_class(kind, Statement(node, candidate.text, statement.scope))
-            return _Candidate(candidate.filename, text, node, node, differences)
-    return candidate
+    new_text = with_loaded_values(kind, statement, variables)
+    namesakes = index_definitions(new_text).classes.get(candidate.written.name, [])
+    new_node = next((node for node in namesakes if node.lineno == candidate.written.lineno), None)
+    if new_node is None:
+        return candidate
+    # The loaded methods were compiled from the original text, so the comparison needs that text.
+    differences = compare_class(kind, Statement(new_node, candidate.text, statement.scope))
+    return _Candidate(candidate.filename, new_text, new_node, new_node, differences)
 
 
 def _closest(candidates: list[_Candidate], kind: type, methods: list[FunctionType]) -> list[_Candidate]:
@@ -168,7 +179,7 @@ def _marimo_private_names(kind: type, methods: list[FunctionType], scope: Scope)
     """Returns what marimo has renamed for the class's cell, such as `{"_rate": "_cell_Hbol_rate"}`."""
     used_names = [name for method in methods for code in codes_in(method.__code__) for name in code.co_names]
     base_names = [base.__name__ for base in kind.__bases__]
-    # Several cells may have a `_rate`. The last one wins, so the names that the class uses follow `scope`.
+    # If several cells have a `_rate`, the last in this list wins. So the class's own names come last.
     return marimo.private_names([*scope, *base_names, *used_names, kind.__name__])
 
 
@@ -189,14 +200,16 @@ def _describe_misfit(candidates: list[_Candidate], scope: Scope) -> str:
     newest = candidates[0]
     conflict = newest.having(Severity.CONFLICT)[0]
     variables = [name for name in conflict.variables if name in scope]
-    # An edit, or another statement of this name, may be the cause too, unless the text rebinds the variable.
-    is_only_text = len({candidate.lines for candidate in candidates}) == 1 and not has_changed(
-        newest.filename
-    )
-    causes = [name for name in variables if name in rebound_names(newest.text)]
-    if causes or (variables and is_only_text):
+    has_one_statement = len({candidate.lines for candidate in candidates}) == 1
+    is_original_statement = has_one_statement and not has_changed(newest.filename)
+    # Blame the variables that the text assigns more than once.
+    blamed = [name for name in variables if name in rebound_names(newest.text)]
+    if not blamed and is_original_statement:
+        # Neither an edit nor another statement explains the conflict, so a variable must have changed.
+        blamed = variables
+    if blamed:
         return (
-            f"with the present value of {' and '.join(causes or variables)}, that text makes a class that "
+            f"with the present value of {' and '.join(blamed)}, that text makes a class that "
             f"differs in its {conflict.subject}. Give each value a variable of its own, "
             "or define the class in a module"
         )

@@ -14,7 +14,7 @@ import functools
 import importlib.util
 from collections.abc import Iterator
 from pathlib import Path
-from types import FunctionType, ModuleType
+from types import CodeType, FunctionType, ModuleType
 from typing import TypeVar
 
 from .._errors import AskeeError
@@ -22,7 +22,15 @@ from .._guest.codec import field_names
 from .class_fit import Severity, Statement, compare_class, written_tuple_fields
 from .load_record import is_unedited
 from .session import functions_in
-from .source import DefinitionNode, compiles_to, index_definitions, is_outdated, patched_names, stored_names
+from .source import (
+    DefinitionNode,
+    FunctionNode,
+    compiles_to,
+    index_definitions,
+    is_outdated,
+    patched_names,
+    stored_names,
+)
 from .texts import describe_mismatch, file_of, may_be_rewritten, remember_text
 
 _Node = TypeVar("_Node", bound=DefinitionNode)
@@ -62,24 +70,42 @@ def _outdated_functions(module: ModuleType, text: str) -> Iterator[str]:
 
 
 def _is_overridden(name: str, function: FunctionType, module: ModuleType, text: str) -> bool:
-    """Whether the text still has a function's definition, but replaces it with another further down."""
+    """
+    Whether the text replaces the loaded function with another definition further down.
+
+    `is_outdated` misses a second `def fit` that was appended to the file, since the first still matches.
+    """
     code = function.__code__
     is_defined_here = function.__globals__ is vars(module) and code.co_name == name
     if not is_defined_here or may_be_rewritten(code.co_filename, vars(module)):
         return False
     nodes = index_definitions(text).functions.get(name, [])
     lasting = _without_overridden(nodes)
-    # An assignment such as `fit = earlier_fit` may bring back an overridden definition.
-    if len(lasting) == len(nodes) or name in _assigned_values(text):
+    if len(lasting) == len(nodes):
+        # No definition overrides another.
         return False
-    # A decorator such as `register` may return the earlier function.
-    return not any(getattr(node, "decorator_list", None) or compiles_to(node, code, text) for node in lasting)
+    # An assignment such as `fit = earlier_fit` may bring back an overridden definition.
+    if name in _assigned_values(text):
+        return False
+    return not any(_may_yield_code(node, code, text) for node in lasting)
+
+
+def _may_yield_code(node: FunctionNode, code: CodeType, text: str) -> bool:
+    """Whether running a definition may leave the function's name with the loaded code."""
+    if getattr(node, "decorator_list", None):
+        # A decorator such as `@fit.register` may return the earlier function.
+        return True
+    return compiles_to(node, code, text)
 
 
 def _without_overridden(nodes: list[_Node]) -> list[_Node]:
-    """Of one name's definitions, returns the last unindented one and those after it. It replaces the rest."""
-    last_line = max((node.lineno for node in nodes if node.col_offset == 0), default=0)
-    return [node for node in nodes if node.lineno >= last_line]
+    """
+    Returns those definitions of one name that may be in effect after the import.
+
+    An unindented definition always runs, so it overrides all earlier ones. An indented one may not run.
+    """
+    last_unindented_line = max((node.lineno for node in nodes if node.col_offset == 0), default=0)
+    return [node for node in nodes if node.lineno >= last_unindented_line]
 
 
 def _outdated_classes(module: ModuleType, text: str) -> Iterator[str]:
@@ -97,17 +123,25 @@ def _is_outdated_class(kind: type, module: ModuleType, text: str) -> bool:
     There may be several, as in the branches of an `if`, and an assignment is one too: `P = namedtuple(...)`.
     """
     nodes = _without_overridden(index_definitions(text).classes.get(kind.__name__, []))
-    for node in nodes:
-        differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
-        severities = {found.severity for found in differences}
-        # A line such as `del Point.scale` explains other members, and a task runs that line too.
-        is_outdated_member = Severity.OUTDATED in severities and node.name not in patched_names(text)
-        if Severity.CONFLICT not in severities and not is_outdated_member:
-            return False
+    if any(_statement_fits(node, kind, module, text) for node in nodes):
+        return False
     values = _assigned_values(text).get(kind.__name__, [])
-    # Reloading a module does not remove the classes that were deleted from its file.
-    is_defined = bool(nodes or values)
-    return is_defined and not any(_may_make(value, kind) for value in values)
+    if not nodes and not values:
+        # Reloading a module does not remove the classes that were deleted from its file.
+        return False
+    return not any(_may_make(value, kind) for value in values)
+
+
+def _statement_fits(node: ast.ClassDef, kind: type, module: ModuleType, text: str) -> bool:
+    """Whether a `class` statement of the text may have made the loaded class."""
+    differences = compare_class(kind, Statement(node, text, vars(module), is_imported=True))
+    severities = {found.severity for found in differences}
+    if Severity.CONFLICT in severities:
+        return False
+    if Severity.OUTDATED in severities:
+        # Members may differ if the text has a line such as `del Point.scale`, which a task runs too.
+        return node.name in patched_names(text)
+    return True
 
 
 @functools.lru_cache(maxsize=8)

@@ -37,19 +37,22 @@ def reduce_sklearn(value: object, modules: Modules, stated: frozenset[str]) -> R
     own_version = sys.modules["sklearn"].__version__
     task_version = modules.version_of("scikit_learn")
     _refuse_64_bit_tree(value)
-    if task_version is None or _release(own_version) == _release(task_version):
+    if task_version is None:
+        # There is no version to adapt the object to.
+        return None
+    if _release(own_version) == _release(task_version):
         return None
     if isinstance(value, dict):
         # A `Bunch`, such as a data set, is the same in every version.
         return None
     advice = _version_advice(own_version, task_version)
-    # A call's exception gets this advice too, unless a more specific one is known.
+    # If a call fails with an error for which `limits` has no advice, the researcher sees this advice again.
     modules.limits.failure_advice = advice
     warn_without_raising(advice)
     # Parameters describe only an unfitted estimator. Anything else is pickled as usual, and may work.
     if not is_a(value, "sklearn.base", "BaseEstimator") or _is_fitted(value):
         return None
-    # This becomes part of the digest that decides whether earlier results are reused.
+    # `digest_files` includes this flag in the digest that decides whether earlier results are reused.
     modules.remakes_estimators = True
     return _reduce_to_parameters(value, stated)
 
@@ -93,6 +96,7 @@ def _reduce_to_parameters(estimator: _Estimator, stated: frozenset[str]) -> Redu
     # A new instance shows which attributes the constructor sets. Methods such as `set_output` add others.
     constructed = vars(kind(**parameters))
     added = {name: value for name, value in vars(estimator).items() if name not in constructed}
+    # The script may have passed a default value on purpose, so a task warns if it must drop such a parameter.
     stated_defaults = sorted(stated & defaults.keys())
     return reduce_to(remake_estimator, (kind, changed, defaults, stated_defaults), state=added or None)
 

@@ -39,7 +39,12 @@ def failing_names(kind: Unsupported) -> list[str]:
 
 
 def full_name(node: ast.expr | None, aliases: Mapping[str, str]) -> str:
-    """Spells an expression without aliases and arguments, as in `threading.Thread().start`."""
+    """
+    Spells an expression without aliases and arguments.
+
+    After `import threading as th`, `th.Thread(target=f).start` becomes `threading.Thread().start`.
+    """
+    # The syntax tree has the last attribute or call outermost, so the name is built from its end.
     suffix = ""
     while isinstance(node, (ast.Attribute, ast.Call)):
         if isinstance(node, ast.Attribute):

@@ -16,7 +16,7 @@ from __future__ import annotations
 import ast
 import builtins
 import functools
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from .syntax import called_name, imported_names, last_name
@@ -42,33 +42,54 @@ def find_fallbacks(tree: ast.AST) -> dict[str, list[str]]:
     fallbacks: dict[str, list[str]] = {}
     # This walks the whole tree, so it runs only if it is needed, and at most once.
     defined_names = functools.cache(lambda: _defined_names(tree))
-    for attempt in filter(None, map(_read_attempt, ast.walk(tree))):
-        if any(map(_ends_program, _walk(attempt.fallback))):
+    for node in ast.walk(tree):
+        attempt = _read_attempt(node)
+        if attempt is None or not _survives_failed_import(attempt, defined_names):
             continue
-        # After `except ImportError: print("Install it")`, the code still needs the module, unless the
-        # imported variables get a value elsewhere.
-        if _only_imports_and_reports(attempt) and not _imported_variables(attempt.body) <= defined_names():
-            continue
-        needed = _imported_tops(
-            statement for statement in attempt.fallback if isinstance(statement, _IMPORTS)
-        )
-        for top in _imported_tops(_walk(attempt.body)):
+        fallback_imports = [statement for statement in attempt.fallback if isinstance(statement, _IMPORTS)]
+        needed = _top_level_modules(fallback_imports)
+        for top in _top_level_modules(_walk(attempt.body)):
             fallbacks.setdefault(top, []).extend(needed)
     return fallbacks
+
+
+def _survives_failed_import(attempt: _Attempt, defined_names: Callable[[], set[str]]) -> bool:
+    """Whether the code can go on working after the attempt's fallback has run."""
+    if any(map(_ends_program, _walk(attempt.fallback))):
+        return False
+    if _only_imports_and_reports(attempt):
+        # `except ImportError: print("Install tqdm")` leaves the variable `tqdm` undefined, unless another
+        # line, such as `tqdm = None`, gives it a value.
+        return _imported_variables(attempt.body).issubset(defined_names())
+    return True
 
 
 def _read_attempt(node: ast.AST) -> _Attempt | None:
     """Returns None unless the node is a `try` or `with suppress` that is there for a missing module."""
     if isinstance(node, ast.Try):
-        for handler in node.handlers:
-            caught = handler.type or ast.Name("BaseException")
-            errors = caught.elts if isinstance(caught, ast.Tuple) else [caught]
-            if _is_meant_for_imports(errors, node.body):
-                return _Attempt([*node.body, *node.orelse], handler.body)
+        return _read_try(node)
     if isinstance(node, ast.With):
-        for manager in (item.context_expr for item in node.items):
-            if isinstance(manager, ast.Call) and called_name(manager) == "suppress":
-                return _Attempt(node.body, []) if _is_meant_for_imports(manager.args, node.body) else None
+        return _read_suppress(node)
+    return None
+
+
+def _read_try(node: ast.Try) -> _Attempt | None:
+    """The fallback is the first handler that is there for a missing module."""
+    for handler in node.handlers:
+        # A bare `except:` has no type, and catches everything.
+        caught = handler.type or ast.Name("BaseException")
+        errors = caught.elts if isinstance(caught, ast.Tuple) else [caught]
+        if _is_meant_for_imports(errors, node.body):
+            return _Attempt(body=[*node.body, *node.orelse], fallback=handler.body)
+    return None
+
+
+def _read_suppress(node: ast.With) -> _Attempt | None:
+    """Only the statement's first `suppress(...)` counts. Its fallback is to do nothing."""
+    calls = [item.context_expr for item in node.items if isinstance(item.context_expr, ast.Call)]
+    suppress = next((call for call in calls if called_name(call) == "suppress"), None)
+    if suppress is not None and _is_meant_for_imports(suppress.args, node.body):
+        return _Attempt(body=node.body, fallback=[])
     return None
 
 
@@ -77,8 +98,11 @@ def _is_meant_for_imports(errors: Iterable[ast.AST], body: Sequence[ast.stmt]) -
     names = set(map(last_name, errors))
     if names & _IMPORT_ERRORS:
         return True
-    # `except Exception` around a call is there for that call's failures.
-    return bool(names & _ANY_ERRORS) and not any(isinstance(node, ast.Call) for node in _walk(body))
+    if names & _ANY_ERRORS:
+        # `except Exception` around a call is there for that call's failures.
+        has_call = any(isinstance(node, ast.Call) for node in _walk(body))
+        return not has_call
+    return False
 
 
 def _ends_program(node: ast.AST) -> bool:
@@ -90,7 +114,8 @@ def _only_imports_and_reports(attempt: _Attempt) -> bool:
     return only_imports and all(isinstance(statement, (ast.Pass, ast.Expr)) for statement in attempt.fallback)
 
 
-def _imported_tops(nodes: Iterable[ast.AST]) -> list[str]:
+def _top_level_modules(nodes: Iterable[ast.AST]) -> list[str]:
+    """Returns the modules that the nodes import, with `scipy` for `import scipy.stats`."""
     return [name.partition(".")[0] for node in nodes for name in imported_names(node)]
 
 

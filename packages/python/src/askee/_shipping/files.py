@@ -150,9 +150,14 @@ def absolute_aliases(named: Mapping[str, Path], files: Files, shown: Sequence[by
     roots = {_root_of(path) for path in named.values()}
     shown_roots = {root for root in roots if _occurs_in(root, shown)}
     # A task's folder is its root folder, so an alias such as `/app` would hide a sent folder `app`.
-    taken = {"/", "/tmp", *(f"/{parent}" for file in files for parent in PurePosixPath(file).parents)}
-    aliases = {path.as_posix(): name for name, path in named.items() if _root_of(path) in shown_roots}
-    return {alias: name for alias, name in aliases.items() if alias not in taken}
+    sent_folders = {f"/{parent}" for file in files for parent in PurePosixPath(file).parents}
+    taken = {"/", "/tmp", *sent_folders}
+    aliases = {}
+    for name, path in named.items():
+        alias = path.as_posix()
+        if _root_of(path) in shown_roots and alias not in taken:
+            aliases[alias] = name
+    return aliases
 
 
 def _occurs_in(folder: Path, contents: Sequence[bytes]) -> bool:
@@ -164,10 +169,10 @@ def _occurs_in(folder: Path, contents: Sequence[bytes]) -> bool:
 
 def aliases_beside_modules(named: Mapping[str, Path], module_files: Files, own: Files) -> dict[str, str]:
     """
-    Returns aliases from each path relative to the script's folder to the file's name in a task.
+    Returns the aliases with which a module finds data beside its `__file__`, as in `{"data": "study/data"}`.
 
-    A task has the researcher's modules in another folder, where they look for data beside their `__file__`.
-    Volunteers can read an alias, so each of its parts must occur in the file's name or in those modules.
+    In that example, `study/run.py` sends `study/data`, and `study/model.py` opens the `data` beside itself.
+    A task has the researcher's modules in another folder, so it needs an alias `data` there.
 
     :param named: the result of `named_paths`
     :param module_files: the files in that other folder, which no alias may hide
@@ -177,14 +182,20 @@ def aliases_beside_modules(named: Mapping[str, Path], module_files: Files, own: 
         return {}
     shown_names = _names_in(own)
     script_folder = _absolute(sys.path[0])
-    taken = {path for file in map(Path, module_files) for path in (file, *file.parents)} | {Path()}
-    inside = {name: path for name, path in named.items() if path.is_relative_to(script_folder)}
-    relative = {name: path.relative_to(script_folder) for name, path in inside.items()}
-    return {
-        path.as_posix(): name
-        for name, path in relative.items()
-        if path not in taken and shown_names.issuperset(set(path.parts) - set(name.split("/")))
-    }
+    taken = {Path(".")}
+    for file in map(Path, module_files):
+        taken.update((file, *file.parents))
+
+    aliases = {}
+    for name, path in named.items():
+        if not path.is_relative_to(script_folder):
+            continue
+        alias = path.relative_to(script_folder)
+        # Volunteers can read an alias, so each part must be known from the file's name or from the modules.
+        private_parts = set(alias.parts) - set(name.split("/")) - shown_names
+        if alias not in taken and not private_parts:
+            aliases[alias.as_posix()] = name
+    return aliases
 
 
 def _names_in(modules: Files) -> set[str]:
@@ -257,6 +268,7 @@ def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
 
 
 def _try_to_link(source: Path, target: Path) -> bool:
+    """Makes a hard link, or else a symbolic link if the file is large. Returns whether either was made."""
     is_large = source.stat().st_size > _MAX_COPIED_BYTES
     with contextlib.suppress(OSError):
         os.link(source, target)

@@ -300,9 +300,10 @@ def set_by_call(callee: Reference) -> list[Change]:
         return []
     setter = resolve(callee).value
     if isinstance(setter, types.MethodType) and not isinstance(setter.__self__, type):
-        # A method may assign any attribute of its instance.
+        # The method of `lib.config.set_size(3)` may assign any attribute of `lib.config`.
         targets = (Reference(callee.root, (*owner_steps, attribute)) for attribute in vars(setter.__self__))
         return [Change("assign", target) for target in targets]
+    # The setter may stem from another package, whose variables are left out.
     return [change for change in _changes_to_globals(setter) if change.target.root == callee.root]
 
 
@@ -314,18 +315,22 @@ def _changes_to_globals(setter: object) -> list[Change]:
         candidates = [getattr(setter, "__wrapped__", setter)]
 
     actions: dict[Reference, Action] = {}
-    # Each pass searches the functions that those of the previous pass refer to.
-    for _ in range(_SETTER_DEPTH):
-        functions = [candidate for candidate in candidates if isinstance(candidate, types.FunctionType)]
-        candidates = []
-        for function in functions:
-            for use in _uses_of_globals(function):
-                candidates.append(use.value)
-                if use.is_assignment:
-                    actions[use.variable] = "assign"
-                elif type(use.value) in MUTABLE_CONTAINERS:
-                    actions.setdefault(use.variable, "mutate")
+    for use in _reachable_uses(candidates):
+        if use.is_assignment:
+            actions[use.variable] = "assign"
+        elif type(use.value) in MUTABLE_CONTAINERS:
+            # Any use of a container may change it. If the variable is also assigned, "assign" wins.
+            actions.setdefault(use.variable, "mutate")
     return [Change(action, variable) for variable, action in actions.items()]
+
+
+def _reachable_uses(values: list[object]) -> Iterator[_GlobalUse]:
+    """Yields the uses of globals by the functions among `values`, then by the functions that those use."""
+    for _ in range(_SETTER_DEPTH):
+        functions = [value for value in values if isinstance(value, types.FunctionType)]
+        uses = [use for function in functions for use in _uses_of_globals(function)]
+        yield from uses
+        values = [use.value for use in uses]
 
 
 class _GlobalUse(NamedTuple):
