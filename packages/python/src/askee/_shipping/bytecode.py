@@ -64,10 +64,11 @@ def _behavior(code: CodeType) -> object:
             operand = _comparable(code.co_consts[instruction.arg or 0])
         else:
             operand = instruction.argval
-        # `np.sum(x)` may compile to either of these, depending on whether the same text imports `np`.
-        steps.append((instruction.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand))
-    counts = code.co_posonlyargcount, code.co_argcount, code.co_kwonlyargcount
-    return code.co_varnames, counts, code.co_flags & _SIGNATURE_FLAGS, steps
+        # `np.sum(x)` may use `LOAD_METHOD` or `LOAD_ATTR`, depending on whether the same text imports `np`.
+        operation = instruction.opname.replace("LOAD_METHOD", "LOAD_ATTR")
+        steps.append((operation, operand))
+    parameter_counts = code.co_posonlyargcount, code.co_argcount, code.co_kwonlyargcount
+    return code.co_varnames, parameter_counts, code.co_flags & _SIGNATURE_FLAGS, steps
 
 
 def _comparable(constant: object) -> object:
@@ -79,4 +80,7 @@ def _comparable(constant: object) -> object:
     if isinstance(constant, str):
         # A nested definition's qualified name depends on the place: `outer.<locals>.f` counts as `f`.
         return constant.rpartition(".<locals>.")[2]
-    return type(constant), repr(constant) if isinstance(constant, (float, complex)) else constant
+    if isinstance(constant, (float, complex)):
+        # Unlike the number, its `repr` tells 0.0 from -0.0, and makes NaN equal to NaN.
+        return type(constant), repr(constant)
+    return type(constant), constant

@@ -40,16 +40,21 @@ def compare_bases(kind: type, statement: Statement) -> Iterator[Difference]:
 
 
 def _written_bases(statement: Statement) -> list[ast.expr]:
-    """Returns the expressions of the bases, with `Box` for `Box[int]`."""
+    """Returns the expressions of the bases, with `Box` for `Box[int]`, and without `_IMPLICIT_BASES`."""
     written = []
     for base in statement.node.bases:
         expression = base
         if isinstance(base, ast.Subscript) and not _has_own_subscript(look_up(base.value, statement.scope)):
             expression = base.value
-        named = _look_up_base(expression, statement)
-        if not any((typing.get_origin(named) or named) is implicit for implicit in _IMPLICIT_BASES):
+        value = _without_alias(_look_up_base(expression, statement))
+        if not any(value is implicit for implicit in _IMPLICIT_BASES):
             written.append(expression)
     return written
+
+
+def _without_alias(value: object) -> object:
+    """Returns `list` for an alias such as `typing.List` or `list[int]`, and any other value as it is."""
+    return typing.get_origin(value) or value
 
 
 def _has_own_subscript(value: object) -> bool:
@@ -61,6 +66,7 @@ def _has_own_subscript(value: object) -> bool:
 def _look_up_base(expression: ast.expr, statement: Statement) -> object:
     """Returns the value that a base's expression would have in a task, or `UNKNOWN`."""
     if statement.is_imported and names_in(expression) & rebound_names(statement.text):
+        # The module binds the name more than once, so its present value may not be what the statement reads.
         return UNKNOWN
     return look_up(expression, statement.scope)
 
@@ -74,19 +80,33 @@ def _match_base(expression: ast.expr, base: type, kind: type, statement: Stateme
     named = _look_up_base(expression, statement)
     if named is typing.NamedTuple or (named is UNKNOWN and last_name(expression) == "NamedTuple"):
         return Match.of(is_named_tuple(kind))
-    # `typing.List` stands for `list`.
-    value = typing.get_origin(named) or named
+    value = _without_alias(named)
     if value is base:
         # A named tuple has the base `tuple` too, but `class Point(tuple)` does not make one.
         return Match.of(not is_named_tuple(kind))
-    if last_name(expression) != base.__name__:
-        return Match.DIFFERENT if isinstance(value, type) else Match.UNKNOWN
-    # The name is the base's, but no longer leads to it, as after a redefinition. For a plain `Base`, that is
-    # harmless, since the loaded base is sent under this name. For `model.Base`, a task imports the new class.
-    is_imported_anew = isinstance(expression, ast.Attribute) and not statement.is_imported
-    if is_imported_anew and isinstance(value, type):
-        return Match.of(_have_same_fields_and_methods(value, base))
-    return Match.SAME
+    if last_name(expression) == base.__name__:
+        return _match_namesake(expression, value, base, statement)
+    return Match.DIFFERENT if isinstance(value, type) else Match.UNKNOWN
+
+
+def _match_namesake(expression: ast.expr, present_value: object, base: type, statement: Statement) -> Match:
+    """
+    Compares a base with an expression that has the base's name, but now has another or an unknown value.
+
+    This happens if `Base` is defined again after `class Child(Base)`, or if `model` is reloaded after
+    `class Child(model.Base)`.
+    """
+    if statement.is_imported:
+        # A task runs the whole module, and so does not use the present value.
+        return Match.SAME
+    if not isinstance(expression, ast.Attribute):
+        # For a plain `Base`, the loaded base is sent under that name.
+        return Match.SAME
+    if not isinstance(present_value, type):
+        # There is no class to compare, so the name decides.
+        return Match.SAME
+    # For `model.Base`, a task imports the new class, which must be able to replace the loaded base.
+    return Match.of(_have_same_fields_and_methods(present_value, base))
 
 
 def _have_same_fields_and_methods(first: type, second: type) -> bool:

@@ -2,7 +2,7 @@
 Compares a loaded class, `kind`, with a `class` statement that may have made it.
 
 It collects the differences in bases, fields, methods, nested classes and other values. If unknown code, such
-as a decorator, has taken part in making the class, they prove little and are marked as unchecked.
+as a decorator, has taken part in making the class, the differences prove little and are marked as unchecked.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def compare_class(kind: type, statement: Statement) -> list[Difference]:
 
 
 def _is_made_as_written(kind: type, statement: Statement) -> bool:
-    """Whether neither its body nor a decorator, metaclass or base runs code of unknown effect on a class."""
+    """Whether the class's body, metaclass, decorators and bases all have a known effect on its members."""
     decorators = statement.node.decorator_list
     bases_with_hook = [base for base in kind.__mro__[1:] if "__init_subclass__" in vars(base)]
     return (
@@ -64,6 +64,7 @@ def _is_made_as_written(kind: type, statement: Statement) -> bool:
 def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference]:
     """Compares the attributes without an annotation, such as `size = 3`, in both directions."""
     members = vars(kind)
+    # First, each written attribute should be in the loaded class, with the written value.
     for name, expression in statement.assigned.items():
         if name in statement.annotated:
             continue
@@ -74,6 +75,7 @@ def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference
                 yield Difference(Severity.CONFLICT, "slots")
             else:
                 yield _later_assignment(kind, name)
+    # Second, each public constant of the loaded class should be written.
     written = {*statement.assigned, *statement.annotated, *statement.defined}
     for name, value in members.items():
         if name not in written and not name.startswith("_") and type(value) in IMMUTABLE_TYPES:
@@ -82,7 +84,8 @@ def _compare_attributes(kind: type, statement: Statement) -> Iterator[Difference
 
 def _later_assignment(kind: type, name: str) -> Difference:
     """Returns the difference for an attribute that a line such as `Config.size = 4` may have set."""
-    # A class's data is sent anyway (`class_state.data_attributes`), but a tuple's only if it is named here.
+    # `class_state.data_attributes` sends the data attributes of most classes anyway. The attribute of a
+    # subclass of `tuple` is sent only if the difference names it as its `member`.
     needs_sending = issubclass(kind, tuple) and type(vars(kind)[name]) in IMMUTABLE_TYPES
     return Difference(Severity.ASSIGNED, name, member=name if needs_sending else None)
 
@@ -97,9 +100,17 @@ def _compare_nested_classes(kind: type, statement: Statement) -> Iterator[Differ
             continue
         nested_statement = dataclasses.replace(statement, node=node, scope={**statement.scope, **vars(kind)})
         for difference in compare_class(nested, nested_statement):
-            # A nested class is sent only as part of its outer statement, so nothing can make up for it.
-            # But a line such as `del Outer.Inner.size` shows that the statement is still the right one.
-            is_patched = kind.__name__ in patched_names(statement.text)
-            is_conflict = difference.severity is Severity.OUTDATED and not is_patched
-            severity = Severity.CONFLICT if is_conflict else difference.severity
+            severity = _severity_for_outer_class(difference.severity, kind, statement)
             yield difference._replace(severity=severity, subject=f"class {node.name}", member=None)
+
+
+def _severity_for_outer_class(nested_severity: Severity, outer: type, statement: Statement) -> Severity:
+    """Returns how much a difference in a nested class matters for the statement of the class around it."""
+    is_patched = outer.__name__ in patched_names(statement.text)
+    if nested_severity is not Severity.OUTDATED:
+        return nested_severity
+    if is_patched:
+        # A line such as `del Outer.Inner.size` explains the difference, so the statement may still be right.
+        return Severity.OUTDATED
+    # A nested class travels only as text in the outer statement. Its loaded members cannot be sent instead.
+    return Severity.CONFLICT

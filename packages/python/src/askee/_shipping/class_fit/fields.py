@@ -50,7 +50,10 @@ def has_lost_or_moved_fields(kind: type, statement: Statement) -> bool:
     """Whether a class lacks written fields, or has them in another order. It may have further ones."""
     loaded = _own_fields(kind)
     written = statement.annotated
-    return loaded is not None and [name for name in loaded if name in written] != written
+    if loaded is None:
+        return False
+    written_in_loaded_order = [name for name in loaded if name in written]
+    return written_in_loaded_order != written
 
 
 def _own_fields(kind: type) -> list[str] | None:
@@ -67,12 +70,15 @@ def _own_fields(kind: type) -> list[str] | None:
 
 
 def _compare_tuple_defaults(defaults: Mapping[str, object], statement: Statement) -> Iterator[Difference]:
-    # A method with the name of a field is that field's default.
-    names = [name for name in defaults if name in statement.assigned or name not in statement.defined]
-    if names != [name for name in statement.annotated if name in statement.assigned]:
+    """Compares which fields of a named tuple have a default, and then the values of these defaults."""
+    # A `def size` after `size: int` becomes that field's default. Only assigned defaults are compared here.
+    only_defined = statement.defined - statement.assigned.keys()
+    loaded_names = [name for name in defaults if name not in only_defined]
+    written_names = [name for name in statement.annotated if name in statement.assigned]
+    if loaded_names != written_names:
         yield Difference(Severity.CONFLICT, "defaults")
         return
-    for name in names:
+    for name in loaded_names:
         expression = statement.assigned[name]
         yield from conflict_unless(statement.match(expression, defaults[name]), "defaults", expression)
 
@@ -84,16 +90,20 @@ def _compare_dataclass_decorator(kind: type, statement: Statement) -> Iterator[D
     loaded_options = vars(kind).get("__dataclass_params__")
     if loaded_options is None:
         if decorators:
+            # The statement makes a dataclass, but the loaded class is plain.
             yield Difference(Severity.CONFLICT, "decorators")
     elif decorators:
         yield from _compare_options(_keywords_of(decorators[0]), loaded_options, _CLASS_OPTIONS, statement)
     elif not _may_be_decorated_later(statement):
+        # The loaded class is a dataclass, but the statement makes a plain class.
         yield Difference(Severity.CONFLICT, "decorators")
 
 
 def _may_be_decorated_later(statement: Statement) -> bool:
-    """Whether a task runs the whole text, and that may pass the class to a call, as in `dataclass(Point)`."""
-    return statement.is_imported and f"({statement.node.name}" in statement.text
+    """Whether a task may make the class a dataclass by a later line, such as `Point = dataclass(Point)`."""
+    # A task runs the lines after the statement only if it imports the whole text.
+    start_of_arguments = f"({statement.node.name}"
+    return statement.is_imported and start_of_arguments in statement.text
 
 
 def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
@@ -106,6 +116,7 @@ def _inherits_default(name: str, kind: type, statement: Statement) -> bool:
 def _compare_dataclass_field(field: dataclasses.Field[object], statement: Statement) -> Iterator[Difference]:
     keywords = _written_field_keywords(field.name, statement)
     if keywords is None or _UNPACKED in keywords:
+        # The text does not show the options, as in `size: int = make_field()` or `field(**options)`.
         return
     yield from _compare_options(keywords, field, _FIELD_OPTIONS, statement)
     yield from _compare_factory(keywords.get("default_factory"), field.default_factory, statement)
@@ -126,7 +137,11 @@ def _written_field_keywords(name: str, statement: Statement) -> dict[str, ast.ex
 
 
 def _compare_default(written: ast.expr | None, loaded: object, statement: Statement) -> list[Difference]:
-    """Compares a field's `default`. Another value can be made up for, but not an added or removed one."""
+    """
+    Compares a field's `default`. Without one, `written` is None and `loaded` is `MISSING`.
+
+    An added or removed default is a conflict. A changed value is only outdated: the loaded value can be sent.
+    """
     if written is None:
         return [] if loaded is dataclasses.MISSING else [Difference(Severity.CONFLICT, "defaults")]
     if loaded is dataclasses.MISSING:

@@ -32,17 +32,28 @@ def compare_methods(kind: type, statement: Statement) -> Iterator[Difference]:
             nodes_by_name.setdefault(node.name, []).append(node)
     for name, method in own_methods(kind):
         nodes = nodes_by_name.get(method.__code__.co_name, [])
-        if not any(_defines(node, method, statement) and not _lacks_descriptor(node, kind) for node in nodes):
+        if not any(_fits(node, method, kind, statement) for node in nodes):
             yield Difference(Severity.OUTDATED, f"method {name}", member=name)
-    # A task deletes the methods that the loaded class lacks, except from enums and tuples.
-    # There, only a `del` in the text explains the difference.
-    is_unexplained = issubclass(kind, (enum.Enum, tuple)) and kind.__name__ not in patched_names(
-        statement.text
-    )
-    severity = Severity.CONFLICT if is_unexplained else Severity.OUTDATED
+    severity = _severity_of_missing_method(kind, statement)
     for name in nodes_by_name:
         if mangled(name, statement.node) not in vars(kind):
             yield Difference(severity, f"method {name}")
+
+
+def _severity_of_missing_method(kind: type, statement: Statement) -> Severity:
+    """Returns how much it matters that the statement defines a method which the loaded class lacks."""
+    if not issubclass(kind, (enum.Enum, tuple)):
+        # A task deletes the method after running the statement. It does not do so for enums and tuples.
+        return Severity.OUTDATED
+    if kind.__name__ in patched_names(statement.text):
+        # A line such as `del Color.describe` explains the difference, so the statement may still be right.
+        return Severity.OUTDATED
+    return Severity.CONFLICT
+
+
+def _fits(node: _MethodNode, method: FunctionType, kind: type, statement: Statement) -> bool:
+    """Whether a `def`, with its decorators, may have made a loaded method."""
+    return _defines(node, method, statement) and not _lacks_descriptor(node, kind)
 
 
 def _defines(node: _MethodNode, method: FunctionType, statement: Statement) -> bool:
@@ -52,7 +63,8 @@ def _defines(node: _MethodNode, method: FunctionType, statement: Statement) -> b
         return False
     if compiles_to(node, code, statement.text, statement.node.name):
         return True
-    # A tool such as pytest may have changed the code while compiling it. Then only its place can be compared.
+    # A tool such as pytest may have changed the code while compiling it. The instructions then prove nothing,
+    # so a `def` counts if it starts at the method's line, in a text of the method's file.
     return (
         may_be_rewritten(code.co_filename, method.__globals__)
         and first_line(node) == code.co_firstlineno

@@ -62,11 +62,16 @@ class Statement:
 
     @functools.cached_property
     def assigned(self) -> dict[str, ast.expr]:
-        """The last expression for each name, outside of any branch or loop, unless a `def` replaces it."""
+        """
+        The expression that the body last assigns to each name: `size = 2 * N` gives `size` with `2 * N`.
+
+        Assignments in a branch or loop are left out, and so is a name that a later `def` or `class` takes.
+        """
         assigned: dict[str, ast.expr] = {}
         for part in self.node.body:
             if isinstance(part, (ast.Assign, ast.AnnAssign)) and part.value is not None:
-                for target in part.targets if isinstance(part, ast.Assign) else [part.target]:
+                targets = part.targets if isinstance(part, ast.Assign) else [part.target]
+                for target in targets:
                     assigned.update(_unpack(target, part.value))
             elif isinstance(part, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
                 assigned.pop(part.name, None)
@@ -91,15 +96,23 @@ class Statement:
     def evaluate(self, expression: ast.expr) -> object:
         """Returns the value that an expression of the body would have in a task, or `UNKNOWN`."""
         for name in names_in(expression):
-            # In these cases, `scope` may have another value than the one that the body would read.
-            if name in self.assigned or name in self.defined or (self.is_imported and name in self.scope):
+            if name in self.assigned or name in self.defined:
+                # The body may read its own member, and not the variable of that name in `scope`.
+                return UNKNOWN
+            if self.is_imported and name in self.scope:
+                # An import gives the variable its initial value, but `scope` has only the present value.
                 return UNKNOWN
         return evaluate(expression, self.scope)
 
     def calls(self, expression: ast.expr, modules: tuple[str, ...], *names: str) -> bool:
-        """Whether a call or decorator has one of these names, and is no namesake from another module."""
+        """
+        Whether a call or decorator uses a function that has one of `names` and comes from one of `modules`.
+
+        So a researcher's own `field` does not count as that of `dataclasses`. If the function cannot be
+        looked up, its written name alone decides.
+        """
         callee = look_up(expression.func if isinstance(expression, ast.Call) else expression, self.scope)
-        # A `functools.partial` has the module of its class, but no name.
+        # Without the test for `__name__`, any `functools.partial` would count as a function of `functools`.
         is_original = hasattr(callee, "__name__") and getattr(callee, "__module__", None) in modules
         return callee_name(expression) in names and (callee is UNKNOWN or is_original)
 

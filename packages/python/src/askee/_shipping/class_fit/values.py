@@ -41,8 +41,10 @@ def evaluate(expression: ast.expr, scope: Mapping[str, object]) -> object:
     if is_literal(expression):
         return ast.literal_eval(expression)
     if isinstance(expression, ast.Name) and expression.id not in scope:
+        # The name can only be built in, such as `list`.
         return look_up(expression, scope)
     values = {name: scope.get(name, UNKNOWN) for name in names_in(expression)}
+    # A lone variable, such as `SIZE`, counts as arithmetic too.
     is_arithmetic = all(isinstance(part, _ARITHMETIC) for part in ast.walk(expression))
     if is_arithmetic and all(map(is_immutable, values.values())):
         with contextlib.suppress(ArithmeticError, TypeError, ValueError, RecursionError):
