@@ -51,8 +51,10 @@ class Snapshot:
     """
     The content of mutable objects. They are restored in place, so all references to them stay valid.
 
-    If a call imports a module, the import's changes must last, but not those that the call made before it.
-    So `exclude_changes_so_far` runs before the import, and `update` after it.
+    Suppose that a call runs `seen.append(1)` and then `import plugin`. Python runs `plugin` only once, so the
+    import's changes must last, while the `append` must still be undone. So `exclude_changes_so_far` runs
+    before the import, and `update` after it. If the import changes `seen` too, `seen` is saved anew, and both
+    changes last.
     """
 
     def __init__(self) -> None:
@@ -60,7 +62,8 @@ class Snapshot:
         self._watched: list[Saved] = []
         #: The remaining objects, which are too large to be compared that often.
         self._others: list[Saved] = []
-        #: During an import: the objects that the call had changed, with their content at its start, by `id`.
+        #: During an import: each object that the call had already changed, by `id`, with the content that the
+        #: object had when the import began. None means that this content could not be saved.
         self._before_import: dict[int, Saved | None] = {}
         #: The number of misses of each cached function. More misses mean that it has run.
         self._cache_misses: dict[functools._lru_cache_wrapper[object], int] = {}
@@ -68,7 +71,7 @@ class Snapshot:
         self._iterator_positions: dict[object, object] = {}
 
     def exclude_changes_so_far(self) -> None:
-        """Makes the next `update` save only later changes, so that the present ones can still be undone."""
+        """Makes the next `update` ignore the changes made until now, so that they can still be undone."""
         changed = (saved.value for saved in self._watched + self._others if saved.has_changed())
         self._before_import = {id(value): save(value) for value in changed}
 
@@ -76,13 +79,16 @@ class Snapshot:
         """
         Saves the new and the changed objects. After `exclude_changes_so_far`, only later changes count.
 
-        Cached functions and iterators cannot be saved, so it records how far they have been used.
+        Cached functions and iterators cannot be saved, so only the extent of their use is recorded.
         """
         saved_by_id = {id(saved.value): saved for saved in self._watched + self._others}
         for value in objects:
-            # An object that only the call has changed keeps its older entry in `saved_by_id`.
-            earlier = self._before_import.get(id(value)) or saved_by_id.get(id(value))
-            if earlier is not None and not earlier.has_changed():
+            baseline = self._before_import.get(id(value))
+            if baseline is None:
+                baseline = saved_by_id.get(id(value))
+            needs_saving = baseline is None or baseline.has_changed()
+            if not needs_saving:
+                # The old entry stays, so restoring still undoes what the call did before the import.
                 continue
             saved = save(value)
             if saved is not None:
@@ -116,7 +122,11 @@ class Snapshot:
             self.clear_caches()
 
     def restore_others(self) -> bool:
-        """Does the same for the other objects. Returns whether any had changed, and watches those."""
+        """
+        Restores the objects that are not watched, and returns whether any had changed.
+
+        The changed objects are watched from now on, and the caches are cleared as in `restore_watched`.
+        """
         unchanged = []
         for saved in self._others:
             if saved.restore():
@@ -174,7 +184,7 @@ def _position(iterator: object) -> object:
         if isinstance(iterator, io.IOBase):
             return "closed" if iterator.closed else iterator.tell()
         if hasattr(iterator, "line_num"):
-            # It is a reader of `csv`.
+            # A `csv.reader` counts the lines that it has read.
             return iterator.line_num
         if hasattr(iterator, "__length_hint__"):
             return operator.length_hint(iterator, _UNKNOWN_POSITION)
@@ -186,7 +196,7 @@ def _position(iterator: object) -> object:
 
 def _inner_positions(iterator: object) -> list[object]:
     """Returns the positions of the iterators that a wrapper such as `zip` or `cycle` reads from."""
-    # Only the garbage collector exposes them. `zip` and `map` hold theirs in a tuple.
+    # Only the garbage collector exposes the inner iterators. `zip(a, b)` holds `a` and `b` in a tuple.
     parts: list[object] = []
     for referent in gc.get_referents(iterator):
         if type(referent) is tuple:
@@ -256,7 +266,8 @@ def _holds_data_in_attributes(kind: type) -> bool:
     return is_namespace or any(hasattr(kind, marker) for marker in _LIBRARY_MARKERS)
 
 
-#: While `copy_call` runs: the objects that bypass its pickle, which only has a call of `_reference` for each.
+#: While `copy_call` runs: the objects that enter the copy without being pickled. For `_references[3]`, the
+#: pickle only says "call `_reference(3)`".
 _references: list[object] = []
 
 
@@ -274,15 +285,19 @@ class _Copier(pickle.Pickler):
     """Pickles a call for `copy_call`. The copy shares code and the global generators with the original."""
 
     def reducer_override(self, value: object) -> UserValue:
-        # `NotImplemented` selects the usual pickling. `_reference` needs it, or it would refer to itself.
+        """Returns how to rebuild the value, or `NotImplemented` to have it pickled as usual."""
         if value is _reference:
+            # This function resolves the references, so it cannot be one itself.
             return NotImplemented
         is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
+        # A sentinel, such as `MISSING = object()`, has nothing but its identity.
         is_sentinel = type(value) is object
-        if is_code or is_sentinel or (is_generator(value) and is_global_generator(value)):
+        if is_code or is_sentinel:
             return _reduce_to_reference(value)
-        # These are copied outside the pickle, which also lets `copy_call` find the generators' copies.
+        if is_generator(value) and is_global_generator(value):
+            return _reduce_to_reference(value)
         if is_generator(value) or is_a(value, "numpy", "ndarray"):
+            # The finished copy goes into `_references`, where `copy_call` also looks for the generators.
             return _reduce_to_reference(copy.deepcopy(value))
         return NotImplemented
 

@@ -48,8 +48,8 @@ class Ufunc(Shared):
     def __call__(self, *args: Operand, out: Array | None = None) -> Operand:
         for argument in args:
             if type(argument).__module__.startswith("pandas"):
-                # The result gets the class and the labels of the first series or frame. `_constructor` is
-                # how pandas lets either of them, or a subclass, name the class of its results.
+                # The result gets the class and the labels of the first pandas argument: `f(series, 2)` gives
+                # a series with the same index. `_constructor` is pandas' name for the class of such a result.
                 values = self(*map(np.asarray, args), out=out)
                 return argument._constructor(values, *argument.axes)
         arrays = [_as_array(argument) for argument in args]
@@ -61,7 +61,7 @@ class Ufunc(Shared):
         return self._map_blocks(arrays, _Layout(self._layout))
 
     def _map_elements(self, arrays: list[Array]) -> Operand:
-        """Calls the kernel for each element of the inputs. An array after them receives the result."""
+        """Calls the kernel for each element of the inputs. `arrays` has the inputs, then any `out`."""
         input_count = self._kernel.py_func.__code__.co_argcount
         *input_dtypes, result_dtype = self._declared_dtypes(arrays[:input_count], input_count)
         inputs = [np.asarray(array, dtype) for array, dtype in zip(arrays, input_dtypes)]
@@ -75,7 +75,7 @@ class Ufunc(Shared):
         return _unwrap_scalar(result)
 
     def _map_blocks(self, arrays: list[Array], layout: _Layout) -> Operand:
-        """Calls the kernel for each block of the inputs. Any arrays after them receive the results."""
+        """Calls the kernel for each block of the inputs. `arrays` has the inputs, then any outputs."""
         loop_shape, inputs, outputs = self._prepare_blocks(arrays, layout)
         operands = self._input_views(inputs, layout.inputs) + _output_views(outputs, layout.outputs)
         for index in np.ndindex(*loop_shape):
@@ -105,7 +105,8 @@ class Ufunc(Shared):
         """
         Returns the dtype of each of the kernel's arguments, and last that of its result.
 
-        They come from the signature that fits the inputs best. Without one, all are None.
+        The dtypes come from the signature that fits the inputs best: `float64(int32, int32)` gives int32,
+        int32 and float64. If no signature applies, each dtype is None, which leaves the choice to NumPy.
         """
         # The signature of a kernel for blocks also lists the outputs, which play no part in the choice.
         input_signatures = [
@@ -118,7 +119,12 @@ class Ufunc(Shared):
         return [_element_dtype(declared) for declared in (*signature.args, signature.return_type)]
 
     def _input_views(self, inputs: list[Array], layout: list[_Dimensions]) -> list[Array]:
-        """Makes each scalar an array with one element, if the kernel's signature declares it as an array."""
+        """
+        Returns the inputs in the shapes that the kernel's first signature expects.
+
+        An input with the layout `()` has one number for each block. If the signature declares that input as
+        `float64[:]` instead of `float64`, the kernel reads `x[0]`, so the input gets a last axis of length 1.
+        """
         if not self._signatures:
             return inputs
         views = []
@@ -129,7 +135,7 @@ class Ufunc(Shared):
 
 
 def _output_views(outputs: list[Array], layout: list[_Dimensions]) -> list[Array]:
-    """Makes each scalar an array with one element, so that the kernel can assign to it."""
+    """Gives each output with the layout `()` a last axis of length 1, so the kernel can set `out[0]`."""
     return [array if dimensions else array[..., np.newaxis] for array, dimensions in zip(outputs, layout)]
 
 
@@ -184,5 +190,6 @@ def _unwrap_scalar(array: Array) -> Operand:
 
 
 def _element_dtype(declared_type: object) -> DType | None:
+    """Returns float64 for `float64` and for `float64[:]`, and None for a type without a dtype."""
     element = getattr(declared_type, "element", None)
     return getattr(element, "dtype", None)

@@ -3,11 +3,12 @@ Runs the calls of `joblib.Parallel` in an imitated process, a `Worker`, wherever
 
 In a task, joblib finds no processes and runs the calls in sequence, directly on the caller's variables. Their
 side effects would then show, unlike on the researcher's computer. So this module registers a backend that
-marks each `Parallel` that asks for processes, and wraps the calls of those. joblib still runs the loop.
+marks each `Parallel` that asks for processes, such as `Parallel(n_jobs=4)`. A marked `Parallel` passes each
+call to a `Worker`. joblib still runs the loop.
 
-It reads two private attributes of a `Parallel`, `_backend` and `_backend_kwargs`, because they hold what
-joblib has chosen from the arguments and from `parallel_config`. `tests/science/test_science_stand_ins.py`
-compares the choice of a backend with real joblib's.
+The module reads two private attributes of a `Parallel`, `_backend` and `_backend_kwargs`, because they hold
+what joblib has chosen from the arguments and from `parallel_config`.
+`tests/science/test_science_stand_ins.py` compares the choice of a backend with real joblib's.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ def patch_joblib(module: ModuleType) -> None:
 
 
 def _register_process_backend(module: ModuleType) -> type:
-    """Returns a new backend, which becomes the default and takes the names of those for processes."""
+    """Registers a new backend as joblib's default, and as "loky" and "multiprocessing". Returns its class."""
 
     class ProcessBackend(module.ThreadingBackend):  # type: ignore[misc, name-defined]
         """Marks a `Parallel` that asks for processes. Like its base, it runs the calls in sequence here."""
@@ -64,7 +65,8 @@ def _wrap_parallel(parallel_class: Any, process_backend: type) -> None:
     @functools.wraps(original_call)
     def __call__(self: _Parallel, iterable: Iterable[_DelayedCall]) -> object:
         caller_globals = sys._getframe(1).f_globals
-        # The results of a library's own loops do not depend on n_jobs, so only the researcher's get a worker.
+        # Only a `Parallel` that the researcher's code calls gets a worker. The results of a library's own
+        # loops do not depend on `n_jobs`.
         if self._has_processes and _is_researchers_code(caller_globals):
             iterable = _in_worker(self, iterable)
         return original_call(self, iterable)

@@ -60,7 +60,7 @@ def chunks_of(items: Iterable[_T], size: int) -> Iterator[tuple[_T, ...]]:
     def next_chunk() -> tuple[_T, ...]:
         return tuple(itertools.islice(iterator, size))
 
-    # This ends at the first empty chunk.
+    # With two arguments, `iter` calls `next_chunk` until it returns `()`.
     return iter(next_chunk, ())
 
 
@@ -122,6 +122,7 @@ class IMapIterator(Shared):
     """Runs each chunk when its results are needed, so that a loop can end early."""
 
     def __init__(self, chunks: Iterator[AsyncResult]) -> None:
+        #: The chunks that have not run yet. Advancing this iterator runs the next chunk.
         self._chunks = chunks
         #: The chunks that `finish` has run ahead of the reader.
         self._finished: collections.deque[AsyncResult] = collections.deque()
@@ -133,8 +134,11 @@ class IMapIterator(Shared):
 
     def next(self, timeout: float | None = None) -> object:
         if not self._values:
-            # After the last chunk, the built-in `next` raises the StopIteration that ends this iterator too.
-            chunk = self._finished.popleft() if self._finished else next(self._chunks)
+            if self._finished:
+                chunk = self._finished.popleft()
+            else:
+                # This runs a chunk. After the last, it raises the StopIteration that ends this iterator too.
+                chunk = next(self._chunks)
             self._values.extend(_values_of(chunk))
         return self._values.popleft()
 
@@ -232,7 +236,8 @@ class Pool(Shared):
         def run_chunks() -> Iterator[AsyncResult]:
             for chunk in chunks_of(_as_arguments(items), chunksize):
                 yield self._run(run_chunk, func, chunk)
-            # `iterator` is assigned below, before this generator starts.
+            # All chunks have run, so `join` has nothing to finish. `iterator` is assigned below, before this
+            # generator starts.
             self._unfinished.pop(iterator, None)
 
         iterator = IMapIterator(run_chunks())
@@ -264,8 +269,8 @@ class Pool(Shared):
         """
         Returns the chunk size that the real pool would choose.
 
-        It can affect results: a chunk is copied as a whole, so its calls share the objects that they have in
-        common.
+        The size can affect results, because a chunk is copied as a whole. In `pool.map(f, [row, row])`, two
+        calls in one chunk get the same copy of `row`, so the second call sees the first call's changes.
         """
         size, remainder = divmod(item_count, _CHUNKS_PER_PROCESS * self._processes)
         return size + 1 if remainder else size

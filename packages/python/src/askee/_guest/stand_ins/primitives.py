@@ -2,9 +2,11 @@
 Stand-ins for the locks, queues, shared values and managers of `multiprocessing`.
 
 Each public name here takes the place of the same name in `multiprocessing`. A pool's imitated worker lives in
-its parent's process, and gets copies of most objects. These ones it gets as they are, since they are `Shared`
-or come from `threading`, so no communication is needed. What a real queue or manager would send to another
-process is copied, so that later changes to it do not show on the other side.
+its parent's process, and gets copies of most objects. The objects of this module are not copied, since they
+are `Shared` or come from `threading`. So worker and parent hold the very same queue or lock.
+
+The data that passes through a queue or a manager is copied, as between real processes. After
+`queue.put(row)`, a change to `row` does not show in what `queue.get()` returns.
 """
 
 from __future__ import annotations
@@ -115,7 +117,14 @@ def Value(typecode_or_type: str | type, value: float = 0, *, lock: object = True
 def _type_code(typecode_or_type: str | type) -> str:
     """Returns the code of `array`, such as "d" for `ctypes.c_double`. Only numbers are accepted."""
     name = typecode_or_type if isinstance(typecode_or_type, str) else typecode_or_type.__name__
-    code = _CTYPES.get(name.removeprefix("c_")) or _LONG_CODES.get(name) or name
+    ctypes_name = name.removeprefix("c_")
+    if ctypes_name in _CTYPES:
+        code = _CTYPES[ctypes_name]
+    elif name in _LONG_CODES:
+        code = _LONG_CODES[name]
+    else:
+        # The name is already a type code, such as "d", or else is rejected below.
+        code = name
     if code not in _NUMBER_CODES:
         raise TypeError(f"a task can share only numbers between processes, not values of the type {name}")
     return code
@@ -132,6 +141,7 @@ def _call_target(name: str, proxy: _Proxy, /, *args: object, **kwargs: object) -
 
 
 def _forward_to_target(name: str) -> Callable[..., object]:
+    """Returns a method for `_Proxy` that calls the target's method of this name."""
     return lambda proxy, *args: _call_target(name, proxy, *args)
 
 
@@ -142,7 +152,7 @@ class _Proxy(Shared):
     _target: Any
 
     def __init__(self, target: object) -> None:
-        # An assignment would go to `__setattr__`.
+        # `self._target = ...` would go to `__setattr__` below, which sets the attribute on the target.
         vars(self)["_target"] = copy(target)
 
     def __getattr__(self, name: str) -> Any:

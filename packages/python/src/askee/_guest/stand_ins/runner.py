@@ -21,13 +21,13 @@ Initializer = Callable[..., object]
 
 class Runner:
     """
-    The single worker of a pool or an executor. Creating it starts the process or thread.
+    The single worker of a pool or an executor. The constructor starts the process or thread.
 
-    In the sandbox, that also replaces `threading.Condition.wait` for the rest of the task: see `_wait`.
+    In the sandbox, it also replaces `threading.Condition.wait` for the rest of the task: see `_wait`.
 
     :param has_processes: whether to imitate a process, or else a thread
     :param initializer: called with `initargs` in each new process or thread
-    :param max_calls: the number of calls after which a new one is started, or None to keep the first
+    :param max_calls: the number of calls after which the process or thread is replaced, or None for never
     """
 
     def __init__(
@@ -42,7 +42,7 @@ class Runner:
         self._initargs = initargs
         self._max_calls = max_calls
         #: Runs a function in the present process or thread. `_start` and `stop` replace it.
-        self._call: Callable[..., Any] = _stopped
+        self._run_in_worker: Callable[..., Any] = _stopped
         #: The number of calls that the present process or thread has run.
         self._call_count = 0
         is_sandbox = sys.platform == "wasi"
@@ -51,16 +51,17 @@ class Runner:
         self._start()
 
     def call(self, function: Callable[..., _Result], *args: object) -> _Result:
-        if self._call_count == self._max_calls:
+        needs_replacement = self._call_count == self._max_calls
+        if needs_replacement:
             self._start()
         self._call_count += 1
-        result: _Result = self._call(function, *args)
+        result: _Result = self._run_in_worker(function, *args)
         return result
 
     def stop(self) -> None:
         """Frees the process's copies of variables. Further calls raise `ValueError`."""
-        self._call = _stopped
-        # Without a limit, `call` never starts another worker.
+        self._run_in_worker = _stopped
+        # Otherwise `call` would start a new process or thread once the limit is reached.
         self._max_calls = None
 
     def _start(self) -> None:
@@ -69,17 +70,17 @@ class Runner:
         if self._has_processes:
             from .worker import Worker
 
-            self._call = Worker().call
+            self._run_in_worker = Worker().call
         else:
             # A thread has its own context variables, such as the precision of `decimal`.
             self._context = contextvars.Context()
-            self._call = self._call_in_thread
+            self._run_in_worker = self._call_in_thread
         if self._initializer is not None:
-            self._call(_initialize, self._initializer, self._initargs)
+            self._run_in_worker(_initialize, self._initializer, self._initargs)
 
     def _call_in_thread(self, function: Callable[..., _Result], *args: object) -> _Result:
-        # A call may submit another one, but a context cannot be entered twice. So each call runs in a copy,
-        # which then becomes the thread's context.
+        # A running call may submit another call to the same pool, but Python cannot enter a context twice. So
+        # each call runs in a copy of the thread's context, and the thread then keeps that copy.
         context = self._context.copy()
         try:
             return context.run(function, *args)

@@ -13,7 +13,9 @@ values of all variables, and replaces them with deep copies in two steps:
 2. Copying may come across further functions, such as a lambda among a call's arguments. It then copies the
    globals that those mention too.
 
-The other globals are never copied, since that would be a waste for, say, a growing list of results.
+For example, `def work(x): cache[x] = 1` gives the worker its own `cache` in step 1. A global `offsets` that
+only `pool.map(lambda x: offsets[x], items)` mentions is copied in step 2. The other globals are never copied,
+since that would be a waste for, say, a growing list of results.
 """
 
 from __future__ import annotations
@@ -42,8 +44,11 @@ class _Slot(NamedTuple):
     """
     The place of a value that is to be replaced with a copy: `container[key]`.
 
-    For a global, these are the worker's dict of a scope's variables, and a name. A definition's variables are
-    copied as one value, so for them these are the list `Worker._swapped_out` and an index.
+    There are two kinds of slot:
+
+    - One global. The container is the worker's dict of a scope's variables, and the key is the global's name.
+    - All variables of one definition. The container is the list `Worker._swapped_out`, and the key is the
+      definition's index in that list.
     """
 
     container: Any
@@ -88,7 +93,8 @@ class Worker:
         functions = [definition for definition in definitions if not isinstance(definition, type)]
         definition_indexes = range(self._scope_count, len(self._owners))
         definition_slots = [_Slot(self._swapped_out, index) for index in definition_indexes]
-        self._copy_slots(self._claim_globals(functions) + definition_slots)
+        self._copy_variables(functions, definition_slots)
+        #: The libraries' settings that are not in use: the worker's, or during a call the parent's.
         self._swapped_out_settings = initial_settings()
 
     def call(self, function: Callable[..., _Result], *args: object) -> _Result:
@@ -96,8 +102,8 @@ class Worker:
         found_functions: list[FunctionType] = []
         replace = functools.partial(self._replacer.replace_argument, found_functions)
         function, args = copy((function, args), replace)
-        # Copying has collected the lambdas and local functions in the call. They may mention more globals.
-        self._copy_slots(self._claim_globals(found_functions))
+        # `replace` has filled `found_functions` with the lambdas and local functions in the call.
+        self._copy_variables(found_functions)
         with self._running():
             return copy(function(*args))
 
@@ -117,24 +123,23 @@ class Worker:
         self._swapped_out = previous
         self._swapped_out_settings = swap_settings(self._swapped_out_settings)
 
-    def _claim_globals(self, functions: Iterable[FunctionType]) -> list[_Slot]:
+    def _copy_variables(self, functions: Iterable[FunctionType], other_slots: Iterable[_Slot] = ()) -> None:
         """
-        Returns the slots of the globals that the functions mention, and that have not been copied yet.
+        Gives the worker copies of the globals that the functions mention, and of the values in `other_slots`.
 
-        From now on they count as copied, so the caller must pass them to `_copy_slots`.
+        No global is copied twice. If the copied values contain further functions, their globals follow.
         """
         scopes = self._swapped_out[: self._scope_count]
         uncopied = _mentioned_names(functions, scopes) - self._copied_names
         names = {name for name in uncopied if not name.startswith("__")}
-        if not names:
-            return []
-        self._copied_names |= names
-        return [_Slot(scope, name) for scope in scopes for name in scope if name in names]
-
-    def _copy_slots(self, slots: list[_Slot]) -> None:
-        """Replaces each value with a copy, and then the globals that any functions among them mention."""
+        slots = []
+        if names:
+            self._copied_names |= names
+            slots = [_Slot(scope, name) for scope in scopes for name in scope if name in names]
+        slots.extend(other_slots)
         if not slots:
             return
+
         found_functions: list[FunctionType] = []
         replace = functools.partial(self._replacer.replace, found_functions)
         try:
@@ -146,7 +151,7 @@ class Worker:
         for slot, value in zip(slots, copies):
             slot.set(value)
         if found_functions:
-            self._copy_slots(self._claim_globals(found_functions))
+            self._copy_variables(found_functions)
 
 
 def _mentioned_names(functions: Iterable[FunctionType], scopes: list[dict[str, object]]) -> set[str]:
@@ -154,7 +159,8 @@ def _mentioned_names(functions: Iterable[FunctionType], scopes: list[dict[str, o
     names: set[str] = set()
     for function in functions:
         names.update(names_in(function.__code__))
-    if not names.isdisjoint(_REFLECTION):
+    may_read_any_global = bool(names & _REFLECTION)
+    if may_read_any_global:
         for scope in scopes:
             names.update(scope.keys())
     return names
@@ -204,15 +210,18 @@ class _Replacer:
             as lambdas. The caller must copy the globals that they mention.
         """
         kind = type(value)
-        if kind is FunctionType and self._is_researchers(value) and id(value) not in self._definition_ids:
-            # Only a definition's variables are swapped, so any other function needs a clone with its own.
+        is_own_function = kind is FunctionType and self._is_researchers(value)
+        if is_own_function and id(value) not in self._definition_ids:
+            # `Worker._swap` covers only the definitions. Any other function, such as a lambda among a call's
+            # arguments, is cloned so that the worker has its own closure, defaults and attributes.
             found_functions.append(value)
             return CLONE
         is_local_class = issubclass(kind, type) and "<locals>" in value.__qualname__
         if is_local_class:
             # The class itself is shared, but the globals that its methods mention must be copied.
             found_functions += filter(self._is_researchers, vars(value).values())
-        if (kind is CACHED_FUNCTION and self._is_researchers(value.__wrapped__)) or is_compiled(value):
+        is_own_cached_function = kind is CACHED_FUNCTION and self._is_researchers(value.__wrapped__)
+        if is_own_cached_function or is_compiled(value):
             return self._private_version(value)
         if str(kind.__module__).startswith("matplotlib"):
             # A copy of a figure would open a second one.

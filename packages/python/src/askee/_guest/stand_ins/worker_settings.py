@@ -119,7 +119,12 @@ def _worker_process() -> object:
 
 
 def swap_settings(saved: Settings) -> Settings:
-    """Applies the saved settings, and returns the previous ones. Unsaved ones are reset if possible."""
+    """
+    Applies the saved settings, and returns the previous ones.
+
+    `saved` lacks the settings that `initial_settings` has left out, and those of libraries that were imported
+    after it was read. Such a setting is reset if it has a `reset`, and otherwise keeps its present state.
+    """
     previous = _read_settings()
     for setting in previous:
         if setting in saved:
@@ -135,6 +140,9 @@ def _read_settings() -> Settings:
 
 
 def _is_loaded(module: str) -> bool:
-    # A pool may be created while one of the modules is being imported, and still lacks its names. The import
-    # system marks such a module only with the private `_initializing`.
-    return module in sys.modules and not getattr(sys.modules[module].__spec__, "_initializing", False)
+    if module not in sys.modules:
+        return False
+    # A pool may be created in the middle of the module's import, when the module still lacks its names. Only
+    # the private `_initializing` shows that state.
+    is_being_imported = getattr(sys.modules[module].__spec__, "_initializing", False)
+    return not is_being_imported

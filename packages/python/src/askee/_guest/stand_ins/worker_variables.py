@@ -61,7 +61,7 @@ def is_compiled(value: object) -> bool:
 def find_definitions(scopes: list[Scope]) -> list[Definition]:
     """Returns the functions and classes that the code with these globals has defined, also wrapped ones."""
     scope_ids = {id(scope) for scope in scopes}
-    modules = {scope.get("__name__") for scope in scopes}
+    module_names = {scope.get("__name__") for scope in scopes}
     definitions: list[Definition] = []
     visited: set[int] = set()
     pending: list[Value] = [value for scope in scopes for value in scope.values()]
@@ -69,7 +69,7 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
         value = pending.pop()
         if id(value) in visited:
             continue
-        # The tests use `type`, since `isinstance` can run the researcher's code.
+        # `isinstance` is avoided below, since it can run the researcher's code, such as a `__class__` getter.
         kind = type(value)
         if kind is FunctionType:
             visited.add(id(value))
@@ -78,9 +78,7 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
             # A decorator's wrapper holds the researcher's function in its closure or in an attribute.
             pending += filter(callable, read_cells(value).values())
             pending += filter(callable, vars(value).values())
-        elif issubclass(kind, type) and value.__module__ in modules and not issubclass(value, enum.Enum):
-            # The value is one of the researcher's classes. An enum's members cannot be assigned, so its
-            # variables could not be swapped.
+        elif _is_swappable_class(value, module_names):
             visited.add(id(value))
             definitions.append(value)
             pending += vars(value).values()
@@ -91,3 +89,12 @@ def find_definitions(scopes: list[Scope]) -> list[Definition]:
         elif kind is CACHED_FUNCTION or is_compiled(value):
             pending.append(value.__wrapped__)
     return definitions
+
+
+def _is_swappable_class(value: Value, module_names: set[object]) -> bool:
+    """Whether the value is a class from one of these modules, and its variables can be replaced."""
+    is_class = issubclass(type(value), type)
+    if not is_class:
+        return False
+    # An enum's members cannot be assigned.
+    return value.__module__ in module_names and not issubclass(value, enum.Enum)
