@@ -25,21 +25,37 @@ def is_unedited(module: ModuleType, file: Path, source: bytes) -> bool:
     """Whether the module has certainly been loaded from `source`, the present content of `file`."""
     spec: ModuleSpec | None = vars(module).get("__spec__")
     with contextlib.suppress(OSError):
-        if not file.samefile(vars(module).get("__file__") or "") or _may_have_stale_bytecode(spec, file):
+        loaded_file = vars(module).get("__file__") or ""
+        if not file.samefile(loaded_file):
             return False
-        recorded_spec, content = _imports.get(getattr(spec, "origin", ""), (None, None))
-        if content is not None and recorded_spec is spec:
-            return content == source
+        if _may_have_stale_bytecode(spec, file):
+            return False
+        imported_source = _recorded_source(spec)
+        if imported_source is not None:
+            return imported_source == source
         return _predates_process(file)
+    # A file could not be examined, so there is no proof.
     return False
+
+
+def _recorded_source(spec: ModuleSpec | None) -> bytes | None:
+    """Returns the file's content at the import that created `spec`, or None if the hook has no record."""
+    origin = getattr(spec, "origin", "")
+    if origin not in _imports:
+        return None
+    recorded_spec, source = _imports[origin]
+    # Each import has its own spec, so another spec means that the record is of another import of the file.
+    return source if recorded_spec is spec else None
 
 
 def _may_have_stale_bytecode(spec: ModuleSpec | None, file: Path) -> bool:
     """Whether the file was edited in the second in which it was compiled, which Python does not notice."""
     if spec is None or spec.cached is None or not os.path.exists(spec.cached):
         return False
-    modified = file.stat().st_mtime
-    return int(modified) <= os.path.getmtime(spec.cached) < modified
+    edited_at = file.stat().st_mtime
+    compiled_at = os.path.getmtime(spec.cached)
+    # Python compares whole seconds: bytecode written at 12.3 s may still be used after an edit at 12.8 s.
+    return int(edited_at) <= compiled_at < edited_at
 
 
 def _predates_process(file: Path | str) -> bool:
@@ -49,16 +65,21 @@ def _predates_process(file: Path | str) -> bool:
 
 
 def _process_start() -> float:
-    """Returns when this process started, in seconds since 1970, or 0 if the system does not report it."""
+    """
+    Returns when this process started, in seconds since 1970.
+
+    Returns 0 if the system does not report the time. Every file then counts as newer than the process.
+    """
     with contextlib.suppress(OSError, ImportError, AttributeError, ValueError, IndexError):
         if sys.platform == "win32":
             import ctypes
 
             # The first time is that of the creation, in units of 100 ns since 1601.
             times = [ctypes.c_uint64() for _ in range(4)]
+            seconds_from_1601_to_1970 = 11_644_473_600
             this_process = ctypes.c_void_p(-1)
             if ctypes.WinDLL("kernel32").GetProcessTimes(this_process, *map(ctypes.byref, times)):
-                return times[0].value / 1e7 - 11_644_473_600
+                return times[0].value / 1e7 - seconds_from_1601_to_1970
         elif sys.platform == "darwin":
             import ctypes
 
@@ -70,10 +91,13 @@ def _process_start() -> float:
                 seconds, microseconds = struct.unpack_from("qi", answer.raw)
                 return float(seconds + microseconds / 1e6)
         else:
-            # Field 22 has the ticks since the boot, rounded down. Python needs about one more to start.
+            # The line is `PID (NAME) STATE ...`. Field 22, the 20th after the name, is the start time.
             fields_after_name = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
-            since_boot = (int(fields_after_name[19]) + 1) / os.sysconf("SC_CLK_TCK")
-            return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + since_boot
+            # That time is in ticks since the boot, rounded down. Python needs about one more tick to start.
+            start_ticks = int(fields_after_name[19]) + 1
+            seconds_after_boot = start_ticks / os.sysconf("SC_CLK_TCK")
+            booted_at = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
+            return booted_at + seconds_after_boot
     return 0
 
 

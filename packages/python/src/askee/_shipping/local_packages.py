@@ -50,7 +50,7 @@ def sendable_files(name: str, roots: list[Path], suffix: str = "") -> dict[str, 
         path = (path_of(name, root) / file.relative_to(root)).as_posix()
         if not path.endswith(suffix):
             continue
-        # Python searches the folders of a namespace in their order.
+        # If two folders of a namespace package have the same path, Python imports the first folder's file.
         if path in sendable:
             continue
         if stays_inside(file, allowed) or module_name_of(path) in sys.modules:
@@ -90,18 +90,24 @@ def _is_extension(file: Path) -> bool:
 
 
 def _is_optional(extension: Path, files: Collection[Path]) -> bool:
-    """Whether a `.py` file replaces an extension, or all its imports in the package tolerate a failure."""
+    """
+    Whether the package with these `files` works without an extension, such as `_fast.so`.
+
+    It does if `_fast.py` lies beside the extension, or if every `import _fast` is in a `try` that tolerates
+    a failure.
+    """
     name = extension.name.partition(".")[0]
     if extension.with_name(f"{name}.py").exists():
         return True
-    # An extension that no source file imports may be loaded in another way, so it counts as required.
     is_imported = False
     for tree in _parse_files_that_mention(name, files):
         imports = {node for node in ast.walk(tree) if _is_import_of(node, name)}
-        if not imports <= _guarded_statements(tree):
+        unguarded_imports = imports - _guarded_statements(tree)
+        if unguarded_imports:
             return False
         if imports:
             is_imported = True
+    # An extension that no source file imports may be loaded in another way, so it counts as required.
     return is_imported
 
 

@@ -55,17 +55,24 @@ def as_compiled(node: _Node, private: Mapping[str, str], loaded_strings: Collect
     """
     if "marimo" not in sys.modules:
         return node
-    is_cell = isinstance(node, ast.ClassDef) and "class_definition" in map(last_name, node.decorator_list[:1])
-    if not (is_cell or private or loaded_strings):
+    has_cell_decorator = _has_cell_decorator(node)
+    if not (has_cell_decorator or private or loaded_strings):
         return node
     compiled = copy.deepcopy(node)
     if isinstance(compiled, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
         compiled.name = private.get(compiled.name, compiled.name)
-        if is_cell:
+        if has_cell_decorator:
             del compiled.decorator_list[0]
     _rename_globals(compiled, private)
     _dedent_strings(compiled, loaded_strings)
     return node if ast.dump(compiled) == ast.dump(node) else compiled
+
+
+def _has_cell_decorator(node: ast.AST) -> bool:
+    """Whether the node is a class whose first decorator is `@app.class_definition`."""
+    if not isinstance(node, ast.ClassDef) or not node.decorator_list:
+        return False
+    return last_name(node.decorator_list[0]) == "class_definition"
 
 
 def _dedent_strings(definition: ast.AST, loaded_strings: Collection[str]) -> None:
@@ -84,19 +91,28 @@ def _dedent_strings(definition: ast.AST, loaded_strings: Collection[str]) -> Non
 def _rename_globals(node: ast.AST, private: Mapping[str, str]) -> None:
     """Gives private globals their loaded names, in place, unless a local or a class attribute hides them."""
     if isinstance(node, _FUNCTIONS):
-        local_names = _local_names(node)
-        private = {written: loaded for written, loaded in private.items() if written not in local_names}
+        private = _without(private, _local_names(node))
     elif isinstance(node, ast.ClassDef):
-        attributes = {
-            name for part in node.body if not isinstance(part, _FUNCTIONS) for name in _local_names(part)
-        }
-        private = {written: loaded for written, loaded in private.items() if written not in attributes}
+        private = _without(private, _class_attributes(node))
     elif isinstance(node, ast.Name):
         node.id = private.get(node.id, node.id)
     elif isinstance(node, ast.Global):
         node.names = [private.get(name, name) for name in node.names]
     for child in ast.iter_child_nodes(node):
         _rename_globals(child, private)
+
+
+def _without(private: Mapping[str, str], hidden: Collection[str]) -> dict[str, str]:
+    return {written: loaded for written, loaded in private.items() if written not in hidden}
+
+
+def _class_attributes(definition: ast.ClassDef) -> set[str]:
+    """Returns the variables that the body of a class assigns outside of its methods."""
+    attributes: set[str] = set()
+    for statement in definition.body:
+        if not isinstance(statement, _FUNCTIONS):
+            attributes |= _local_names(statement)
+    return attributes
 
 
 def _local_names(definition: ast.AST) -> set[str]:

@@ -85,14 +85,11 @@ def _origin_of(
     originals = [function for function in functions if _is_defined_by(function, nodes, kind)]
 
     if not functions:
-        # The member has none of the researcher's code.
-        if nodes and not is_decorated:
-            # A plain `def` would have made such code, so something has replaced it.
-            return _Origin.ASSIGNED
-        # Metaclasses and class decorators add private helpers.
-        return _Origin.STATEMENT if name.startswith("_") else _Origin.UNCERTAIN
+        return _origin_of_foreign_member(name, has_plain_definition=bool(nodes) and not is_decorated)
     if len(originals) == len(functions):
         return _Origin.STATEMENT
+
+    # The member has a function of the researcher's that no `def` of this name in the statement has created.
     if is_decorated:
         # A wrapper may come from one of the statement's decorators, or from a later assignment.
         return _Origin.UNCERTAIN
@@ -100,6 +97,17 @@ def _origin_of(
         # The statement has a line such as `run = helper`, whose value may have been replaced since.
         return _Origin.UNCERTAIN
     return _Origin.ASSIGNED
+
+
+def _origin_of_foreign_member(name: str, has_plain_definition: bool) -> _Origin:
+    """Judges a member that has none of the researcher's code, as after `Model.score = numpy.mean`."""
+    if has_plain_definition:
+        # An undecorated `def score` creates a function of the researcher's, so the member was replaced.
+        return _Origin.ASSIGNED
+    if name.startswith("_"):
+        # Metaclasses and class decorators add private helpers, and do so again in a task.
+        return _Origin.STATEMENT
+    return _Origin.UNCERTAIN
 
 
 def _researchers_functions(member: object, own: Collection[str], has_definition: bool) -> list[FunctionType]:
@@ -182,7 +190,12 @@ def mangled(name: str, statement: ast.ClassDef) -> str:
 
 
 def _functions_of(member: object, depth: int = 5) -> Iterator[FunctionType]:
-    """Yields a member's function and the functions that it wraps."""
+    """
+    Yields the plain functions in a member, looking through at most `depth` layers of wrappers.
+
+    For a property, those are its getter, setter and deleter. For a method whose decorator uses
+    `functools.wraps`, they are the decorator's wrapper and the method itself.
+    """
     if isinstance(member, FunctionType):
         yield member
     if depth == 0 or member is None or isinstance(member, type):
@@ -190,7 +203,8 @@ def _functions_of(member: object, depth: int = 5) -> Iterator[FunctionType]:
     if not isinstance(member, FunctionType):
         for attribute in _WRAPPER_ATTRIBUTES:
             yield from _functions_of(getattr(member, attribute, None), depth - 1)
-    # Whatever has `__func__` would lead to the same functions again through `__wrapped__`.
+    # A `staticmethod`, for example, holds one function as both `__func__` and `__wrapped__`.
+    # The loop above has followed `__func__` already.
     if not hasattr(member, "__func__"):
         yield from _functions_of(getattr(member, "__wrapped__", None), depth - 1)
 
@@ -211,8 +225,10 @@ def _is_generated(function: FunctionType) -> bool:
     # Since Python 3.14, this function evaluates the annotations.
     if code.co_name == "__annotate__":
         return True
-    has_no_file = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
-    return has_no_file and code.co_name.startswith("__") and not has_source(code, function.__globals__)
+    # `dataclass` and attrs compile special methods, such as `__init__`, from strings.
+    is_from_string = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")
+    is_special_method = code.co_name.startswith("__")
+    return is_from_string and is_special_method and not has_source(code, function.__globals__)
 
 
 def _is_defined_by(function: FunctionType, nodes: list[_MemberNode], kind: type) -> bool:

@@ -87,9 +87,9 @@ class Modules:
         self.files: dict[str, bytes | Path] = {}
         #: The top-level names of the researcher's own modules.
         self.own: list[str] = []
-        #: Those of them and their submodules that the session has loaded.
+        #: The researcher's own modules and submodules that the session has loaded.
         self.loaded: list[LoadedModule] = []
-        #: The full names that the code imports. Those from `from a import b` may be no modules.
+        #: The full names that the code imports. `from a import b` adds `a.b`, even if `b` is no module.
         self.imports: set[str] = set()
         #: Whether the code seems to read the date or time. The pickler sets this too.
         self.reads_clock = False
@@ -155,7 +155,8 @@ class Modules:
         """
         Requires a submodule whose name the function mentions.
 
-        That may be a coincidence, so naming its package in `modules=` makes it optional.
+        The mention may be a coincidence: `result.plot` need not mean the submodule `package.plot`. So the
+        submodule is optional if the researcher has named its package in `modules=`.
         """
         self.require(submodule, "the function", is_optional=top_of(submodule) in self._named_tops)
 
@@ -166,7 +167,7 @@ class Modules:
         :param is_optional: whether the code may never run
         """
         if is_optional:
-            # A module that this session has not loaded may still be imported by a call.
+            # Optional code gets no warnings, but a call may still run it and so read the clock.
             self.reads_clock |= reads_clock(tree)
         else:
             for advice in advise_on_time(tree, user):
@@ -189,8 +190,10 @@ class Modules:
                 self._add_data_files(part, roots)
             return
         self._add_named_installed(name)
-        if top in self._packages.tops and (problem := self._add_loaded_submodules(top)):
-            warn_without_raising(problem)
+        if top in self._packages.tops:
+            problem = self._add_loaded_submodules(top)
+            if problem:
+                warn_without_raising(problem)
         self._copy_from_packages()
 
     def announce(self) -> None:
@@ -207,16 +210,17 @@ class Modules:
 
     def check_integers(self, names: Iterable[str]) -> None:
         """Logs a notice if the pickled code, which uses `names`, or an own module may truncate integers."""
-        sources = {
+        own_sources = {
             path: source
             for path, source in self.files.items()
             if isinstance(source, bytes) and path not in self._packages.rewritten
         }
-        own_tops = {top_of(module_name_of(path)) for path in sources}
+        own_tops = {top_of(module_name_of(path)) for path in own_sources}
         imported_tops = set(map(top_of, self.imports)) | self._packages.libraries
-        libraries = imported_tops - {*_BUILT_IN, *self._packages.tops, *own_tops}
-        texts = [source.decode(errors="replace") for source in sources.values()]
-        self.limits.check_integers([*names, *texts], libraries)
+        sent_tops = {*self._packages.tops, *own_tops}
+        runtime_libraries = imported_tops - {*_BUILT_IN, *sent_tops}
+        texts = [source.decode(errors="replace") for source in own_sources.values()]
+        self.limits.check_integers([*names, *texts], runtime_libraries)
 
     def check_files(self, paths: Iterable[str]) -> None:
         """
@@ -234,7 +238,9 @@ class Modules:
 
     def _all_roots(self, name: str) -> list[Path]:
         """Returns the roots of a module's top. A namespace without a folder has those of its parts."""
-        return roots_of(top_of(name)) or [root for roots in self._parts_of(name).values() for root in roots]
+        if top_roots := roots_of(top_of(name)):
+            return top_roots
+        return [root for roots in self._parts_of(name).values() for root in roots]
 
     def _is_own(self, top: str, roots: list[Path]) -> bool:
         return is_local(roots) and not self._packages.is_excluded(top)
@@ -257,15 +263,21 @@ class Modules:
                 self.require(name, user, is_optional=True)
 
     def _find_replaceable(self, tree: ast.AST) -> set[str]:
-        """Returns the installed top-level modules for which the code has a fallback that needs no others."""
+        """
+        Returns the top-level modules that need not be sent, because the code has a fallback for them.
+
+        An example is `ujson` in `try: import ujson as json` with `except ImportError: import json`.
+        A fallback does not count if it needs an installed package itself.
+        """
 
         def needs_package(top: str) -> bool:
             return not self.is_available(top) and not self._is_own(top, roots_of(top))
 
-        fallbacks = find_fallbacks(tree).items()
-        return {
-            top for top, needed in fallbacks if needs_package(top) and not any(map(needs_package, needed))
-        }
+        replaceable = set()
+        for top, fallback_imports in find_fallbacks(tree).items():
+            if needs_package(top) and not any(map(needs_package, fallback_imports)):
+                replaceable.add(top)
+        return replaceable
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
         """Warns once about the pitfalls of some code, and records whether it reads the clock."""
@@ -318,7 +330,8 @@ class Modules:
         submodules = [name for name in list(sys.modules) if name.startswith(f"{top}.")]
         for name in submodules:
             obstacle = self._packages.obstacle(name)
-            # Without a chain of import statements, the submodule itself is at fault, as a compiled one is.
+            # `chain` has the import statements that lead to the unavailable module. An empty chain means
+            # that the submodule itself is unavailable, for example compiled, which causes no warning.
             if obstacle and obstacle.chain:
                 return f"a task fails if it imports {name}{obstacle}"
             self._add_installed(name, _MODULES_OPTION, is_optional=True)
@@ -328,7 +341,8 @@ class Modules:
         """Updates `imports` and `files` with what `_packages` has chosen."""
         # `imports` decides what a snapshot of the interpreter has loaded, which saves each task that work.
         self.imports |= self._packages.imports
-        if len(self._packages.files) > self._copied_count:
+        has_new_files = len(self._packages.files) > self._copied_count
+        if has_new_files:
             self._copied_count = len(self._packages.files)
             for path, file in self._packages.files.items():
                 self.files.setdefault(path, file)

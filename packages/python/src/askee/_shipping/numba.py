@@ -88,10 +88,14 @@ def _refuse_jitclass(value: NumbaObject) -> None:
 
 def _reduce_compiled_function(compiled: NumbaObject, modules: Modules) -> Reduction:
     """Reduces the result of `jit` (a `Dispatcher`), `vectorize` (`DUFunc`) or `guvectorize` (`GUFunc`)."""
-    # Only a `GUFunc` has a builder. A `DUFunc` wraps a dispatcher.
     gufunc_builder = getattr(compiled, "gufunc_builder", None)
-    dispatcher: NumbaObject = getattr(compiled, "_dispatcher", compiled)
-    function: FunctionType = (gufunc_builder or dispatcher).py_func
+    if gufunc_builder:
+        # Only a `GUFunc` has a builder.
+        function: FunctionType = gufunc_builder.py_func
+    else:
+        # A `DUFunc` wraps a dispatcher. The result of `jit` is a dispatcher itself.
+        dispatcher: NumbaObject = getattr(compiled, "_dispatcher", compiled)
+        function = dispatcher.py_func
     module, name = function.__module__, function.__name__
     is_importable = module != "__main__" and getattr(sys.modules.get(module), name, None) is compiled
     if is_importable:

@@ -71,15 +71,17 @@ class Distribution:
         #: Its `.dist-info` or `.egg-info`. None if it has no metadata.
         self.info = info
         self.is_editable = is_editable
-        #: Its only package, if the metadata does not list its files.
-        self._root = root
-        #: The path of that package. Its folder may have another name here.
-        self._root_path = path_of(root_name, root) if root else ""
+        #: Where its only package is on this computer, such as `~/lab/src/statistics`. None for an ordinary
+        #: installation, whose metadata tells which files of `site` belong to it.
+        self._package_here = root
+        #: Where that package is below a site in a task, such as `lab/stats`.
+        self._package_in_task = path_of(root_name, root) if root else ""
 
     def locate(self, path: str) -> Path:
-        if self._root is None:
+        """Returns the file on this computer that a task gets under `path`."""
+        if self._package_here is None:
             return self.site / path
-        return self._root / path.removeprefix(self._root_path).lstrip("/")
+        return self._package_here / path.removeprefix(self._package_in_task).lstrip("/")
 
     def read(self, name: str) -> str:
         """Returns a file of the metadata, or an empty string if there is none."""
@@ -91,8 +93,12 @@ class Distribution:
     @functools.cached_property
     def label(self) -> str:
         """The project's name and version."""
-        words = filter(None, map(self._header, ("Name", "Version")))
-        return " ".join(words) or (self._root or self.info or self.site).stem
+        words = [word for word in (self._header("Name"), self._header("Version")) if word]
+        if words:
+            return " ".join(words)
+        # Without these headers, the name of a file or folder must do.
+        location = self._package_here or self.info or self.site
+        return location.stem
 
     @functools.cached_property
     def python_limits(self) -> str:
@@ -127,6 +133,7 @@ class Distribution:
     def editable_folder(self) -> Path | None:
         """The project folder to which this metadata refers, after `pip install -e` or `setup.py develop`."""
         if self.info and self.info.suffix == ".egg-info":
+            # `setup.py develop` leaves the `.egg-info` in the project, instead of in `site-packages`.
             return None if is_installed(self.info) else self.site
         with contextlib.suppress(ValueError, LookupError, TypeError):
             origin = json.loads(self.read("direct_url.json"))
@@ -138,7 +145,7 @@ class Distribution:
         """Whether it may have a top-level module. This is much cheaper than `paths`."""
         if self._record:
             return self._record.startswith(top) or f"\n{top}" in self._record
-        return any(top_of_path(self._path_of(root)) == top for root in self._roots)
+        return any(top_of_path(self._path_in_task(root)) == top for root in self._unrecorded_roots)
 
     @functools.cached_property
     def paths(self) -> frozenset[str]:
@@ -147,7 +154,7 @@ class Distribution:
             rows = csv.reader(self._record.splitlines())
             paths = [row[0].replace("\\", "/") for row in rows if row]
         else:
-            paths = [self._path_of(file) for root in self._roots for file in walk(root)]
+            paths = [self._path_in_task(file) for root in self._unrecorded_roots for file in walk(root)]
         return frozenset(filter(_is_in_module, paths))
 
     @functools.cached_property
@@ -175,10 +182,10 @@ class Distribution:
 
     def contains(self, path: str) -> bool:
         """Whether a file is really the distribution's, rather than a link that leaves its package."""
-        # Some installers link every file.
+        # Some installers link every file into `site-packages`, so a link there is no sign of a foreign file.
         if is_installed(self.site) and self._is_all_linked:
             return True
-        package = self._package_of(path)
+        package = self._link_boundary(path)
         # Debian links data files to /usr/share.
         shared_data = Path(sys.base_prefix, "share")
         target = Path(os.path.realpath(self.locate(path)))
@@ -204,14 +211,17 @@ class Distribution:
         """
         The paths of the libraries that no import statement names, by the package that has each.
 
-        That package must load the library in another way, such as with ctypes.
+        That package must load the library in another way, such as with ctypes. An example of the result is
+        `{"solver": "solver/lib/libsolve.so"}`.
         """
         libraries = self._libraries_without_source()
         if not libraries:
             return {}
         uses = list(self._imports_among(set(libraries.values())))
-        # If the project imports extensions and can do without all of them, the others count as their parts.
-        if uses and all(when is not When.ALWAYS for _, when in uses):
+        has_required_import = any(when is When.ALWAYS for _, when in uses)
+        if uses and not has_required_import:
+            # The project imports extensions only optionally, as in `try: import _speedups`. A library that
+            # it never imports is taken to serve those extensions, and so to be optional too.
             return {}
         imported = {name for name, _ in uses}
         packages = {module_name(path) for path in self._sources if path.endswith("/__init__.py")}
@@ -219,19 +229,29 @@ class Distribution:
         for path, name in libraries.items():
             enclosing = [parent for parent in _parents(name) if parent in packages]
             if enclosing and name not in imported:
-                loaded[enclosing[-1]] = path
+                innermost_package = enclosing[-1]
+                loaded[innermost_package] = path
         return loaded
 
-    def _package_of(self, path: str) -> Path:
-        """Returns the top-level package with this path, or the root if that is not where its name implies."""
-        if self._root is not None and self.site / self._root_path != self._root:
-            return self._root
-        return self.site / path.partition("/")[0]
+    def _link_boundary(self, path: str) -> Path:
+        """Returns the folder or file on this computer within which a link at `path` must stay."""
+        if self._package_here is not None and self._package_here != self.site / self._package_in_task:
+            # The package is not where its name implies, as when `lab.stats` is kept in `src/statistics`.
+            return self._package_here
+        top_level_name = path.partition("/")[0]
+        return self.site / top_level_name
 
     def _header(self, name: str) -> str:
-        text = next(filter(None, map(self.read, _MAIN_METADATA)), "")
-        match = re.search(rf"^{name}: *(.*)", text.partition("\n\n")[0], re.MULTILINE)
+        """Returns the value of a header such as `Version`, or an empty string if there is none."""
+        headers, _, _description = self._read_main_metadata().partition("\n\n")
+        match = re.search(rf"^{name}: *(.*)", headers, re.MULTILINE)
         return match[1].strip() if match else ""
+
+    def _read_main_metadata(self) -> str:
+        for name in _MAIN_METADATA:
+            if text := self.read(name):
+                return text
+        return ""
 
     def _libraries_without_source(self) -> dict[str, str]:
         """
@@ -269,24 +289,33 @@ class Distribution:
         return "" if self.is_editable else self.read("RECORD")
 
     @functools.cached_property
-    def _roots(self) -> list[Path]:
+    def _unrecorded_roots(self) -> list[Path]:
         """Its packages and modules, where no RECORD lists its files, as on Debian."""
-        if self._root is not None:
-            return [self._root]
+        if self._package_here is not None:
+            return [self._package_here]
         if self.info is None:
             return []
         project = project_of(self.info)
         roots: list[Path] = []
-        for top in self.read("top_level.txt").split() or [project]:
+        # Without `top_level.txt`, the project is assumed to have one module with the project's name.
+        tops = self.read("top_level.txt").split() or [project]
+        for top in tops:
             if top.isidentifier():
                 root = self._own_part_of(top, project)
                 roots += filter(is_module, (root, root.with_suffix(".py")))
         return roots
 
     def _own_part_of(self, top: str, project: str) -> Path:
-        """Returns `lazr/uri` for the project `lazr.uri`, which has only that part of the namespace `lazr`."""
-        part = self.site / top / project.removeprefix(f"{top}_")
-        return part if part.is_dir() and part.name != project else part.parent
+        """
+        Returns the folder of `top` in the site, or only the project's subfolder if `top` is a namespace.
+
+        For example, the project `lazr_uri` has only the part `lazr/uri` of the namespace `lazr`.
+        """
+        subfolder = self.site / top / project.removeprefix(f"{top}_")
+        project_starts_with_top = subfolder.name != project
+        if subfolder.is_dir() and project_starts_with_top:
+            return subfolder
+        return subfolder.parent
 
     @functools.cached_property
     def _is_all_linked(self) -> bool:
@@ -299,10 +328,10 @@ class Distribution:
             return False
         return path not in self.compiled and self.locate(path).is_file() and self.contains(path)
 
-    def _path_of(self, file: Path) -> str:
-        if self._root is None:
+    def _path_in_task(self, file: Path) -> str:
+        if self._package_here is None:
             return file.relative_to(self.site).as_posix()
-        return (self._root_path / file.relative_to(self._root)).as_posix()
+        return (self._package_in_task / file.relative_to(self._package_here)).as_posix()
 
 
 def normalize_project(name: str) -> str:
