@@ -38,8 +38,8 @@ def patch_context(module: ModuleType) -> None:
     module.BaseContext.RawValue = _forward_to_primitive("Value")
     is_sandbox = sys.platform == "wasi"
     if is_sandbox:
-        # Code may select "forkserver" for its pools. `get_context` refuses it through this private method,
-        # which no public setting affects. The base class's version accepts every platform.
+        # `get_context("forkserver").Pool()` must work, but `ForkServerContext._check_available` raises on
+        # this platform. The base class's version of that method checks nothing.
         module.ForkServerContext._check_available = module.BaseContext._check_available
         module.BaseContext.Pipe = _refuse_process
         module.process.BaseProcess.start = _refuse_process

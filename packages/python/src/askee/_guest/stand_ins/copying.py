@@ -70,7 +70,8 @@ class _Pickler(pickle.Pickler):
     def reducer_override(self, value: Value) -> Any:
         """Decides how an object is copied. Pickle calls this for all but plain data such as lists."""
         if value is _look_up_reference:
-            # Passing it by reference would need the function itself, so it is pickled as usual, by name.
+            # Every reference is a call of this function, so the function cannot be a reference itself.
+            # `NotImplemented` lets pickle write its name, which `_Unpickler.find_class` then receives.
             return NotImplemented
         if self._replace is not None:
             replacement = self._replace(value)
@@ -86,7 +87,8 @@ class _Pickler(pickle.Pickler):
         if kind is types.MethodType:
             # The same function is bound to a copy of the instance.
             return kind, (value.__func__, value.__self__)
-        if kind.__name__ == "ndarray" and kind.__module__ == "numpy" and not value.dtype.hasobject:
+        is_numpy_array = kind.__name__ == "ndarray" and kind.__module__ == "numpy"
+        if is_numpy_array and not value.dtype.hasobject:
             # NumPy copies an array of plain data faster than pickle does, so the table gets a finished copy.
             return self._by_reference(value.copy(order="A"))
         return self._by_value_if_possible(value)
@@ -98,7 +100,12 @@ class _Pickler(pickle.Pickler):
         return _look_up_reference, (index,)
 
     def _as_clone(self, function: types.FunctionType) -> _Reduction:
-        """Creates the clone first and sets its variables afterwards, since they may refer to the function."""
+        """
+        Returns a reduction in two steps, because a recursive function's closure contains the function itself.
+
+        The unpickler first takes an empty clone from the table. It then copies `state`, and calls
+        `write_function(clone, state)`.
+        """
         create, arguments = self._by_reference(empty_clone(function))
         state = read_function(function)
         list_items = dict_items = None
@@ -113,9 +120,10 @@ class _Pickler(pickle.Pickler):
             else:
                 reduction = value.__reduce_ex__(4)
         except (TypeError, ValueError, RuntimeError, pickle.PicklingError):
+            # The object cannot be pickled, like an open file or a generator.
             return self._by_reference(value)
         if isinstance(reduction, str):
-            # The object is a singleton with this global name.
+            # A string is the global name of a singleton, such as "Ellipsis".
             return self._by_reference(value)
         return reduction
 
@@ -135,19 +143,23 @@ class _Unpickler(pickle.Unpickler):
 
 
 def _is_library_object(value: object) -> bool:
-    """Whether a library knows the object by name, like `mpmath.mp` or the generator of `np.random.rand`."""
+    """Whether the object belongs to a library: a logger, NumPy's generator, or a global like `mpmath.mp`."""
     module = str(type(value).__module__)
     if module.partition(".")[0] in _SHARED_PACKAGES:
         return True
     if module.startswith("numpy"):
         # `_rand` is NumPy's global generator, of which `np.random.rand` is a bound method.
         return value is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", None)
-    return id(value) in _library_objects(module)
+    return id(value) in _library_globals_by_id(module)
 
 
 @functools.cache
-def _library_objects(module: str) -> dict[int, object]:
-    """Returns the globals of a module and of its top-level package, by `id`, except the researcher's own."""
+def _library_globals_by_id(module: str) -> dict[int, object]:
+    """
+    Returns the globals of a module and of its top-level package. The researcher's own modules yield none.
+
+    The package counts too, because the class of `mpmath.mp`, for example, is defined in `mpmath.ctx_mp`.
+    """
     own_scope_ids = {id(scope) for scope in hooks.own_scopes()}
     package = module.partition(".")[0]
     objects = {}
@@ -155,7 +167,8 @@ def _library_objects(module: str) -> dict[int, object]:
         if name not in sys.modules or name == "__main__":
             continue
         scope = vars(sys.modules[name])
-        if id(scope) not in own_scope_ids:
-            for value in list(scope.values()):
-                objects[id(value)] = value
+        if id(scope) in own_scope_ids:
+            continue
+        for value in list(scope.values()):
+            objects[id(value)] = value
     return objects

@@ -48,9 +48,9 @@ class _Future(Future, Shared):  # type: ignore[type-arg]
         self._number = next(_future_numbers)
 
     def __hash__(self) -> int:
-        # `as_completed` puts the finished futures in a set, which orders them by hash, and yields the last
-        # one first. Descending hashes therefore give the order of submission. They start at -2, because -1
-        # is not a valid hash.
+        # `as_completed` collects the finished futures in a set, whose order follows their hashes, and yields
+        # that set in reverse. Futures 0, 1, 2 get the hashes -2, -3, -4, so they come out in the order of
+        # submission. (-1 is not a valid hash.)
         return -2 - self._number
 
 
@@ -89,6 +89,7 @@ class _Executor(Executor, Shared):
             raise RuntimeError("cannot schedule new futures after shutdown")
         future = _Future()
         try:
+            # The worker runs `apply(fn, args, kwargs)`, which calls `fn(*args, **kwargs)`.
             future.set_result(self._ensure_worker().call(apply, fn, args, kwargs))
         except BaseException as error:
             future.set_exception(error)

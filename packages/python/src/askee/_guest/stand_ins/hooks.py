@@ -44,6 +44,6 @@ def _random_seed() -> int:
 
 #: Returns the globals of the researcher's code, of which a worker process has its own copy.
 own_scopes: Callable[[], list[Scope]] = _script_scopes
-#: Returns the seed of Numba's generators. They are seeded again whenever they find another function here, so
-#: a batch assigns a new one before each of its calls.
+#: Returns the seed of Numba's generators. Assigning a different function here makes `numba_globals` seed the
+#: generators again before their next use. A batch does so before each call, to give the call its own seed.
 new_seed: Callable[[], int] = _random_seed

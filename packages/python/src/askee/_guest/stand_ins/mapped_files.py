@@ -58,7 +58,9 @@ class CopiedMap:
             # the frame.
             raise OSError(errno.ENOTSUP, "a task does not map images")
         is_read_only = access == _ACCESS_READ or prot == _PROT_READ
-        if not is_read_only and access != _ACCESS_COPY:
+        # Changes to an `ACCESS_COPY` map stay in memory. Any other writable map must change the file.
+        writes_to_file = not is_read_only and access != _ACCESS_COPY
+        if writes_to_file:
             raise OSError(errno.ENOTSUP, _CANNOT_WRITE)
 
         self._file_size = os.fstat(fileno).st_size
@@ -98,14 +100,21 @@ class CopiedMap:
         return self._bytes.rfind(sub, self._position if start is None else start, end)
 
     def read(self, count: int | None = None) -> bytes:
-        end = len(self) if count is None or count < 0 else self._position + count
+        if count is None or count < 0:
+            end = len(self)
+        else:
+            end = self._position + count
         content = self._view()[self._position : end].tobytes()
         self._position += len(content)
         return content
 
     def readline(self) -> bytes:
         newline = self.find(b"\n")
-        return self.read(None if newline < 0 else newline + 1 - self._position)
+        if newline < 0:
+            # The last line has no newline, so it is all that remains.
+            return self.read(None)
+        end_of_line = newline + 1
+        return self.read(end_of_line - self._position)
 
     def seek(self, distance: int, whence: int = os.SEEK_SET) -> int:
         origin = {os.SEEK_SET: 0, os.SEEK_CUR: self._position, os.SEEK_END: len(self)}[whence]
@@ -127,7 +136,7 @@ class CopiedMap:
         pass
 
     def close(self) -> None:
-        # The bytes live as long as this object, because NumPy keeps their address without holding a view.
+        # Closing must not free `_bytes`: a NumPy array may still point to that memory, without a view of it.
         self.closed = True
 
     def __enter__(self) -> Self:

@@ -32,7 +32,7 @@ _IMPORT_MACHINERY = ("importlib", "_frozen_importlib", __package__)
 #: The size of an instruction in bytecode. Its first byte is the opcode.
 _INSTRUCTION_BYTES = 2
 #: A stand-in's constants are 0, except for these, which packages use as a string or a tuple.
-_CONSTANTS = {"OPENSSL_VERSION": "", "OPENSSL_VERSION_INFO": (0, 0, 0, 0, 0)}
+_SPECIAL_VALUES = {"OPENSSL_VERSION": "", "OPENSSL_VERSION_INFO": (0, 0, 0, 0, 0)}
 
 
 def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> ModuleSpec | None:
@@ -46,7 +46,10 @@ def find_spec(name: str, path: Sequence[str] | None, is_incomplete: bool) -> Mod
     """
     package, _, submodule = name.partition(".")
     if package == "numba" and submodule:
-        return _stand_in_spec(name, is_package=True) if _is_numba_submodule(submodule) else None
+        # `import numba` has already chosen between a real package and the stand-in. Submodules follow suit.
+        if _numba_stand_in_has(submodule):
+            return _stand_in_spec(name, is_package=True)
+        return None
     if _has_real_module(name, path, is_incomplete):
         return None
     # Frame 0 is this function's, and frame 1 is the finder's.
@@ -60,7 +63,7 @@ def _stand_in_spec(name: str, is_package: bool) -> ModuleSpec:
     return ModuleSpec(name, _Loader(), is_package=is_package)  # type: ignore[arg-type]
 
 
-def _is_numba_submodule(submodule: str) -> bool:
+def _numba_stand_in_has(submodule: str) -> bool:
     """Whether the imported `numba` is the stand-in, and has a submodule such as `core.errors`."""
     is_stand_in = isinstance(getattr(sys.modules.get("numba"), "__loader__", None), _Loader)
     return is_stand_in and submodule.partition(".")[0] in _NUMBA_SUBMODULES
@@ -71,25 +74,33 @@ def _has_real_module(name: str, path: Sequence[str] | None, is_incomplete: bool)
     spec = BuiltinImporter.find_spec(name) or PathFinder.find_spec(name, path)
     if spec is None:
         return False
-    is_unusable = is_incomplete and str(spec.origin).startswith(_RUNTIME_LIBRARY)
-    return not is_unusable
+    if is_incomplete:
+        # The runtime's own `ssl.py` fails without `_ssl`, so only a module from elsewhere counts.
+        return not str(spec.origin).startswith(_RUNTIME_LIBRARY)
+    return True
 
 
 def _has_fallback(frame: FrameType | None) -> bool:
-    """Whether the code on the stack only probes for the module, or imports it within a `try`."""
+    """
+    Whether the code that asks for the module is prepared for its absence, in one of three ways.
+
+    1. It only probes, with `importlib.util.find_spec("fcntl")`.
+    2. Its own import is in a `try`, as in `try: import fcntl`.
+    3. An outer import is in a `try`, as when `try: import a` runs `a.py`, which has `import fcntl`.
+    """
+    # Walks outward through the frames of the import machinery, to the code that has asked for the module.
     while frame is not None and _is_import_machinery(frame):
-        # `importlib.util.find_spec` only asks whether a module exists.
-        if frame.f_globals.get("__name__") == "importlib.util":
+        is_probe = frame.f_globals.get("__name__") == "importlib.util"
+        if is_probe:
             return True
         frame = frame.f_back
     if frame is None:
         return False
-    # This frame is the one that has asked for the module.
     return _is_in_try(frame) or _has_outer_import_in_try(frame.f_back)
 
 
 def _has_outer_import_in_try(frame: FrameType | None) -> bool:
-    """Whether an outer `import` is in a `try`, as when `try: import a` leads to `import ssl`."""
+    """Whether this frame, or any of its callers, is executing an `import` statement within a `try`."""
     while frame is not None:
         if not _is_import_machinery(frame):
             is_importing = _opname(frame, frame.f_lasti) == "IMPORT_NAME"
@@ -112,14 +123,25 @@ def _is_in_try(frame: FrameType) -> bool:
     `exception_entries`: each covers the instructions from `start` to `end`, and begins at `target`. Without
     that list, the answer is always no.
     """
-    for entry in getattr(dis.Bytecode(frame.f_code), "exception_entries", ()):
-        if entry.start <= frame.f_lasti < entry.end:
-            first = _opname(frame, entry.target)
-            second = _opname(frame, entry.target + _INSTRUCTION_BYTES)
-            # Generators and `with` statements have handlers too. A generator's starts with another
-            # instruction, and that of a `with` differs in its second one.
-            return first == "PUSH_EXC_INFO" and second != "WITH_EXCEPT_START"
+    handlers = getattr(dis.Bytecode(frame.f_code), "exception_entries", ())
+    for handler in handlers:
+        # The ranges do not overlap, so at most one handler covers the current instruction, `f_lasti`.
+        if handler.start <= frame.f_lasti < handler.end:
+            return _is_handler_of_try(frame, handler.target)
     return False
+
+
+def _is_handler_of_try(frame: FrameType, handler_offset: int) -> bool:
+    """
+    Tells the three kinds of exception handlers apart by their first two instructions.
+
+    - The handler of a `try` starts with `PUSH_EXC_INFO`.
+    - The handler of a `with` starts with `PUSH_EXC_INFO` too, but continues with `WITH_EXCEPT_START`.
+    - The handler around a generator's body starts with another instruction.
+    """
+    first = _opname(frame, handler_offset)
+    second = _opname(frame, handler_offset + _INSTRUCTION_BYTES)
+    return first == "PUSH_EXC_INFO" and second != "WITH_EXCEPT_START"
 
 
 def _opname(frame: FrameType, offset: int) -> str:
@@ -164,12 +186,14 @@ def _make_member(module: str, name: str) -> object:
     if module == "ssl" and name.lower().endswith("context"):
         return _Context
     if name.lower().endswith("error"):
+        # The equivalent of `class SSLError(OSError): pass`.
         return type(name, (OSError,), {"__module__": module})
     # Only the first word counts, because of constants such as `PROTOCOL_TLSv1`.
     first_word = name.partition("_")[0]
     if first_word.isupper():
-        return _CONSTANTS.get(name, 0)
+        return _SPECIAL_VALUES.get(name, 0)
     if name[0].isupper():
+        # The equivalent of `class TLSVersion(metaclass=_Constants): __init__ = fail`.
         return _Constants(name, (), {"__module__": module, "__init__": fail})
     return fail
 
@@ -184,6 +208,7 @@ class _Context:
         pass
 
     def __getattr__(self, name: str) -> object:
+        """Methods such as `load_default_certs` do nothing, and settings such as `verify_mode` are None."""
         if name.startswith("_"):
             raise AttributeError(name)
         if name.startswith(("load_", "set_")):
@@ -192,7 +217,7 @@ class _Context:
 
 
 class _Constants(type):
-    """The type of classes such as `ssl.TLSVersion`, whose attributes are constants."""
+    """The metaclass of classes such as `ssl.TLSVersion`, so that `TLSVersion.TLSv1_2` and the like are 0."""
 
     def __getattr__(cls, name: str) -> int:
         if name[0].isupper():

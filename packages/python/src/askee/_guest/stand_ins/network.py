@@ -20,9 +20,11 @@ def refuse(*args: object, **kwargs: object) -> NoReturn:
 
 def patch_socket(module: ModuleType) -> None:
     """Makes `socket` refuse to create sockets and to look up hosts, if its compiled part is incomplete."""
-    # `socket.getaddrinfo` only wraps the function of the compiled module `_socket`, so it exists either way.
-    lacks_compiled_part = hasattr(module, "getaddrinfo") and not hasattr(module._socket, "getaddrinfo")
-    if not lacks_compiled_part:
+    if not hasattr(module, "getaddrinfo"):
+        # The standard library's `socket.py` always defines this wrapper, so this is some other module.
+        return
+    if hasattr(module._socket, "getaddrinfo"):
+        # The compiled part, `_socket`, is complete.
         return
     vars(module)["getaddrinfo"] = refuse
     module.socket.__init__ = refuse

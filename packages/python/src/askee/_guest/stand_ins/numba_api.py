@@ -48,6 +48,7 @@ def vectorize(ftylist_or_function: object = None, **options: object) -> object:
 
 def guvectorize(*args: Any, **options: object) -> Callable[[FunctionType], Ufunc]:
     """Serves as `@guvectorize(signatures, "(n)->(n)")` and as `@guvectorize("(n)->(n)")`."""
+    # The layout, such as "(n)->(n)", is always the last argument.
     signatures = args[0] if len(args) > 1 else None
     return lambda function: Ufunc(function, signatures, layout=args[-1])
 
@@ -55,7 +56,8 @@ def guvectorize(*args: Any, **options: object) -> Callable[[FunctionType], Ufunc
 def jitclass(cls_or_spec: object = None, spec: object = None) -> object:
     """Changes a class in place, so that each of its methods acts as if it had `@jit`."""
     if not isinstance(cls_or_spec, type):
-        # This is `@jitclass(spec)`. The fields' types in `spec` are ignored, so it equals a bare `@jitclass`.
+        # `@jitclass(spec)` must return a decorator. The fields' types in `spec` are ignored, so this very
+        # function serves, and is called again with the class.
         return jitclass
     for name, member in list(vars(cls_or_spec).items()):
         if isinstance(member, FunctionType):
@@ -111,9 +113,9 @@ _NAMES: dict[str, object] = {
     "vectorize": vectorize,
     "guvectorize": guvectorize,
     "jitclass": jitclass,
-    # `@register_jitable` leaves a function as it is, which is what `forceobj=True` does.
+    # `@register_jitable` must return the function unchanged, and `jit` does so with `forceobj=True`.
     "register_jitable": lambda *args, **options: jit(*args, forceobj=True),
-    # Typed containers. This `List` takes the place of the one in `TYPES`.
+    # The containers of `numba.typed`. The key "List" overrides `TYPES["List"]`, the constructor of a type.
     "List": List,
     "Dict": Dict,
     # Errors and warnings.
@@ -141,7 +143,11 @@ def fill(module: ModuleType) -> None:
 
 
 def _other_member(module: str, name: str) -> object:
-    """Returns a submodule, or else a function that raises an error, so that any name can be imported."""
+    """
+    Supplies a name that `fill` has not set: a submodule, or else a function that raises when it is called.
+
+    So `from numba import cfunc` succeeds, and only code that uses `cfunc` fails.
+    """
     if name.startswith("__"):
         raise AttributeError(name)
     if module.startswith("numba.cuda"):

@@ -55,9 +55,10 @@ class _Generators:
 
     def ensure_seeded(self) -> None:
         """
-        Seeds both generators, unless the present `hooks.new_seed` has already done so.
+        Seeds both generators, at most once for each call of a batch.
 
-        A batch assigns a new function to that hook before each call, so each call starts with its own seed.
+        Before each call, the batch assigns a new function to `hooks.new_seed`. So if the hook is still the
+        function that supplied the last seed, the same call is running, and the generators keep their state.
         """
         new_seed = hooks.new_seed
         if new_seed is self._seeded_by:
@@ -71,8 +72,8 @@ class _Generators:
         """Returns Numba's version of a function such as `np.random.rand`, or None for any other value."""
         if not isinstance(value, (MethodType, BuiltinMethodType)):
             return None
-        # These functions are bound methods of a global generator, whose private name is `_inst` in Python
-        # and `_rand` in NumPy. The methods of a generator that the researcher has created must stay.
+        # `random.gauss` is a method of the global generator `random._inst`, and `np.random.rand` is a method
+        # of `mtrand._rand`. A method of any other object, such as `random.Random(1).gauss`, is not replaced.
         if value.__self__ is vars(random)["_inst"]:
             return getattr(self.python, value.__name__, None)
         if value.__self__ is vars(np.random.mtrand)["_rand"]:
@@ -96,8 +97,16 @@ def freeze(function: FunctionType) -> FrozenFunction:
     replacements = _replacements()
     scope = {}
     for name, value in function.__globals__.items():
-        # The first two give None for all but a few modules and functions.
-        scope[name] = replacements.get(id(value)) or GENERATORS.counterpart(value) or widen(value)
+        if id(value) in replacements:
+            # For example `np`, `random`, or `zeros` after `from numpy import zeros`.
+            scope[name] = replacements[id(value)]
+            continue
+        numba_method = GENERATORS.counterpart(value)
+        if numba_method is not None:
+            # Any other method of the global generator of `random` or `np.random`.
+            scope[name] = numba_method
+        else:
+            scope[name] = widen(value)
     scope[_FROZEN_MARKER] = True
     frozen = FunctionType(
         function.__code__, scope, function.__name__, function.__defaults__, function.__closure__
@@ -112,13 +121,18 @@ def is_compiled_code(frame: FrameType) -> bool:
 
 
 def _may_draw(function: FunctionType) -> bool:
-    """Whether the function mentions `random`, or a global that comes from a module for random numbers."""
+    """Whether the function may draw random numbers, judging by the names that its code mentions."""
     names = set(names_in(function.__code__))
     if "random" in names:
+        # As in `random.gauss()` or `np.random.rand()`.
         return True
     for name in names & function.__globals__.keys():
         value = function.__globals__[name]
-        if "random" in _module_name(value) or GENERATORS.counterpart(value):
+        if "random" in _module_name(value):
+            # As with `npr`, after `import numpy.random as npr`.
+            return True
+        if GENERATORS.counterpart(value):
+            # As with `rand`, after `from numpy.random import rand`.
             return True
     return False
 
@@ -142,7 +156,11 @@ class _Module:
 
 @functools.cache
 def _replacements() -> dict[int, object]:
-    """Returns what compiled code sees in place of `np`, `random` and some of their functions, by `id`."""
+    """
+    Returns what compiled code sees in place of `np`, `random` and some of their functions.
+
+    The key is the `id` of the original, since a global may hold it under any name, as in `import numpy as n`.
+    """
     array_functions = {
         name: with_wide_integers(getattr(np, name), position) for name, position in _DTYPE_POSITIONS.items()
     }
@@ -151,8 +169,9 @@ def _replacements() -> dict[int, object]:
         name: getattr(GENERATORS.python, name) for name in random.__all__ if hasattr(GENERATORS.python, name)
     }
     numpy_random = _Module(np.random, **numpy_draws)
+    numpy = _Module(np, random=numpy_random, int_=np.int64, intp=np.int64, **array_functions)
     return {
-        id(np): _Module(np, random=numpy_random, int_=np.int64, intp=np.int64, **array_functions),
+        id(np): numpy,
         id(np.random): numpy_random,
         id(random): GENERATORS.python,
         # The researcher may also have imported a function by name.

@@ -59,7 +59,9 @@ def with_wide_integers(create: Callable[..., Operand], dtype_position: int) -> C
         created = create(*args, **kwargs)
         has_dtype = len(args) > dtype_position or "dtype" in kwargs
         if not has_dtype and getattr(created, "dtype", None) == np.int_:
+            # `np.arange(3)` has NumPy's default integer, `np.int_`, where Numba would choose `int64`.
             return created.astype(np.int64)
+        # `np.zeros(3, np.int8)` keeps its dtype, and only the elements that are read from it are widened.
         return widen(created)
 
     return wrapper

@@ -57,10 +57,12 @@ class Dispatcher(Shared):
 
         if signature is not None:
             result = _convert(result, signature.return_type)
-        # Numba unboxes a result only when it returns to Python. Until then, an `np.int64` must keep its type,
-        # so that the caller's arithmetic overflows as machine code does. A plain `int` is always unboxed,
-        # because `unbox` raises if it has grown beyond 64 bits, where Numba's would have overflowed.
-        if type(result) is not int and is_compiled_code(sys._getframe(1)):
+        if type(result) is int:
+            # For any caller, `unbox` must raise if the `int` exceeds 64 bits, where Numba would have wrapped.
+            return unbox(result, self._name)
+        if is_compiled_code(sys._getframe(1)):
+            # One `@jit` function has called another. An `np.int64` keeps its type, so that the caller's
+            # arithmetic wraps around as machine code does.
             return result
         return unbox(result, self._name)
 
@@ -75,7 +77,9 @@ class Dispatcher(Shared):
         """
         Returns the dispatcher that a pool's worker process uses.
 
-        A forked worker inherits code that is already compiled. Otherwise it compiles with its own globals.
+        If the function is already compiled, a forked worker inherits that code, so it shares this dispatcher.
+        If not, the worker gets a new dispatcher, which will freeze the worker's own values of the globals.
+
         `worker_variables.is_compiled` recognizes a dispatcher by this method's name.
         """
         is_compiled = bool(self._frozen)

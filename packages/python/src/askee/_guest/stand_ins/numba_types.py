@@ -33,15 +33,19 @@ class Signature(NamedTuple):
 
 
 class Type(Shared):
-    """A type whose values need no conversion, such as that of an array or a tuple."""
+    """
+    A Numba type. Values of this base class, such as arrays and tuples, need no conversion.
+
+    :param element: the type of the numbers in a value: `float64` for both `float64[:]` and `float64` itself.
+        None means that the type, such as `string`, has no say in `select_signature`.
+    """
 
     def __init__(self, element: Type | None = None) -> None:
-        #: The scalar type of an array's elements.
         self.element = element
 
     def __getitem__(self, dimensions: object) -> Type:
         """Returns the type of an array, as in `float64[:, :]`."""
-        return Type(self)
+        return Type(element=self)
 
     def __call__(self, *args: object, **kwargs: object) -> object:
         """Returns a signature with this return type, as in `void(float64)`."""
@@ -52,7 +56,7 @@ class Scalar(Type):
     """The type of a number. It is its own `element`, so `float64` and `float64[:]` have the same one."""
 
     def __init__(self, name: str) -> None:
-        super().__init__(self)
+        super().__init__(element=self)
         self.dtype = np.dtype(name)
 
     def __repr__(self) -> str:
@@ -73,13 +77,16 @@ class Scalar(Type):
         bits = 8 * self.dtype.itemsize
         is_signed = self.dtype.kind == "i"
         minimum = -(2 ** (bits - 1)) if is_signed else 0
+        # The type holds `2**bits` values, from `minimum` upward. For `int8`, 127 stays, and 128 becomes -128.
         wrapped = (int(value) - minimum) % 2**bits + minimum
-        # Numba computes with narrow integers in 64 bits, so those become `int`.
-        return self.dtype.type(wrapped) if bits == 64 else wrapped
+        if bits == 64:
+            return self.dtype.type(wrapped)
+        # Numba computes with an `int8` in 64 bits. An `np.int8` would overflow too early, but `int` does not.
+        return wrapped
 
 
 def _construct(element: object = None, *args: object, **kwargs: object) -> Type:
-    """Stands for every constructor of types, such as `UniTuple`."""
+    """Stands for every constructor of types. Of `Array(float64, 2, "C")`, it keeps only the `float64`."""
     return Type(element if isinstance(element, Scalar) else None)
 
 
@@ -140,21 +147,23 @@ def _parse_signature(declared: object) -> Signature:
 
 def select_signature(signatures: list[Signature], args: Sequence[Operand]) -> Signature | None:
     """
-    Chooses among the signatures with the right number of arguments, if there are any.
+    Chooses among the signatures with the right number of arguments, or returns None if there are none.
 
-    It prefers the first that needs no conversion, then the first whose conversions are lossless, and
-    otherwise takes the last.
+    It prefers the first that needs no conversion (NumPy's casting rule "no"), then the first whose
+    conversions are lossless ("safe"), and otherwise takes the last.
     """
     candidates = [signature for signature in signatures if len(signature.args) == len(args)]
     if not candidates:
         return None
-    if len(candidates) > 1:
-        dtypes = [_dtype_of(argument) for argument in args]
-        # These are NumPy's names for "no conversion" and "lossless conversion".
-        for casting in ("no", "safe"):
-            for signature in candidates:
-                if _accepts(signature, dtypes, casting):
-                    return signature
+    if len(candidates) == 1:
+        return candidates[0]
+    dtypes = [_dtype_of(argument) for argument in args]
+    for signature in candidates:
+        if _accepts(signature, dtypes, casting="no"):
+            return signature
+    for signature in candidates:
+        if _accepts(signature, dtypes, casting="safe"):
+            return signature
     return candidates[-1]
 
 
