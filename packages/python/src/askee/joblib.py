@@ -52,8 +52,8 @@ _INTERMEDIARIES = ("askee.", "joblib.", "sklearn.utils.")
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     """Runs joblib's loops on an `Executor`, except for those that must stay on this machine."""
 
-    #: What a loop gets that sets no `n_jobs`. It differs from -1, so that `_local_jobs` can distinguish such
-    #: a loop from one that asks for all cores.
+    #: The `n_jobs` of a plain `Parallel()`. It is not -1, so that `_local_jobs` can distinguish that loop,
+    #: which gets one local worker, from `Parallel(n_jobs=-1)`, which gets all cores.
     default_n_jobs = _ALL_JOBS
     supports_retrieve_callback = True
 
@@ -70,7 +70,9 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
         if _must_stay_local():
             return _local_jobs(n_jobs)
-        return _ALL_JOBS if n_jobs is None or n_jobs < 0 else n_jobs
+        if n_jobs is None or n_jobs < 0:
+            return _ALL_JOBS
+        return n_jobs
 
     def configure(
         self,

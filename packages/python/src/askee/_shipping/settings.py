@@ -197,8 +197,8 @@ class TaskState:
         Returns the warning filters that can affect the code.
 
         Code that catches warnings gets all filters. Other code is affected only if a warning becomes an
-        exception, so it gets the filters up to the last one whose action is `error`. The remaining ones apply
-        here, when a task's warnings come back.
+        exception. The first matching filter wins, so of `[ignore, error, default]` such code needs
+        `[ignore, error]`. The later filters apply in this process, when a task's warnings come back.
         """
         filters = [_LiveFilter._make(entry) for entry in self._settings.filters]
         if "catch_warnings" not in names:
@@ -222,7 +222,7 @@ class TaskState:
                 )
 
     def _select_variables(self, packages: frozenset[str]) -> list[Variable]:
-        """Returns each variable that is sent once, and logs a note about it."""
+        """Returns the variables to send, without duplicates, and logs a note about each."""
         selected: dict[tuple[str, tuple[Step, ...]], Variable] = {}
         for site in self._relevant_sites(packages):
             # Looking up a variable can fail in many ways, because the site's statement may never have run.
@@ -235,18 +235,30 @@ class TaskState:
         return list(selected.values())
 
     def _relevant_sites(self, packages: frozenset[str]) -> Iterator[Site]:
-        """Yields the sites that change a library that a task has, unless the task runs them itself."""
+        """
+        Yields the sites whose changes to a library a task would otherwise lack.
+
+        :param packages: the top-level packages that the pickled code imports
+        """
         own_packages = self._modules.own
         for module, sites in sorted(self._script.sites.items()):
             is_imported_by_task = module.partition(".")[0] in own_packages
             for site in sites:
                 package = site.target.root
-                # Importing the researcher's module runs its top-level statements again.
-                is_repeated_by_task = is_imported_by_task and not site.is_in_function
-                if is_repeated_by_task or package in own_packages:
+                if is_imported_by_task and not site.is_in_function:
+                    # The task runs this statement itself, when it imports the researcher's module.
                     continue
-                if self._is_sent(package) or (package in packages and self._modules.is_available(package)):
+                if package in own_packages:
+                    # `config.N = 7` changes no library. `session.assignments` finds such values.
+                    continue
+                if self._task_uses(package, packages):
                     yield site
+
+    def _task_uses(self, package: str, imported: frozenset[str]) -> bool:
+        """Whether a library is sent with the tasks, or else is imported by their code and available there."""
+        if self._is_sent(package):
+            return True
+        return package in imported and self._modules.is_available(package)
 
     def _is_sent(self, package: str) -> bool:
         """Whether tasks get the researcher's copy of a package, instead of using the runtime's."""
@@ -257,11 +269,14 @@ class TaskState:
         """Returns what a site changes: its own target, or whatever the function that it calls may set."""
         if site.action != "call":
             return [Change(site.action, site.target)]
-        # Only a package that is sent has the same private variables in a task.
-        return set_by_call(site.target) if self._is_sent(site.target.root) else []
+        if not self._is_sent(site.target.root):
+            # A call such as `package.set_units("SI")` sets internal variables, which may differ in the
+            # runtime's copy of the package.
+            return []
+        return set_by_call(site.target)
 
     def _variables_at(self, site: Site) -> Iterator[tuple[str, Variable]]:
-        """Yields the path and the variable for each change of a site. Raises if one does not exist."""
+        """Yields each variable that a site changes, after its label. Raises if a variable does not exist."""
         for change in self._changes_at(site):
             variable = resolve(change.target, is_in_place=change.action == "mutate")
             label = format_path(variable.module, variable.steps)
@@ -270,32 +285,34 @@ class TaskState:
 
     def _sendable_variables(self, site: Site) -> list[Variable]:
         """
-        Returns the variables of a site that can be sent, and warns about the others that matter.
+        Returns the variables of a site that can be sent.
 
-        A call such as `package.set_server(...)` may assign several variables that depend on each other: a
-        task must not get `is_connected = True` without the connection. So if one is of a kind that cannot be
-        sent, none is returned.
+        It warns about a private value, and about a certain change to a third-party library that is not sent.
         """
         # A call may change nothing, and a function may never have run. Neither deserves a warning.
-        is_certain = site.action != "call" and not site.is_in_function
+        is_certain_change = site.action != "call" and not site.is_in_function
         package = site.target.root
         variables = []
         for label, variable in self._variables_at(site):
-            is_data = _is_data(variable)
-            if is_data and may_be_private(package, variable.steps, variable.value, self._script.written):
-                self._warn_once(
-                    f"your value of {label} may be private, so volunteers do not get it. "
-                    "If the function needs it, set it in an initializer"
-                )
-            elif is_data or (_is_assigned_definition(variable) and self._can_send(variable.value)):
+            if _is_data(variable):
+                if may_be_private(package, variable.steps, variable.value, self._script.written):
+                    self._warn_once(
+                        f"your value of {label} may be private, so volunteers do not get it. "
+                        "If the function needs it, set it in an initializer"
+                    )
+                else:
+                    variables.append(variable)
+            elif _is_assigned_definition(variable) and self._can_send(variable.value):
                 variables.append(variable)
-            elif is_certain and _is_third_party(variable.module):
+            elif is_certain_change and _is_third_party(variable.module):
                 self._warn_once(
                     f"your code changes {label}, which cannot be sent to volunteers. "
                     "If the function needs that, do it in an initializer"
                 )
             elif not variable.is_in_place:
-                # This assignment cannot be sent, so the site's other variables are dropped too.
+                # An assigned value cannot be sent, so the site's other variables are dropped too. They may
+                # depend on each other: after `package.set_server(...)`, a task must not get
+                # `is_connected = True` without the connection.
                 return []
         return variables
 
@@ -313,7 +330,10 @@ def _seeded_modules(script: Script) -> list[str]:
 
 def _may_use(package: str, imported: frozenset[str], names: set[str]) -> bool:
     """Whether code with these imported packages and names may use a package."""
-    if package not in _SIGNS_OF_USE or package in imported:
+    if package not in _SIGNS_OF_USE:
+        # Every job gets the settings of a module such as `decimal`.
+        return True
+    if package in imported:
         return True
     return not _SIGNS_OF_USE[package].isdisjoint(imported | names)
 
@@ -324,14 +344,19 @@ def _only_looks_changed(variable: Variable) -> bool:
 
     `np.add(a, b)` does not change the module `np`, nor `DataFrame.update(a, b)` the class.
     """
-    return isinstance(variable.value, types.ModuleType) or (variable.is_in_place and callable(variable.value))
+    if isinstance(variable.value, types.ModuleType):
+        return True
+    return variable.is_in_place and callable(variable.value)
 
 
 def _is_data(variable: Variable) -> bool:
     """Whether the value is plain data that a task can apply."""
     if not is_portable(variable.value):
         return False
-    return not variable.is_in_place or type(variable.value) in MUTABLE_CONTAINERS
+    if variable.is_in_place:
+        # After `library.options.update(...)`, a task must change its existing container too.
+        return type(variable.value) in MUTABLE_CONTAINERS
+    return True
 
 
 def _is_assigned_definition(variable: Variable) -> bool:
@@ -345,7 +370,10 @@ def _is_assigned_definition(variable: Variable) -> bool:
 
 def _is_third_party(module: str) -> bool:
     file = vars(sys.modules[module]).get("__file__")
-    return not is_standard(file) if file else False
+    if not file:
+        # Built-in modules have no file.
+        return False
+    return not is_standard(file)
 
 
 @functools.cache

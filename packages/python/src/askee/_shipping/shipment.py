@@ -51,6 +51,7 @@ class Parcel:
 class _ModuleValues:
     """What some code needs from the researcher's modules."""
 
+    #: The present values of the variables that the code uses, as after `config.N = 7`.
     assignments: list[wire.Assignment]
     #: The names that the code uses, and those in the functions that it reaches.
     reached_names: set[str]
@@ -67,7 +68,7 @@ class Shipment:
         #: What a task runs before its calls, as with the `initializer` of a process pool.
         self.initializer = initializer
         self.modules = modules
-        #: The settings that the calls so far have needed.
+        #: What `TaskState.select` has returned for the latest pickled calls; None before the first.
         self.settings: object = None
         #: Large values and the files among the items, by their path in a task.
         self.values: dict[str, bytes | pathlib.Path] = {}
@@ -97,7 +98,8 @@ class Shipment:
         indexes = list(calls)
         body, pickler = self._pickle_body(list(calls.values()))
         if self._first_index is None:
-            # Only the first call is checked, and only if no initializer can replace what it uses.
+            # This is the first parcel, whose first call is checked. An initializer rules out the check,
+            # because it may replace the unsupported function, as in `os.system = print`.
             if self.initializer is None:
                 function, _args, _kwargs = calls[indexes[0]]
                 refuse_unsupported(function, self.modules.limits.unsupported)
@@ -124,9 +126,10 @@ class Shipment:
 
     def identify(self, call: Call) -> tuple[frozenset[object], list[object]]:
         """
-        Returns the identity of the code that a call runs, and the values of that code's variables.
+        Returns the `code` and the `variables` that a `CallPickler` records while it pickles a call.
 
-        The identity stays the same even if a library wraps the code anew for each round.
+        The former identifies the code that the call runs, even if a library wraps that code anew for each
+        round. The latter holds the values of that code's variables.
         """
         _, pickler = self._pickle_body([call])
         return frozenset(pickler.code), pickler.variables
@@ -156,33 +159,43 @@ class Shipment:
         return file.getvalue(), pickler
 
     def dump(self, pickler: CallPickler, value: object) -> None:
-        """Pickles a value, and then the assignments to modules that its code needs."""
+        """
+        Pickles a value, and then the variables of the researcher's modules that the value's code needs.
+
+        For example, a function that reads `config.N` is followed by the assignment `config.N = 7`.
+        """
         pickler.dump(value)
         sent_targets: set[tuple[str, tuple[str, ...]]] = set()
-        # An assigned function may use further variables, so this repeats until nothing is new.
+        # Pickling `config.model = fit` adds the names that `fit` uses to `pickler.mentioned`. Those names
+        # may need further assignments, so this repeats until nothing is new.
         while True:
-            needed = self._find_module_values(pickler.mentioned)
-            pickler.mentioned |= needed.reached_names
-            unsent = [new for new in needed.assignments if (new.module, new.path) not in sent_targets]
+            needed = self._gather_module_values(pickler)
+            unsent = [new for new in needed if (new.module, new.path) not in sent_targets]
             if not unsent:
                 return
             sent_targets.update((assignment.module, assignment.path) for assignment in unsent)
             pickler.dump(tuple(tuple(assignment) for assignment in unsent))
 
-    def _find_module_values(self, names: set[str]) -> _ModuleValues:
+    def _gather_module_values(self, pickler: CallPickler) -> list[wire.Assignment]:
         """
-        Finds what code that uses `names` needs from the researcher's modules.
+        Returns the assignments to the researcher's modules that the code pickled so far needs.
 
-        Unless the result is cached, this extends `names`, and adds the modules' classes to `classes`.
+        It also adds the names in the functions that this code reaches to `pickler.mentioned`, and the
+        modules' classes to `classes`.
         """
+        names = pickler.mentioned
         loaded = list(self.modules.loaded)
         key = frozenset(names), len(loaded)
         if key not in self._module_values:
+            # `assignments` adds the reached names to `names`.
             found = [wire.Assignment(*fields) for fields in assignments(loaded, names, self.can_send)]
             self._module_values[key] = _ModuleValues(found, reached_names=set(names))
             for module, _source in loaded:
                 self.classes.update(codec.classes_of(module))
-        return self._module_values[key]
+        needed = self._module_values[key]
+        # A cached result has not added its names yet.
+        pickler.mentioned |= needed.reached_names
+        return needed.assignments
 
     def can_send(self, value: object) -> bool:
         """Whether pickling the value succeeds. The modules, files and classes that it needs stay added."""
@@ -221,8 +234,9 @@ class Shipment:
         """
         Lets answers hold instances of a class, and returns the key by which they name it, such as `0:Point`.
 
-        :param is_superseded: whether its name now stands for another class. Askee 0.6.0 could confuse the
-            two. The key is then `0 earlier:Point`, which changes the pickle, so its results are not reused
+        :param is_superseded: whether the name `Point` now stands for another class. Askee 0.6.0 could
+            confuse the two classes, so results from that version must not be reused. The key is then
+            `0 earlier:Point`, which gives the calls another digest than they had in 0.6.0
         """
         for key, allowed in self.classes.items():
             if allowed is kind:

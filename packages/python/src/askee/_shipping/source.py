@@ -80,8 +80,10 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
         if found is not None:
             lines, node = found
             return FunctionSource(lines, os.path.basename(filename), first_line(node), node)
-    # A text under a name such as `<string>` proves no edit: `exec` and `python -c` share that name.
-    if has_text and not filename.startswith("<"):
+    # A mismatch suggests an edit only in a real file. Under a name such as `<string>`, the text may be that
+    # of `python -c`, while the code comes from `exec`.
+    is_file = not filename.startswith("<")
+    if has_text and is_file:
         reason = f"{describe_mismatch(filename)}. Load it again"
     else:
         reason = (
@@ -96,31 +98,42 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
 @functools.lru_cache(maxsize=4096)
 def _find_function(code: CodeType, text: str, is_rewritten: bool) -> tuple[str, FunctionNode] | None:
     """
-    Returns the lines and the tree of a definition that fits, preferably of the one at the code's first line.
+    Returns the lines and the tree of the definition in `text` that fits the code, or None if none fits.
 
     :param is_rewritten: whether a tool such as pytest may have changed the code while compiling it
     """
     definitions = index_definitions(text)
     name = marimo.written_name(code.co_name)
-    in_place = definitions.by_line.get((name, code.co_firstlineno), [])
-    if len(in_place) > 1:
-        # These are lambdas, outer ones first. An outer one covers an inner one's code too, so reverse them.
-        in_place = [node for node in reversed(in_place) if _may_cover(node, code)]
-    private, strings = _marimo_traces(code)
-    for node in (*in_place, *definitions.functions.get(name, [])):
-        compiled = marimo.as_compiled(node, private, strings)
+    at_same_line = _definitions_at_line(definitions, name, code)
+    # An edit above the function may have moved it to another line.
+    at_any_line = definitions.functions.get(name, [])
+    private_names, multiline_strings = _marimo_traces(code)
+    for node in (*at_same_line, *at_any_line):
+        compiled = marimo.as_compiled(node, private_names, multiline_strings)
         if compiles_to(compiled, code, text):
             return excerpt(node, compiled, text)
     # Rewritten code can only be recognized by its place.
-    if is_rewritten and in_place:
-        return excerpt(in_place[0], in_place[0], text)
+    if is_rewritten and at_same_line:
+        return excerpt(written=at_same_line[0], compiled=at_same_line[0], text=text)
     return None
+
+
+def _definitions_at_line(definitions: _Definitions, name: str, code: CodeType) -> list[FunctionNode]:
+    """Returns the definitions of a name that start at the code's first line, the likeliest first."""
+    nodes = definitions.by_line.get((name, code.co_firstlineno), [])
+    if len(nodes) <= 1:
+        return nodes
+    # Only lambdas share a line. In `lambda a: lambda b: a + b`, the text of both contains the instructions
+    # of the inner lambda, so the inner lambda must be tried first.
+    inner_first = reversed(nodes)
+    return [node for node in inner_first if _may_cover(node, code)]
 
 
 def _marimo_traces(code: CodeType) -> tuple[dict[str, str], set[str]]:
     """Returns what a marimo notebook may have changed in code: private names, and multi-line strings."""
     parts = list(codes_in(code))
-    private = marimo.private_names([code.co_name, *(used for part in parts for used in part.co_names)])
+    used_names = [name for part in parts for name in part.co_names]
+    private = marimo.private_names([code.co_name, *used_names])
     constants = (value for part in parts for value in part.co_consts)
     return private, {value for value in constants if isinstance(value, str) and "\n" in value}
 
@@ -136,8 +149,11 @@ def excerpt(written: _Node, compiled: _Node, text: str) -> tuple[str, _Node]:
     if compiled is written:
         return "\n".join(text.split("\n")[start - 1 : written.end_lineno]), written
     lines = ast.unparse(compiled)
+    # Parsing gives the tree the positions of the generated lines, which then move to the definition's line.
     statement = ast.increment_lineno(ast.parse(lines), start - 1).body[0]
-    return lines, cast(_Node, statement.value if isinstance(statement, ast.Expr) else statement)
+    # A lambda is parsed as an expression statement.
+    node = statement.value if isinstance(statement, ast.Expr) else statement
+    return lines, cast(_Node, node)
 
 
 def compiles_to(node: FunctionNode, code: CodeType, text: str, owner: str | None = None) -> bool:
@@ -146,13 +162,13 @@ def compiles_to(node: FunctionNode, code: CodeType, text: str, owner: str | None
 
     :param owner: the name of the enclosing class, if it is known
     """
-    flags = code.co_flags & __future__.annotations.compiler_flag
+    flags = _annotations_flag(code)
     # The code objects that the whole text yields for this name and line.
     candidates = _compile_text(text, flags).get(_name_of(node), {}).get(first_line(node), [])
     if len(candidates) == 1 and behaves_alike(candidates[0], code):
         return True
-    # With several lambdas in the line, the loaded code may be that of another one than `node`, so its
-    # position must fit too.
+    # In `f, g = lambda: 1, lambda: 2`, both lambdas are candidates. The code of `g` must not count as a match
+    # for the node of `f`, so the position must fit too.
     if code in candidates and _may_cover(node, code):
         return True
     # A notebook may have compiled the definition without the rest of the text.
@@ -160,12 +176,21 @@ def compiles_to(node: FunctionNode, code: CodeType, text: str, owner: str | None
     return alone is not None and behaves_alike(alone, code)
 
 
+def _annotations_flag(code: CodeType) -> int:
+    """Returns the compiler's flag for `from __future__ import annotations` if the code has it, or else 0."""
+    return code.co_flags & __future__.annotations.compiler_flag
+
+
 def _class_around(code: CodeType) -> str | None:
     """Returns the name of the innermost class that contains a function. Python records that since 3.11."""
     parts = getattr(code, "co_qualname", "").split(".")
-    # In `Box.getter.<locals>.get`, `<locals>` follows each enclosing function.
-    classes = [name for name, following in zip(parts, parts[1:]) if "<locals>" not in (name, following)]
-    return classes[-1] if classes and classes[-1].isidentifier() else None
+    # Walk outwards. In `Box.getter.<locals>.get`, `<locals>` follows each enclosing function.
+    for name, following in reversed(list(zip(parts, parts[1:]))):
+        if name == "<locals>" or following == "<locals>":
+            continue
+        # A scope such as `<genexpr>` is no class either.
+        return name if name.isidentifier() else None
+    return None
 
 
 def has_source(code: CodeType, scope: Scope) -> bool:
@@ -176,17 +201,25 @@ def has_source(code: CodeType, scope: Scope) -> bool:
 
 def is_outdated(code: CodeType, scope: Scope, text: str) -> bool:
     """Whether the present text of a module defines a function differently from its loaded code."""
-    if code.co_filename != file_of(scope) or may_be_rewritten(code.co_filename, scope):
+    if code.co_filename != file_of(scope):
+        # The code does not come from this text.
         return False
-    codes = _compile_text(text, code.co_flags & __future__.annotations.compiler_flag)
+    if may_be_rewritten(code.co_filename, scope):
+        # The code may differ from the text without any edit.
+        return False
+    codes = _compile_text(text, _annotations_flag(code))
+    if not codes:
+        # The text has a syntax error, so it is not the one that was loaded.
+        return True
     if code.co_name not in codes:
-        # Reloading a module does not remove the functions that were deleted from its file.
-        has_syntax_error = not codes
-        return has_syntax_error
+        # The function was deleted from the file. Reloading the module would not remove it either.
+        return False
     by_line = codes[code.co_name]
     if code in by_line.get(code.co_firstlineno, []):
         return False
-    return not any(behaves_alike(other, code) for candidates in by_line.values() for other in candidates)
+    # A function that has only moved to another line is still up to date.
+    namesakes = (other for candidates in by_line.values() for other in candidates)
+    return not any(behaves_alike(other, code) for other in namesakes)
 
 
 @functools.lru_cache(maxsize=32)
@@ -252,6 +285,7 @@ def rebound_names(text: str) -> set[str]:
         elif isinstance(node, ast.ClassDef):
             names.append(node.name)
         elif isinstance(node, ast.For):
+            # A loop assigns its variables repeatedly. The walk counts them once more, as `ast.Name` nodes.
             names += stored_names(ast.Expr(node.target))
     return {name for name, count in collections.Counter(names).items() if count > 1}
 

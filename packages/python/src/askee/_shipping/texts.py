@@ -35,7 +35,8 @@ def texts_of(filename: str, scope: Scope) -> Iterator[str]:
     """
     Yields each known version of a text: the one in `linecache`, the present one, and then earlier ones.
 
-    It remembers the versions that it reads. Iterating beyond the cached one refreshes `linecache`.
+    The versions that are read go into `_versions`. A caller that stops after the cached version leaves
+    `linecache` as it is; asking for the next version refreshes `linecache` from the file.
     """
     # IPython compiles timed code under names such as `<timed exec>`.
     if filename.startswith("<timed "):
@@ -45,18 +46,25 @@ def texts_of(filename: str, scope: Scope) -> Iterator[str]:
     if cached:
         remember_text(filename, cached)
         yield cached
+    # This drops the cached text if the file has changed, so that the file is read again.
     linecache.checkcache(filename)
-    remember_text(filename, _cached_text(filename, scope))
-    yield from [text for text in reversed(_versions[filename]) if text and text != cached]
+    present = _cached_text(filename, scope)
+    remember_text(filename, present)
+    yield from [text for text in _remembered_newest_first(filename) if text != cached]
 
 
 def texts_newest_first(filename: str, scope: Scope) -> list[str]:
     """Returns each known version of a text, starting with the present one instead of the cached one."""
-    # This also brings `_versions` up to date.
+    # Running `texts_of` to its end records the present text as the newest version.
     texts = list(texts_of(filename, scope))
     if filename not in _versions:
-        # Timed code has no versions, and is in this order already.
+        # Code under IPython's `%time` is never recorded, and `texts_of` yields it newest first already.
         return texts
+    return _remembered_newest_first(filename)
+
+
+def _remembered_newest_first(filename: str) -> list[str]:
+    """Returns the recorded versions of a file, except the empty text, which stands for an unreadable file."""
     return [text for text in reversed(_versions[filename]) if text]
 
 
@@ -89,8 +97,10 @@ def may_be_rewritten(filename: str, scope: Scope) -> bool:
     """
     if "ipykernel" in filename or filename.startswith("<ipython-input-"):
         return True
-    has_plain_loader = type(scope.get("__loader__")).__name__ in ("SourceFileLoader", "NoneType")
-    return filename == file_of(scope) and not has_plain_loader
+    # An import hook replaces the module's loader, and rewrites only the code of that module's own file.
+    loader_class = type(scope.get("__loader__")).__name__
+    has_import_hook = loader_class not in ("SourceFileLoader", "NoneType")
+    return filename == file_of(scope) and has_import_hook
 
 
 def describe_mismatch(filename: str) -> str:

@@ -51,18 +51,23 @@ def refuse_unsupported(function: object, table: Iterable[Mapping[str, object]]) 
     """
     while isinstance(function, functools.partial):
         function = function.func
-    if not isinstance(function, FunctionType) or function.__code__.co_flags & _DEFERRED_FLAGS:
+    if not isinstance(function, FunctionType):
+        # Classes, built-in functions and other callables are not checked.
+        return
+    if function.__code__.co_flags & _DEFERRED_FLAGS:
         return
     rows = cast("Iterable[Unsupported]", table)
     advice_by_name = {name: row["advice"] for row in rows for name in failing_names(row)}
 
     used_globals = _used_globals(function)
     failing_aliases = _failing_aliases(used_globals, advice_by_name)
-    # Most functions are cleared here, without reading their source.
-    if not failing_aliases and not _mentions_any(function, advice_by_name):
+    is_suspect = bool(failing_aliases) or _mentions_any(function, advice_by_name)
+    if not is_suspect:
+        # Most functions are cleared here, without reading their source.
         return
 
-    for name, call in _certain_calls(function, {**failing_aliases, **_module_aliases(used_globals)}):
+    global_aliases = {**failing_aliases, **_module_aliases(used_globals)}
+    for name, call in _certain_calls(function, global_aliases):
         advice = advice_by_name.get(name)
         if advice is not None:
             text = f"{function.__name__} runs `{quote(call)}`. {advice}. Nothing was sent"
@@ -109,7 +114,7 @@ def _is_named(value: object, name: str) -> bool:
 
 
 def _mentions_any(function: FunctionType, failing: Iterable[str]) -> bool:
-    """Whether the function's code has the last part of one of these full names."""
+    """Whether the function's code has the last part of a failing name: `run` for `subprocess.run`."""
     last_parts = {name.rpartition(".")[2] for name in failing}
     return not last_parts.isdisjoint(function.__code__.co_names)
 
@@ -127,16 +132,20 @@ def _read_body(function: FunctionType) -> list[ast.stmt]:
 
 def _certain_steps(statements: Iterable[ast.stmt]) -> Iterator[Step]:
     """
-    Yields the steps that every run reaches, up to the first after which a failing call may be avoided.
+    Yields the steps that every run reaches. It stops after a statement such as `if x: return`, because a
+    later failing call may then be avoided.
 
     Only `with` is entered. Any other compound statement is one step, whose inner calls do not count.
     """
     for statement in statements:
-        if not isinstance(statement, ast.With):
-            yield statement
-        elif not any(map(_may_avoid, statement.items)):
+        if isinstance(statement, ast.With):
+            if any(map(_may_avoid, statement.items)):
+                # Under `with suppress(OSError):` or `with patch(...):`, not even the body is certain to fail.
+                return
             yield from statement.items
             yield from _certain_steps(statement.body)
+        else:
+            yield statement
         if _may_avoid(statement):
             return
 
