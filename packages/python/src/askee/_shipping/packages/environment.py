@@ -42,9 +42,9 @@ class Environment:
         self._distributions_by_site: dict[Path, list[Distribution]] = {}
         #: The distributions that may have a top-level module, by its site and its name.
         self._candidates: dict[tuple[Path, str], list[Distribution]] = {}
-        #: The distributions of the packages that no metadata lists, by their root. None if it has no owner.
+        #: The owner of each package that no metadata lists, by the package's root. None for no owner.
         self._unlisted: dict[Path, Distribution | None] = {}
-        #: By normalized name. None until it is first needed.
+        #: The installed projects, by normalized name. None until it is first needed.
         self._projects: dict[str, Distribution] | None = None
         # These caches belong to the instance, so that a new environment reads the disk again.
         self._list_folder = functools.cache(_list_folder)
@@ -68,16 +68,16 @@ class Environment:
             parent, child = self.find(parent_name), self.find(child_name)
             if parent is None or child is None:
                 break
-            usual_stem = child_name.rpartition(".")[2]
-            if any(
-                root.parent not in parent.folders or root.name.partition(".")[0] != usual_stem
-                for root in child.roots
-            ):
+            if not all(_is_in_usual_place(root, child_name, parent) for root in child.roots):
                 parts[child_name] = child.roots
         return parts
 
     def owners(self, name: str, file: Path) -> list[Distribution]:
-        """Returns the distributions that have a module's file. Several may share that of a namespace."""
+        """
+        Returns the distributions that have a module's file. The list is empty if the file belongs to none.
+
+        There may be several, since the projects of a namespace can share its `__init__.py`.
+        """
         if is_relocated(name, file):
             return self._owners_of_relocated(name, file)
         site = site_of(name, file)
@@ -87,7 +87,7 @@ class Environment:
         if listed := [candidate for candidate in candidates if path in candidate.paths]:
             return listed
         root = _outermost_package(site, name) or file
-        # A file that was added to a distribution's folder does not make that a package without metadata.
+        # If a distribution lists `a/__init__.py` but not `a/added.py`, then the added file has no owner.
         init_path = f"{root.relative_to(site).as_posix()}/__init__.py"
         if any(init_path in candidate.paths for candidate in candidates):
             return []
@@ -97,7 +97,7 @@ class Environment:
         return [] if owner is None else [owner]
 
     def project(self, name: str) -> Distribution | None:
-        """Returns the installed project with this name, but no editable one, whose files are not known."""
+        """Returns the installed project, or None if it is absent or editable, which hides its file list."""
         if self._projects is None:
             projects: dict[str, Distribution] = {}
             for distribution in self._all_distributions():
@@ -109,9 +109,10 @@ class Environment:
         return None if found is None or found.editable_folder else found
 
     def _owner_of_unlisted(self, site: Path, root: Path) -> Distribution | None:
-        """An installed package without metadata is its own distribution. Any other may be an editable one."""
+        """Returns the owner of a package that no metadata lists, or None if no project has the package."""
         name = module_name(root.relative_to(site).as_posix())
         if is_installed(root):
+            # In `site-packages`, a package without metadata counts as a distribution of its own.
             return Distribution(site, None, root, name)
         return self._find_editable(site, root, name)
 
@@ -142,24 +143,31 @@ class Environment:
         if not package:
             return find_top(name)
         parent = self.find(package)
-        if parent is None or not (parent.folders or parent.hook_entries):
+        if parent is None:
+            return None
+        is_package = bool(parent.folders or parent.hook_entries)
+        if not is_package:
             return None
         folders = list(parent.folders)
         if parent.file and self._extends_path(parent.file):
             folders += [Path(os.path.abspath(entry), *package.split(".")) for entry in sys.path]
         module = self._search_folders(dict.fromkeys(folders), last_name)
+        if module is not None:
+            return module
+        if parent.file and is_installed(parent.file):
+            # A regular package in `site-packages` is taken to have all submodules in its folders.
+            return None
         # An editable installation may add to a namespace, or keep a subpackage elsewhere.
-        if module is None and not (parent.file and is_installed(parent.file)):
-            return _ask_import_hooks(name, parent)
-        return module
+        return _ask_import_hooks(name, parent)
 
     def _search_folders(self, folders: Iterable[Path], name: str) -> Module | None:
         """Searches as Python does, but prefers a source file to the extension that was compiled from it."""
         namespace_portions = []
         for folder in folders:
             subfolder = folder / name
-            # The entries are grouped by stem. This looks for one without a suffix.
-            may_be_package = name in self._list_folder(folder).get(name, [])
+            # For `fit`, these might be `fit` and `fit.py`. Only an entry without a suffix can be a package.
+            entries_with_stem = self._list_folder(folder).get(name, [])
+            may_be_package = name in entries_with_stem
             if may_be_package and (init_file := self._code_file(subfolder, "__init__")):
                 return Module(init_file, (subfolder,))
             if file := self._code_file(folder, name):
@@ -226,6 +234,12 @@ def current_environment() -> Environment:
 def _environment_for(_state: object) -> Environment:
     """The unused state is the cache's key."""
     return Environment()
+
+
+def _is_in_usual_place(root: Path, name: str, parent: Module) -> bool:
+    """Whether the root of `lab.stats`, for example, is `stats` or `stats.py` in a folder of `lab`."""
+    last_name = name.rpartition(".")[2]
+    return root.parent in parent.folders and root.name.partition(".")[0] == last_name
 
 
 def _outermost_package(site: Path, name: str) -> Path | None:

@@ -130,8 +130,9 @@ def _read_imports(file: Path, package: str, _modified_ns: int) -> dict[str, When
     most_certain: dict[str, When] = {}
     for name, when in imports:
         absolute = _make_absolute(name, package)
-        # An import that never runs is left out.
-        if absolute and when < most_certain.get(absolute, When.NEVER):
+        if not absolute or when is When.NEVER:
+            continue
+        if absolute not in most_certain or when < most_certain[absolute]:
             most_certain[absolute] = when
     return most_certain
 
@@ -177,11 +178,15 @@ def _imported_names(line: str) -> Iterator[str]:
 
 
 def _when_block_runs(keyword: str, line: str) -> When:
-    """Judges a block by its head, which is `line`. One under `with suppress(...)` may fail unnoticed."""
+    """Judges a block by its head, which is `line`."""
     if keyword in ("def", "async"):
         return When.LATER
-    if keyword in ("try", "finally", "class") or (keyword == "with" and "suppress" not in line):
+    if keyword in ("try", "finally", "class"):
+        # `_Block.when_imports_run` takes the handlers of a `try` into account.
         return When.ALWAYS
+    if keyword == "with":
+        # Under `with suppress(ImportError):`, an import may fail unnoticed.
+        return When.GUARDED if "suppress" in line else When.ALWAYS
     return When.NEVER if _FALSE_CONDITION.match(line) else When.GUARDED
 
 
@@ -189,6 +194,9 @@ def _make_absolute(name: str, package: str) -> str:
     """In the package `a.b`, turns `.c` into `a.b.c`, and `..c` into `a.c`. It also drops a final dot."""
     rest = name.lstrip(".")
     leading_dots = len(name) - len(rest)
-    # One dot stands for the package itself, and each further one for a parent.
-    base = package.rsplit(".", leading_dots - 1)[0] if leading_dots else ""
+    if leading_dots == 0:
+        return name.rstrip(".")
+    # The first dot stands for the package itself, and each further dot for a parent.
+    levels_up = leading_dots - 1
+    base = package.rsplit(".", levels_up)[0]
     return f"{base}.{rest}".strip(".")

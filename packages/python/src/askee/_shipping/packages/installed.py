@@ -53,9 +53,12 @@ def module_of(spec: ModuleSpec) -> Module:
     entries = list(spec.submodule_search_locations or ())
     folders = tuple(Path(os.path.abspath(entry)) for entry in entries if os.path.isdir(entry))
     if not (spec.has_location and spec.origin):
-        return Module(None, folders, tuple(entry for entry in entries if not os.path.isdir(entry)))
+        # The module has no file: it is a namespace package, for example, or built in.
+        hook_entries = tuple(entry for entry in entries if not os.path.isdir(entry))
+        return Module(file=None, folders=folders, hook_entries=hook_entries)
     file = Path(os.path.abspath(spec.origin))
     if entries and not folders:
+        # The module is a package, but no entry of its `__path__` is a folder on disk, as in a zip archive.
         folders = (file.parent,)
     source = file.with_name(f"{file.name.partition('.')[0]}.py")
     return Module(source if source.exists() else file, folders)
@@ -81,7 +84,7 @@ def walk(root: Path) -> list[Path]:
 
 
 def site_of(name: str, file: Path) -> Path:
-    """Returns the site in which a module with this name has this file."""
+    """Returns a module's site: `/site` for `a.b` in `/site/a/b.py` or `/site/a/b/__init__.py`."""
     depth = name.count(".")
     if file.name.startswith("__init__."):
         depth += 1
@@ -124,7 +127,7 @@ def top_of_path(path: str) -> str:
 
 
 def prefixes(name: str) -> list[str]:
-    """Returns `a`, `a.b` and `a.b.c` for the last of them."""
+    """For `a.b.c`, returns `a`, `a.b` and `a.b.c`."""
     parts = name.split(".")
     return [".".join(parts[: end + 1]) for end in range(len(parts))]
 

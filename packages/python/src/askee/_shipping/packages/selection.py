@@ -1,11 +1,14 @@
 """
 Chooses the installed packages that a job sends. `Packages.add` does so for one import of the job.
 
-It sends the distribution of each module that the import always loads, the projects that those require, and
-small packages that their code may import. The chosen files are part of the keys of users' results.
+An import is added in three steps. The chosen files are part of the keys of users' results.
 
-A module is *named* if the researcher lists it in `modules=`. An *extra* is one of those small packages. A
-*top* is a top-level module, and a *path* is a file's name below a folder of `sys.path` in a task.
+1. `Tracer` finds the modules that the import always loads. Their distributions are chosen.
+2. `_with_requirements` adds the projects that the metadata of those distributions requires.
+3. `_explore` adds the *extras*: small packages that the sent code may import, as in a function or a `try`.
+
+A module is *named* if the researcher lists it in `modules=`. A *top* is a top-level module, and a *path* is a
+file's name below a folder of `sys.path` in a task.
 """
 
 from __future__ import annotations
@@ -13,16 +16,22 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
-from .distribution import Distribution, normalize_project, project_of
+from .descriptions import (
+    describe_fallbacks,
+    describe_packages,
+    describe_private_files,
+    describe_version_conflicts,
+    format_size,
+)
+from .distribution import Distribution, normalize_project
 from .environment import current_environment
 from .imports import When, imports_of
 from .installed import LIBRARY, is_installed, module_name, path_of, prefixes, top_of, top_of_path
 from .private_files import is_private
 from .tracing import Sources, StandIns, Tracer, Unavailable
 from .unused_imports import STAND_IN_FILES
-from .versions import find_conflicts
 
 __all__ = ["MAX_BYTES", "Packages", "Unavailable"]
 
@@ -30,8 +39,6 @@ __all__ = ["MAX_BYTES", "Packages", "Unavailable"]
 MAX_BYTES = 100 * 10**6
 #: The most that is sent for one import which a package neither requires nor always runs.
 _MAX_EXTRA_BYTES = 5 * 10**6
-#: The most files that a message lists.
-_MAX_LISTED = 10
 #: Optional imports of these serve notebooks, tests and builds, and never a task.
 _TOOLS = (
     "IPython",
@@ -50,13 +57,6 @@ _TOOLS = (
 
 #: Files by their path below a folder of `sys.path`.
 _Files = dict[str, Path]
-
-
-class _Extra(NamedTuple):
-    """A module that a sent module may import, and that is not sent."""
-
-    name: str
-    is_importer_editable: bool
 
 
 class Packages:
@@ -80,13 +80,13 @@ class Packages:
         """
         #: The files to send.
         self.files: _Files = {}
-        #: What is sent instead of the content of some of them, by path.
+        #: What is sent instead of a file's content, by path, where an import was replaced by a stand-in.
         self.rewritten: dict[str, bytes] = {}
-        #: The top-level modules among them.
+        #: The top-level modules in `files`.
         self.tops: set[str] = set()
         #: The modules of the runtime's packages that are imported while these packages load.
         self.imports: set[str] = set()
-        #: The runtime's packages that they may import at any time.
+        #: The runtime's packages that the sent packages may import at any time.
         self.libraries: set[str] = set()
         #: The paths of the chosen packages' files that may hold a secret, whether or not they are sent.
         self.private: set[str] = set()
@@ -107,7 +107,7 @@ class Packages:
         self._named: set[Distribution] = set()
         #: The required projects that a task cannot import.
         self._unusable: set[Distribution] = set()
-        #: The labels of those of them that a chosen project requires.
+        #: For the summary: the labels of the projects that sent code needs, and that cannot be sent.
         self._left_out: set[str] = set()
         #: The top-level modules that could be sent, but for which the job's code has a fallback.
         self._replaceable: set[str] = set()
@@ -117,9 +117,11 @@ class Packages:
         self._outcomes: dict[str, Unavailable | None] = {}
 
     def exclude(self, name: str) -> None:
-        """Keeps a top-level module at home, or else those of a project. Call this before adding any."""
-        project = None if self._environment.find(top_of(name)) else self._environment.project(name)
-        self._tracer.excluded.update(map(top_of, project.entries if project else [name]))
+        """Keeps a module (`yaml`) or a project (`PyYAML`) from being sent. Call this before adding any."""
+        is_module_name = self._environment.find(top_of(name)) is not None
+        project = None if is_module_name else self._environment.project(name)
+        modules = project.entries if project else [name]
+        self._tracer.excluded.update(map(top_of, modules))
 
     def is_excluded(self, top: str) -> bool:
         return top in self._tracer.excluded
@@ -150,12 +152,14 @@ class Packages:
             for entry in filter(self._environment.find, project.entries):
                 self.add_named(entry)
             return
-        # A distribution without metadata has every file of its folder.
-        parts = {top: module.roots if module else [], **self.separate_parts(name)}
+        roots_by_package = {top: module.roots if module else [], **self.separate_parts(name)}
+        # Without metadata (`info`), a `Distribution` lists every file below its root.
         folders = [
-            Distribution(root.parent, None, root, part) for part, roots in parts.items() for root in roots
+            Distribution(site=root.parent, info=None, root=root, root_name=package)
+            for package, roots in roots_by_package.items()
+            for root in roots
         ]
-        # The runtime's copy is preferred if there is no other, or if it has compiled parts.
+        # Tasks keep the runtime's copy if the researcher has no copy, or has a copy with compiled parts.
         if self._has(top) and (not folders or any(folder.compiled for folder in folders)):
             return
         self._add_folders(top, folders)
@@ -166,8 +170,7 @@ class Packages:
 
     def add_own(self, name: str, is_named: bool = False) -> None:
         """Adds the metadata and recorded data files of a researcher's own module, if it was installed."""
-        module = self._environment.find(name)
-        owners = self._owners({name: module.file}) if module and module.file else []
+        owners = self._owners_of_module(name)
         if is_named:
             self._named.update(owners)
             self._choose_named({}, self._with_requirements(owners, is_named=True))
@@ -190,56 +193,22 @@ class Packages:
 
     def summary(self) -> str | None:
         """Describes what is sent and what is withheld. Returns None if that is nothing."""
-        return ". ".join([*self._describe_packages(), *self._describe_private_files()]) or None
+        sentences = [
+            *describe_packages(self._sent_bytes(), self._named, self._left_out),
+            *describe_private_files(self.private, self.files, self._naming),
+        ]
+        return ". ".join(sentences) or None
 
     def warnings(self) -> list[str]:
         """Returns the reasons why these packages may give other results in a task."""
-        return [*self._describe_fallbacks(), *self._describe_version_conflicts()]
+        return [
+            *describe_fallbacks(self._replaceable - self.tops, self._naming),
+            *describe_version_conflicts(list(self._sent_bytes()), self._python_version, self._versions),
+        ]
 
-    def _describe_fallbacks(self) -> Iterator[str]:
-        for top in sorted(self._replaceable - self.tops):
-            yield (
-                f"{top} is not sent, because your code has a fallback for it. Tasks use that fallback, so "
-                f"their results may differ from yours. To send it, {self._naming.format(top)}. "
-                "To hide this warning, write exclude_modules in place of modules"
-            )
-
-    def _describe_version_conflicts(self) -> Iterator[str]:
-        sent = [distribution for distribution, size in self._chosen.items() if size]
-        # Tasks use the researcher's version of a named package, and not the runtime's.
-        replaced = {project_of(distribution.info) for distribution in sent if distribution.info}
-        versions = {name: version for name, version in self._versions.items() if name not in replaced}
-        for distribution in sent:
-            if conflicts := " and ".join(find_conflicts(distribution, self._python_version, versions)):
-                yield (
-                    f"{distribution.label} may fail or give other results on volunteers, because it requires "
-                    f"{conflicts}. Install a release of it that supports their versions"
-                )
-
-    def _describe_packages(self) -> Iterator[str]:
-        descriptions = [self._describe(chosen) for chosen, size in self._chosen.items() if size]
-        if not descriptions:
-            return
-        yield f"Tasks get these packages from your Python: {', '.join(sorted(descriptions, key=str.lower))}"
-        if self._left_out:
-            yield f"A task fails if it needs {' or '.join(sorted(self._left_out))}, which cannot be sent"
-
-    def _describe_private_files(self) -> Iterator[str]:
-        if sent := sorted(self.private & self.files.keys()):
-            yield f"Volunteers can read these hidden or key-like files of named packages: {_list(sent)}"
-        if withheld := sorted(self.private - self.files.keys()):
-            yield f"These hidden or key-like files are withheld: {_list(withheld)}"
-            # The path of metadata begins like `name-1.0.dist-info`.
-            package = top_of_path(withheld[0]).partition("-")[0]
-            yield f"To send those of a package, {self._naming.format(package)}"
-
-    def _describe(self, distribution: Distribution) -> str:
-        details = _format_size(self._chosen[distribution])
-        if distribution.is_editable and distribution not in self._named:
-            details += ", editable, so without data files"
-        elif distribution.compiled:
-            details += ", without its compiled code"
-        return f"{distribution.label} ({details})"
+    def _sent_bytes(self) -> dict[Distribution, int]:
+        """Returns the size of each chosen distribution of which any file is sent."""
+        return {distribution: size for distribution, size in self._chosen.items() if size}
 
     def _try_to_add(self, name: str, is_optional: bool) -> Unavailable | None:
         """Does the work of `add`, and returns its error instead of raising it."""
@@ -249,7 +218,7 @@ class Packages:
         except Unavailable as error:
             return error
         self._add_stand_ins(stand_ins)
-        self._add_extras(sources)
+        self._explore(sources, adds_extras=True)
         return None
 
     def _add_folders(self, top: str, folders: list[Distribution]) -> None:
@@ -261,6 +230,7 @@ class Packages:
             files.update({path: folder.locate(path) for path in folder.paths if _is_sent_if_named(path)})
         paths = sorted(files)
         modules = {module_name(path): files[path] for path in paths if path.endswith(".py")}
+        # If no distribution has the modules, the folders themselves count as the distributions.
         owners = self._owners(modules) or folders
         self._named.update(owners)
         distributions = self._with_requirements([*owners, *self._owners(sources)], is_named=True)
@@ -268,18 +238,21 @@ class Packages:
         allowed = {path for folder in folders for path in _paths_without_stray_links(folder)}
         self.add_named_files({path: files[path] for path in paths if path in allowed})
         self._add_stand_ins(stand_ins)
-        self._add_extras(sources)
+        self._explore(sources, adds_extras=True)
 
     def _add_stand_ins(self, stand_ins: StandIns) -> None:
         self.rewritten.update(stand_ins.sources)
         for _importer, top in stand_ins.imports:
             self.files.update(STAND_IN_FILES)
-            module = self._environment.find(top)
-            owners = self._owners({top: module.file}) if module and module.file else []
+            owners = self._owners_of_module(top)
             self._left_out.add(owners[0].label if owners else top)
 
+    def _owners_of_module(self, name: str) -> list[Distribution]:
+        module = self._environment.find(name)
+        return self._owners({name: module.file}) if module and module.file else []
+
     def _owners(self, sources: Sources) -> list[Distribution]:
-        """Returns the distributions of these modules. A file that several of them share counts for none."""
+        """Returns the distributions of these modules. A file with several owners is ignored."""
         distributions = []
         for name, file in sources.items():
             owners = self._environment.owners(name, file)
@@ -290,7 +263,12 @@ class Packages:
     def _with_requirements(
         self, distributions: Iterable[Distribution], is_named: bool = False
     ) -> list[Distribution]:
-        """Returns the new or named distributions, and all new requirements that a task can import."""
+        """
+        Returns the distributions, and their direct and indirect requirements that a task can import.
+
+        Whatever is already chosen is left out. With `is_named`, the given distributions are kept even then,
+        so that `_choose_named` can add the private files that were withheld before.
+        """
         # The loop appends to this queue.
         queue = [given for given in dict.fromkeys(distributions) if is_named or given not in self._chosen]
         seen = set(queue)
@@ -308,7 +286,7 @@ class Packages:
         return queue
 
     def _required_projects(self, distribution: Distribution) -> Iterator[Distribution]:
-        """Yields those of its requirements that are installed."""
+        """Yields the distribution's requirements that are installed."""
         return filter(None, map(self._environment.project, distribution.requirements))
 
     def _resolve_requirement(self, project: Distribution) -> list[Distribution]:
@@ -319,9 +297,7 @@ class Packages:
         latter case it records the project in `_unusable`.
         """
         tops = {top_of_path(path) for path in project.paths if path.endswith(".py")}
-        # PyYAML has a private top-level module that the runtime's copy lacks.
-        public_tops = {top for top in tops if not top.startswith("_")}
-        if tops and all(map(self._tracer.is_provided, public_tops or tops)):
+        if self._runtime_has_project(tops):
             return []
         traces = []
         for entry in project.entries:
@@ -334,6 +310,13 @@ class Packages:
         for sources in traces:
             needed += self._owners(sources)
         return needed
+
+    def _runtime_has_project(self, tops: set[str]) -> bool:
+        """Whether tasks already have the project with these top-level modules."""
+        # Only public modules count, if there are any: PyYAML has a private module that the runtime lacks.
+        if public_tops := {top for top in tops if not top.startswith("_")}:
+            return all(map(self._tracer.is_provided, public_tops))
+        return bool(tops) and all(map(self._tracer.is_provided, tops))
 
     def _choose(self, name: str, sources: Sources, distributions: list[Distribution], max_bytes: int) -> None:
         """Adds what the import of `name` needs, unless a check raises `Unavailable`."""
@@ -358,7 +341,7 @@ class Packages:
             self._include(files)
             if files:
                 self.private |= distribution.private
-        # A traced module may be missing above: in a folder of tests, or shared by a namespace's projects.
+        # `files_of` lacks a traced module that lies in a `tests` folder, or that several projects share.
         self._include({path_of(module, file): file for module, file in sources.items()})
         self._tracer.sent.update(sources)
 
@@ -376,9 +359,9 @@ class Packages:
         if added_bytes > max_bytes or total_bytes > MAX_BYTES:
             largest = max(sizes, key=lambda distribution: sizes[distribution])
             raise Unavailable(
-                f", which brings the job's packages to {_format_size(total_bytes)} "
-                f"({largest.label} has {_format_size(sizes[largest])}). "
-                f"Askee sends at most {_format_size(MAX_BYTES)} by itself. {self._how_to_override(name)}"
+                f", which brings the job's packages to {format_size(total_bytes)} "
+                f"({largest.label} has {format_size(sizes[largest])}). "
+                f"Askee sends at most {format_size(MAX_BYTES)} by itself. {self._how_to_override(name)}"
             )
 
     def _how_to_override(self, name: str) -> str:
@@ -394,7 +377,7 @@ class Packages:
         self.tops.update(top_of(module_name(path)) for path in files if path.endswith(".py"))
 
     def _files_to_send(self, distribution: Distribution) -> _Files:
-        """Returns its files and metadata. Returns nothing if none of its modules is wanted."""
+        """Returns a distribution's files and metadata, or nothing if none of its modules is wanted."""
         tops = set(map(top_of_path, distribution.files))
         wanted = {top for top in tops if self._is_wanted(top, distribution)}
         if tops and not wanted:
@@ -404,37 +387,22 @@ class Packages:
         return {path: file for path, file in (files | distribution.metadata).items() if path not in withheld}
 
     def _is_wanted(self, top: str, distribution: Distribution) -> bool:
-        """Returns False for a module that the runtime has, or that another of the same name hides here."""
+        """Whether the distribution's copy of a top-level module is to be sent."""
         module = self._environment.find(top)
         if module is None or self._tracer.is_provided(top) or self.is_excluded(top):
             return False
-        # An editable installation is known only by the module that was found.
-        return distribution.is_editable or any(root.parent == distribution.site for root in module.roots)
+        if distribution.is_editable:
+            # An editable installation is known only by the module that was found.
+            return True
+        # A module of the same name, earlier on `sys.path`, may hide the distribution's copy.
+        return any(root.parent == distribution.site for root in module.roots)
 
-    def _add_extras(self, sources: Sources) -> None:
-        """Adds the small packages that these modules may import, so that they behave as they do here."""
-        for extra in self._explore(sources):
-            if top_of(extra.name) not in _TOOLS and extra.name not in self._outcomes:
-                with contextlib.suppress(Unavailable):
-                    self._add_extra(extra)
-
-    def _add_extra(self, extra: _Extra) -> None:
-        sources = self._tracer.trace(extra.name)
-        owners = self._owners(sources)
-        have_metadata = all(owner.info for owner in owners)
-        if not (have_metadata or extra.is_importer_editable):
-            return
-        max_bytes = MAX_BYTES if extra.is_importer_editable else _MAX_EXTRA_BYTES
-        self._choose(extra.name, sources, self._with_requirements(owners), max_bytes)
-        # Its own extras are not added, but its imports of the runtime's modules are recorded.
-        list(self._explore(sources))
-
-    def _explore(self, sources: Sources) -> Iterator[_Extra]:
+    def _explore(self, sources: Sources, adds_extras: bool) -> None:
         """
         Follows all imports of these modules, including the optional ones, through the files that are sent.
 
-        It yields each import that leaves those files, and records the imports of the runtime's packages.
-        It must stay lazy: what the caller adds for one import counts as sent when the next is examined.
+        Imports of the runtime's packages are recorded in `libraries` and `imports`. With `adds_extras`, an
+        imported module that is not sent is added if it can be, so that the importer behaves as it does here.
         """
         # The loop appends to this queue.
         queue = [(name, file) for name, file in sources.items() if name not in self._explored]
@@ -446,15 +414,38 @@ class Packages:
                     continue
                 if self._tracer.is_provided(top):
                     self.libraries.add(top)
-                    if when < When.LATER and importer in sources:
+                    runs_while_loading = when < When.LATER and importer in sources
+                    if runs_while_loading:
                         self.imports.add(name)
                     continue
                 unexplored = self._unexplored_modules(name)
-                if all(path_of(module, file) in self.files for module, file in unexplored.items()):
+                is_sent = all(path_of(module, file) in self.files for module, file in unexplored.items())
+                if is_sent:
                     self._explored.update(unexplored)
                     queue += unexplored.items()
-                else:
-                    yield _Extra(name, is_importer_editable=not is_installed(importer_file))
+                elif adds_extras:
+                    with contextlib.suppress(Unavailable):
+                        self._add_extra(name, is_importer_editable=not is_installed(importer_file))
+
+    def _add_extra(self, name: str, is_importer_editable: bool) -> None:
+        """
+        Adds a module that sent code may import. Raises `Unavailable` if it is too large or cannot run.
+
+        An extra must be small and have metadata, unless an editable project imports it.
+        """
+        was_passed_to_add = name in self._outcomes
+        if top_of(name) in _TOOLS or was_passed_to_add:
+            return
+        sources = self._tracer.trace(name)
+        owners = self._owners(sources)
+        if is_importer_editable:
+            max_bytes = MAX_BYTES
+        elif all(owner.info for owner in owners):
+            max_bytes = _MAX_EXTRA_BYTES
+        else:
+            return
+        self._choose(name, sources, self._with_requirements(owners), max_bytes)
+        self._explore(sources, adds_extras=False)
 
     def _unexplored_modules(self, name: str) -> Sources:
         """Returns those among a module and its parent packages that have a file, and were not explored."""
@@ -473,13 +464,10 @@ def _is_sent_if_named(path: str) -> bool:
 
 
 def _paths_without_stray_links(folder: Distribution) -> Iterable[str]:
-    """A link may leave an installed folder, but no other."""
-    return folder.paths if is_installed(folder.site) else filter(folder.contains, folder.paths)
-
-
-def _list(paths: list[str]) -> str:
-    omitted_count = len(paths) - _MAX_LISTED
-    return ", ".join(paths[:_MAX_LISTED]) + (f" and {omitted_count} more" if omitted_count > 0 else "")
+    """Leaves out the symbolic links that point out of the package, unless it is in `site-packages`."""
+    if is_installed(folder.site):
+        return folder.paths
+    return filter(folder.contains, folder.paths)
 
 
 def _sizes(files_of: Mapping[Distribution, _Files]) -> dict[Distribution, int]:
@@ -489,10 +477,3 @@ def _sizes(files_of: Mapping[Distribution, _Files]) -> dict[Distribution, int]:
 def _total_size(files: _Files) -> int:
     # An empty file counts as one byte, so that only a distribution without files has the size 0.
     return sum(max(1, file.stat().st_size) for file in files.values())
-
-
-def _format_size(size: int) -> str:
-    if size < 1e6:
-        return f"{max(1, round(size / 1e3))} kB"
-    megabytes = f"{size / 1e6:.1f}".removesuffix(".0")
-    return f"{megabytes} MB"

@@ -38,7 +38,7 @@ class _Import(NamedTuple):
 
     @property
     def chain(self) -> list[_Import]:
-        """This import statement and those that lead to it."""
+        """This import statement, then the statement that loads its importer, and so on outwards."""
         chain = []
         step: _Import | None = self
         while step is not None and step.importer is not None:
@@ -59,7 +59,7 @@ class _Loaded(NamedTuple):
 
     step: _Import
     file: Path
-    #: What `_describe_loaded_library` says about it.
+    #: A reason for `_refusal` if the module loads a compiled library, as with ctypes. Otherwise None.
     library_problem: str | None
 
 
@@ -132,7 +132,7 @@ class Tracer:
 
     def trace_with_stand_ins(self, wanted: str, may_replace: bool = True) -> tuple[Sources, StandIns]:
         """
-        Like `trace`, but replaces the failing imports that pure packages do not need in order to load.
+        Like `trace`, but replaces a failing import if the importer can load without it.
 
         After each failure it replaces one statement, as near to the failure as possible, and starts again.
         """
@@ -141,12 +141,25 @@ class Tracer:
             try:
                 return self.trace(wanted, stand_ins.imports), stand_ins
             except Unavailable as error:
-                candidates = error.chain if may_replace else ()
-                if not any(self._try_to_replace(step, error, stand_ins) for step in candidates):
+                if not may_replace:
+                    raise
+                if not self._replace_nearest_import(error, stand_ins):
                     raise
 
+    def _replace_nearest_import(self, error: Unavailable, stand_ins: StandIns) -> bool:
+        """Adds a stand-in for the first replaceable import in `error.chain`. Returns False if none is."""
+        for step in error.chain:
+            if self._try_to_replace(step, error, stand_ins):
+                return True
+        return False
+
     def _try_to_replace(self, step: _Import, error: Unavailable, stand_ins: StandIns) -> bool:
-        """Adds a stand-in if this is a pure package's import of another, which only its functions use."""
+        """
+        Adds a stand-in for one import statement to `stand_ins`, and returns whether that was possible.
+
+        The importer must be a package without compiled code. It must import a different package, and use
+        that package only inside functions.
+        """
         importer, top = step.importer, top_of(step.name)
         if importer is None or top_of(importer) == top:
             return False
@@ -176,6 +189,7 @@ class Tracer:
         for module in loaded:
             if module.library_problem:
                 raise self._refusal(wanted, module.step, module.library_problem)
+        # With `import space.typo`, where `space` is a namespace package, no step has a file or fails.
         if not loaded and not self._exists(wanted):
             raise _absence(f"The missing part is {wanted}")
         return {module.step.name: module.file for module in loaded}
@@ -218,10 +232,12 @@ class Tracer:
         if file is None:
             # Such as a namespace package, or the `a.b` of `from a import b` where `b` is a function.
             return None
-        if owners or is_installed(file) or top_of(step.name) in self.named:
+        may_be_sent = bool(owners) or is_installed(file) or top_of(step.name) in self.named
+        if may_be_sent:
             return _Loaded(step, file, _describe_loaded_library(step.name, owners))
         if step.importer is None:
             raise _not_installed(self._naming.format(top_of(step.name)))
+        # A package imports a loose file on `sys.path`, which is neither sent nor followed.
         return None
 
     def _why_not_loadable(self, name: str, file: Path | None, owners: list[Distribution]) -> str | None:
@@ -243,7 +259,7 @@ class Tracer:
         return None
 
     def _exists(self, name: str) -> bool:
-        """Returns False for a missing part of a namespace package."""
+        """Whether tasks have the name's top, the module is found here, or it or a parent is already sent."""
         return (
             self.is_provided(top_of(name))
             or self._environment.find(name) is not None

@@ -44,7 +44,9 @@ def replace_imports(source: bytes, top: str, message: str) -> bytes | None:
     statements = [
         node for node in tree.body if isinstance(node, (ast.Import, ast.ImportFrom)) and _imports(node, top)
     ]
-    has_nested_import = sum(_imports(node, top) for node in loading) > len(statements)
+    # Only unindented statements are replaced. An import under an `if` or in a class would still fail.
+    import_count = sum(_imports(node, top) for node in loading)
+    has_nested_import = import_count > len(statements)
     if has_nested_import or not statements:
         return None
     if not all(_is_only_for_functions(statement, top, tree, loading) for statement in statements):
@@ -63,7 +65,7 @@ def _replace_statements(source: bytes, statements: list[_ImportStatement], top: 
 
 
 def _parse(source: bytes) -> ast.Module | None:
-    """Returns None unless the source is valid and in UTF-8, in whose bytes `ast` counts columns."""
+    """Returns None for invalid source, and for any encoding but UTF-8: `ast` counts UTF-8 bytes."""
     with contextlib.suppress(SyntaxError, ValueError, RecursionError):
         encoding, _ = tokenize.detect_encoding(io.BytesIO(source).readline)
         if encoding == "utf-8":
@@ -99,7 +101,7 @@ def _variable_of(alias: ast.alias) -> str:
 def _is_only_for_functions(
     statement: _ImportStatement, top: str, tree: ast.Module, loading: list[ast.AST]
 ) -> bool:
-    """Whether the statement's variables for `top` are mentioned, but not by the nodes in `loading`."""
+    """Whether the module uses what the statement imports from `top`, but never while the module loads."""
     aliases = _aliases_of(statement, top)
     # A package imports `__version__` in order to check it while it loads.
     if any(alias.name in ("*", "__version__") for alias in aliases):
@@ -119,9 +121,15 @@ def _mentioned_name(node: ast.AST) -> object:
 
 
 def _replacement(statement: _ImportStatement, top: str, message: str) -> str:
-    """Returns code that assigns the stand-in, and keeps the statement's other imports and its line ends."""
+    """
+    Returns the code that takes a statement's place, and has as many lines.
+
+    If `top` is `numba`, then `import os, numba as nb` becomes `import os; nb = <the stand-in>`.
+    """
     replaced = _aliases_of(statement, top)
     kept = [f"import {ast.unparse(alias)}; " for alias in statement.names if alias not in replaced]
     targets = [f"{_variable_of(alias)} = " for alias in replaced]
     line_ends = "\n" * ((statement.end_lineno or statement.lineno) - statement.lineno)
-    return "".join([*kept, *targets, f"__import__({_STAND_IN_MODULE!r}).stand_in({message!a}{line_ends})"])
+    # The line ends go inside the parentheses, where they do not end the statement.
+    stand_in = f"__import__({_STAND_IN_MODULE!r}).stand_in({message!a}{line_ends})"
+    return "".join([*kept, *targets, stand_in])

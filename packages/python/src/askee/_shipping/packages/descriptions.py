@@ -1,0 +1,91 @@
+"""
+Words the summary and the warnings about the installed packages that `selection` has chosen.
+
+Each `describe_` function yields sentences without a final period, or nothing if there is nothing to say.
+`naming` tells the researcher how to ask for a package, and is a format such as `pass modules=[{!r}]`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Iterator, Mapping
+
+from .distribution import Distribution, project_of
+from .installed import top_of_path
+from .versions import find_conflicts
+
+#: The most files that a message lists.
+_MAX_LISTED = 10
+
+
+def describe_packages(
+    sent_bytes: Mapping[Distribution, int], named: Container[Distribution], left_out: set[str]
+) -> Iterator[str]:
+    """
+    Lists the packages that are sent, each like `tabulate 0.9.0 (120 kB)`.
+
+    :param named: the packages that the researcher has listed in `modules=`
+    :param left_out: the labels of the projects that the sent packages need, and that a task cannot import
+    """
+    descriptions = [_describe(sent, size, is_named=sent in named) for sent, size in sent_bytes.items()]
+    if not descriptions:
+        return
+    yield f"Tasks get these packages from your Python: {', '.join(sorted(descriptions, key=str.lower))}"
+    if left_out:
+        yield f"A task fails if it needs {' or '.join(sorted(left_out))}, which cannot be sent"
+
+
+def describe_private_files(private_paths: set[str], sent_paths: Iterable[str], naming: str) -> Iterator[str]:
+    """Lists the files that may hold a secret: first those that are sent, and then those that are withheld."""
+    if sent := sorted(private_paths.intersection(sent_paths)):
+        yield f"Volunteers can read these hidden or key-like files of named packages: {_list(sent)}"
+    if withheld := sorted(private_paths.difference(sent_paths)):
+        yield f"These hidden or key-like files are withheld: {_list(withheld)}"
+        # The path of metadata begins like `name-1.0.dist-info`.
+        package = top_of_path(withheld[0]).partition("-")[0]
+        yield f"To send those of a package, {naming.format(package)}"
+
+
+def describe_fallbacks(unsent_tops: set[str], naming: str) -> Iterator[str]:
+    """Warns of each top-level module that is not sent because the job's code has a fallback."""
+    for top in sorted(unsent_tops):
+        yield (
+            f"{top} is not sent, because your code has a fallback for it. Tasks use that fallback, so "
+            f"their results may differ from yours. To send it, {naming.format(top)}. "
+            "To hide this warning, write exclude_modules in place of modules"
+        )
+
+
+def describe_version_conflicts(
+    sent: list[Distribution], python_version: str | None, runtime_versions: Mapping[str, str]
+) -> Iterator[str]:
+    """Warns of each sent package that requires other versions than the volunteers' runtime has."""
+    # Tasks use the researcher's version of a named package, and not the runtime's.
+    replaced = {project_of(distribution.info) for distribution in sent if distribution.info}
+    versions = {name: version for name, version in runtime_versions.items() if name not in replaced}
+    for distribution in sent:
+        if conflicts := " and ".join(find_conflicts(distribution, python_version, versions)):
+            yield (
+                f"{distribution.label} may fail or give other results on volunteers, because it requires "
+                f"{conflicts}. Install a release of it that supports their versions"
+            )
+
+
+def format_size(size: int) -> str:
+    if size < 1e6:
+        return f"{max(1, round(size / 1e3))} kB"
+    megabytes = f"{size / 1e6:.1f}".removesuffix(".0")
+    return f"{megabytes} MB"
+
+
+def _describe(distribution: Distribution, size: int, is_named: bool) -> str:
+    details = format_size(size)
+    if distribution.is_editable and not is_named:
+        details += ", editable, so without data files"
+    elif distribution.compiled:
+        details += ", without its compiled code"
+    return f"{distribution.label} ({details})"
+
+
+def _list(paths: list[str]) -> str:
+    omitted_count = len(paths) - _MAX_LISTED
+    return ", ".join(paths[:_MAX_LISTED]) + (f" and {omitted_count} more" if omitted_count > 0 else "")
