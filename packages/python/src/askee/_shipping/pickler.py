@@ -5,8 +5,8 @@ Code that volunteers can import is sent by name. Other code is sent as source te
 that it uses. Each `_reduce_*` returns a *reduction*: the function, mostly of `_guest.rebuild`, that
 unpickling calls, with its arguments. None leaves the value to pickle's default way.
 
-Pickling also records what else must be sent. To *require* a module is to have it sent unless the runtime has
-it, or to raise `askee/missing-module`, whose message names the user, such as "the function".
+Pickling also records what else must be sent. To *require* a module is to make sure that a task can import it.
+If that is impossible, `askee/missing-module` is raised, and says what needs the module: "the function".
 """
 
 from __future__ import annotations
@@ -93,8 +93,8 @@ class CallPickler(pickle.Pickler):
         """
         Creates a pickler that writes to `file`.
 
-        :param calls: their arguments may hold formulas such as `"y ~ scale(x)"`, whose globals are sent too.
-            None for a *trial*, which only tests whether a value can be sent
+        :param calls: the calls to search for formulas such as `"y ~ scale(x)"`, whose globals are sent too.
+            None makes this pickler a *trial*, which only tests whether a value can be sent
         """
         super().__init__(file, protocol=wire.PICKLE_PROTOCOL)
         #: All names in the pickled code, including attributes.
@@ -110,7 +110,7 @@ class CallPickler(pickle.Pickler):
         self._calls = calls
         self._shipment = shipment
         self._modules = shipment.modules
-        #: The globals that code has in a task, by the `id` of its globals here.
+        #: The dictionary of globals for a task, by the `id` of the native dictionary that it replaces.
         self._task_scopes: dict[int, Namespace] = {}
 
     def reducer_override(self, value: object) -> Any:
@@ -127,7 +127,7 @@ class CallPickler(pickle.Pickler):
         return NotImplemented if reduction is None else reduction
 
     def _record_identity(self, value: object) -> None:
-        """Adds to `code` and `variables`, by which the same work is recognized in a new wrapper."""
+        """Adds to `code` and `variables`, which are equal for two separately created `partial(fit, 3)`."""
         if isinstance(value, functools.partial):
             self.variables += [*value.args, *value.keywords.values()]
         if isinstance(value, FunctionType):
@@ -140,11 +140,13 @@ class CallPickler(pickle.Pickler):
     # Functions and classes
 
     def _reduce_definition(self, definition: _Definition) -> Reduction | None:
+        """Returns how to rebuild a function or class. With None, pickle refers to it by name."""
         module = definition.__module__ or ""
         is_class = isinstance(definition, type)
         is_absent_in_task = definition is ResultDiffersWarning or not self._modules.is_available(module)
         if is_class and issubclass(definition, Warning) and is_absent_in_task:
-            # scikit-learn sends all warning filters of this process, whichever package set them.
+            # scikit-learn sends all warning filters of this process, and a filter may name the warning class
+            # of a package that tasks lack. A new class of the same name takes its place.
             return rebuild.make_warning, (definition.__name__,)
         if module == "builtins" or _is_importable(definition):
             self._modules.require(module, "the function")
@@ -202,7 +204,7 @@ class CallPickler(pickle.Pickler):
         flags = _future_flags(scope)
         statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
         statement_globals.update(self._require_relative_imports(source, scope))
-        # A class of a function must not change the globals of its module.
+        # A class that is defined within a function gets separate globals, to leave the module's unchanged.
         is_local = "<locals>" in kind.__qualname__
         task_scope = _new_scope() if is_local else self._task_scope(scope)
         arguments = wire.ClassArguments(
@@ -227,18 +229,20 @@ class CallPickler(pickle.Pickler):
     def _members_and_defaults(
         self, kind: type, source: ClassSource
     ) -> tuple[Namespace, dict[str, Namespace]]:
-        """Returns the members that a task assigns after the statement, and the other methods' defaults."""
+        """Returns the members to assign after the `class` statement, and the remaining methods' defaults."""
         attributes = data_attributes(kind)
         defaults = method_defaults(kind)
         changed = changed_members(kind, source.node, self._modules.own, self._can_send_member)
-        changed.update((name, vars(kind)[name]) for name in source.replaced if name not in attributes)
+        for name in source.replaced:
+            if name not in attributes:
+                changed[name] = vars(kind)[name]
         other_defaults = {name: values for name, values in defaults.items() if name not in changed}
         return {**attributes, **changed}, other_defaults
 
     def _reduce_named_tuple(self, kind: _Definition) -> Reduction:
         """Serializes a named tuple's class as its fields and members, which needs no statement."""
         create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-        # `rename=True` has replaced invalid field names by `_0`, `_1` and so on, which only it accepts.
+        # Fields such as `_0` come from `rename=True`, without which `namedtuple` refuses such names.
         if any(name.startswith("_") for name in kind._fields):
             create = functools.partial(create, rename=True)
         state = wire.ClassState(
@@ -263,18 +267,18 @@ class CallPickler(pickle.Pickler):
         method_globals = self._collect_globals([code for code in codes if _runs_later(code)], visible)
         # Only the methods can use the class itself, which does not exist while its statement runs.
         statement_globals = {name: value for name, value in statement_globals.items() if value is not kind}
-        # A base's name may stand for a newer class by now, but the statement needs the loaded base.
+        # `Base` may have been redefined since `class Child(Base)` ran. The task needs the original base.
         for base in kind.__bases__:
             if base.__name__ in statement.co_names:
                 statement_globals[base.__name__] = base
         return statement_globals, method_globals
 
     def _require_relative_imports(self, source: Source, scope: Namespace) -> Namespace:
-        """Requires the modules that a definition imports relatively, and returns the global they need."""
+        """Requires the modules of any `from . import x`, and returns the `__package__` that resolves `.`."""
         package = scope.get("__package__")
         names = list_relative_imports(source.node, package) if package else []
         for name in names:
-            # The statement may never run.
+            # The module is optional because the import statement may never run.
             self._modules.require(name, "the function", is_optional=True)
         return {"__package__": package} if names else {}
 
@@ -304,8 +308,11 @@ class CallPickler(pickle.Pickler):
                 if name in scope and name not in ("__name__", "__annotations__"):
                     names.append(name)
         if self._calls is not None:
-            in_formulas = formula_names(codes, [self._calls, [scope[name] for name in names]])
+            # A formula such as `"y ~ scale(x)"` may be in a call's arguments, or in one of the globals.
+            global_values = [scope[name] for name in names]
+            in_formulas = formula_names(codes, [self._calls, global_values])
             mentioned.update(in_formulas)
+            # These names are guesses, so a value that cannot be sent is left out instead of raising an error.
             for name in in_formulas:
                 if name in scope and not name.startswith("_") and self._shipment.can_send(scope[name]):
                     names.append(name)
@@ -330,6 +337,7 @@ class CallPickler(pickle.Pickler):
         if isinstance(value, _Import):
             return self._reduce_import(value)
         if isinstance(value, (MethodType, BuiltinFunctionType)) and is_generator(value.__self__):
+            # A method such as `random.random` is looked up on the generator that the task rebuilds.
             return getattr, (value.__self__, value.__name__)
         if isinstance(value, BuiltinFunctionType):
             self._record_builtin(value)
@@ -411,10 +419,11 @@ def _enclosing_class_name(function: FunctionType) -> str | None:
     # Within another function, the last part is `<locals>`.
     if enclosing and enclosing[-1].isidentifier():
         return enclosing[-1]
-    # A function within a method needs the class only for private names, such as `self.__size`.
+    # A function within a method needs the class only for `self.__size`, which is compiled to `_Box__size`.
     names = [name for code in codes_in(function.__code__) for name in code.co_names]
     for owner in reversed(enclosing):
-        if any(name.startswith(f"_{owner.lstrip('_')}__") for name in names):
+        private_prefix = f"_{owner.lstrip('_')}__"
+        if any(name.startswith(private_prefix) for name in names):
             return owner
     return None
 
@@ -425,7 +434,7 @@ def _is_row_class(kind: type) -> bool:
 
 
 def _reduce_row_class(kind: _Definition) -> Reduction:
-    # Without `Cargo.allow`, a returned row is a `codec.Record`, which any process can read.
+    # The class is not passed to `Cargo.allow`, so a row returns as a `codec.Record`, which any process reads.
     return functools.partial(collections.namedtuple, rename=True), (kind.__name__, kind._fields)
 
 
@@ -447,7 +456,7 @@ def _future_flags(scope: Mapping[str, object]) -> int:
 def _runs_later(code: CodeType) -> bool:
     """Whether code within a `class` statement is a function, which runs only when it is called."""
     has_own_locals = bool(code.co_flags & inspect.CO_NEWLOCALS)
-    # Their names are `<listcomp>`, `<genexpr>` and so on.
+    # The code of a comprehension is named `<listcomp>`, `<genexpr>` and so on.
     is_comprehension = code.co_name.endswith(("comp>", "expr>"))
     return has_own_locals and not is_comprehension
 
@@ -481,7 +490,7 @@ def _reduce_descriptor(value: object) -> Reduction | None:
 
 
 def _needs_codec(value: Any) -> bool:
-    """Whether the value is a large plain array, or an object of pandas, whose pickles fit one version."""
+    """Whether this is a large plain array, or a pandas object, whose pickle another version may not read."""
     kind = type(value)
     package = kind.__module__.partition(".")[0]
     if package == "numpy" and kind.__name__ == "ndarray":

@@ -31,7 +31,7 @@ class _Text(NamedTuple):
     """A string within a variable's value."""
 
     content: str
-    #: The names of the attributes and the keys that lead to it.
+    #: The attributes and keys that lead to the string: `("config", "token")` for `config["token"]`.
     names: tuple[object, ...]
 
 
@@ -55,14 +55,16 @@ def may_be_private(package: str, steps: tuple[Step, ...], value: object, written
     for text in _texts_in(value, names):
         if _PRIVATE_NAME.search(str(text.names)) or _PRIVATE_URL.search(text.content):
             return True
-        unknown_words.update(word for word in words_in(text.content) - written if not _is_short_number(word))
+        unwritten_words = words_in(text.content) - written
+        unknown_words.update(word for word in unwritten_words if not _is_short_number(word))
 
     # Words from the package's own source are harmless too: a container may still hold its defaults.
     for file in _loaded_files(package):
         if not unknown_words:
             break
-        # The intersection takes time only for the few unknown words, and not for all those of the file.
-        unknown_words -= unknown_words & _words_in_file(file)
+        # Subtracting the file's words directly could loop over all of that much larger set.
+        found_in_file = unknown_words & _words_in_file(file)
+        unknown_words -= found_in_file
     return bool(unknown_words)
 
 
@@ -83,7 +85,7 @@ def _texts_in(value: object, names: tuple[object, ...]) -> Iterator[_Text]:
 
 
 def _decoded(text: str | bytes) -> str:
-    # Unlike a replacement character, an escape counts as a word.
+    # An invalid byte becomes an escape such as `\xff`, so that binary data has words to check, here `xff`.
     return text.decode(errors="backslashreplace") if isinstance(text, bytes) else text
 
 
@@ -92,7 +94,7 @@ def _loaded_files(package: str) -> Iterator[str]:
     for name, module in list(sys.modules.items()):
         if module is None or name.partition(".")[0] != package:
             continue
-        # Any other access would load a lazy module.
+        # A plain `module.__file__` would make a lazily imported module run its code.
         file = object.__getattribute__(module, "__dict__").get("__file__")
         if type(file) is str and file.endswith(".py"):
             yield file

@@ -3,8 +3,8 @@ Finds the state of the researcher's session that importing the same files would 
 
 A task imports the researcher's modules anew, so it would miss an assignment such as `config.N = 7`.
 `assignments` compares the present variables with the module's text, and yields those to send. Only values
-that the sent code may use are sent; the others stay private. Throughout, `own` has the names of those
-modules, and `names` all names in the sent code, including attributes.
+that the sent code may use are sent; the others stay private. Throughout, `own` has the names of the
+researcher's modules, and `names` has all names in the sent code, including attributes.
 
 The second half, from `functions_in` on, finds out what code uses, and serves the rest of this package too.
 """
@@ -80,8 +80,8 @@ def assignments(
     Yields the present values of variables in the researcher's modules, as after `config.N = 7`.
 
     :param modules: each module with its source text
-    :param names: the names that the sent code uses. Iterating adds to this set the names in the functions
-        that the code reaches
+    :param names: the names that the sent code uses. The first step of the iteration extends this set in
+        place, through `_add_reached_names`
     :param can_send: whether a value can be pickled for a task
     """
     own = {module.__name__ for module, _source in modules}
@@ -94,7 +94,11 @@ def assignments(
 
 
 def _add_reached_names(names: set[str], modules: list[ModuleType], own: set[str]) -> None:
-    """Adds the names in each function of the modules that `names` lead to, directly or through others."""
+    """
+    Extends `names` with the names that the modules' functions use, following one function to the next.
+
+    If the sent code calls `helpers.fit`, which calls `scale`, which reads `N`, this adds `scale` and `N`.
+    """
     pending = list(names)
     while pending:
         name = pending.pop()
@@ -121,10 +125,11 @@ def _used_values(
     used = {name: value for name, value in vars(module).items() if _is_used(name, names)}
     # The globals that functions set are sent together or not at all, because they may depend on each other: a
     # task must not get `is_connected = True` without the connection.
-    can_send_all_set = all(can_send(used[name]) for name in text.set_by_functions & used.keys())
+    interdependent = text.set_by_functions & used.keys()
+    can_send_interdependent = all(can_send(used[name]) for name in interdependent)
     for name, value in used.items():
-        if name in text.set_by_functions:
-            is_sent = can_send_all_set
+        if name in interdependent:
+            is_sent = can_send_interdependent
         else:
             is_sent = _should_send(name, value, text, can_send)
         if is_sent:
@@ -140,21 +145,25 @@ def _is_used(name: str, names: set[str]) -> bool:
 
 def _should_send(name: str, value: object, text: _ModuleText, can_send: Callable[[object], bool]) -> bool:
     """Whether a task needs the present value of a variable that no function of its module sets."""
-    is_assigned_in_text = name in text.initial_values
-    initial = text.initial_values.get(name, _NoLiteral.COMPUTED)
+    if name not in text.initial_values:
+        # There is no literal to compare with, so plain data is sent in case it has changed.
+        return is_portable(value) or _is_from_script(value)
+    initial = text.initial_values[name]
     if initial is _NoLiteral.CONDITIONAL:
         # The task must take the branch that suits its own platform.
         return False
     if initial is _NoLiteral.COMPUTED:
-        # There is no literal to compare with, so plain data is sent in case it has changed. The exception is
-        # a flag such as `IS_WINDOWS = os.name == "nt"`, which usually describes the platform.
-        is_computed_flag = type(value) is bool and is_assigned_in_text
-        if is_portable(value) and not is_computed_flag:
-            return True
-        # An import cannot reproduce a function, class or instance from the script.
-        return getattr(value, "__module__", None) == "__main__"
+        if type(value) is bool:
+            # A computed flag, such as `IS_WINDOWS = os.name == "nt"`, usually describes the platform.
+            return False
+        return is_portable(value) or _is_from_script(value)
     has_changed = repr(initial) != repr(value)
     return has_changed and can_send(value)
+
+
+def _is_from_script(value: object) -> bool:
+    """Whether this is a function, class or instance from the script, which no import can reproduce."""
+    return getattr(value, "__module__", None) == "__main__"
 
 
 def _portable_attributes(value: object, names: set[str], own: set[str]) -> Iterator[tuple[str, object]]:
@@ -246,16 +255,29 @@ def _parts_with_code(value: _Value, modules: set[str]) -> Iterable[object]:
         return filter(callable, value)
     kind = _class_of(value)
     if kind.__module__ in modules:
-        members = []
-        for base in kind.__mro__:
-            if base.__module__ in modules:
-                # A member that is an instance of the class, as in an enum, would only lead back here.
-                # `isinstance` would raise an error for a `TypedDict`.
-                members += [member for member in vars(base).values() if kind not in type(member).__mro__]
-        return members
+        return _class_members(kind, modules)
     if kind.__module__ in ("builtins", "functools") and not isinstance(value, (type, ModuleType)):
+        # The value may wrap a function, as a bound method, a property or a partial does.
         return [getattr(value, name) for name in _WRAPPER_ATTRIBUTES if hasattr(value, name)]
     return ()
+
+
+def _class_members(kind: type, modules: set[str]) -> list[object]:
+    """
+    Returns the members of a class, and of its bases in `modules`.
+
+    Instances of the class itself, such as `Color.RED` in an enum, are left out: searching an instance would
+    only search the class again.
+    """
+    members: list[object] = []
+    for base in kind.__mro__:
+        if base.__module__ in modules:
+            for member in vars(base).values():
+                # `isinstance(member, kind)` would raise an error if `kind` is a `TypedDict`.
+                is_instance = kind in type(member).__mro__
+                if not is_instance:
+                    members.append(member)
+    return members
 
 
 def closure_of(function: FunctionType) -> dict[str, object]:
@@ -299,11 +321,22 @@ def formula_names(codes: Sequence[CodeType], values: object) -> list[str]:
     texts = dict.fromkeys(_short_texts([constants, values], depth=8))
     names = []
     for text in texts:
-        # Two words with only a space between them are a sentence, and no expression.
-        is_prose = re.search(r"\w \w", text) is not None
-        is_formula = "~" in text or (has_evaluator and not is_prose)
-        names += re.findall(_ANY_VARIABLE if is_formula else _QUERY_VARIABLE, text)
+        names += re.findall(_variable_pattern(text, has_evaluator), text)
     return list(dict.fromkeys(names))
+
+
+def _variable_pattern(text: str, has_evaluator: bool) -> str:
+    """Returns the pattern of a string's variables. `has_evaluator`: the code uses one of `_EVALUATORS`."""
+    if "~" in text:
+        # A model's formula, as in `ols("y ~ scale(x)")`.
+        return _ANY_VARIABLE
+    # Two words with only a space between them, as in "no data", are a sentence and no expression.
+    is_prose = re.search(r"\w \w", text) is not None
+    if has_evaluator and not is_prose:
+        # An expression, as in `eval("x + offset")`.
+        return _ANY_VARIABLE
+    # Any other string may be a query, in which a bare name is a column and no variable.
+    return _QUERY_VARIABLE
 
 
 def _short_texts(value: object, depth: int) -> Iterator[str]:

@@ -13,7 +13,9 @@ _REQUIREMENT = re.compile(r"(?P<name>[\w.-]+)\s*(?:\[.*?\])?\s*\(?(?P<limits>[^(
 #: Matches `>=1.2`, and `==1.2.*` or `<2.0rc1`, whose suffixes are `.*` and `rc1`.
 _LIMIT = re.compile(r"\s*(?P<operator>[<>]=?|[=!~]=)\s*v?(?P<release>\d+(?:\.\d+)*)(?P<suffix>\S*)\s*")
 #: Matches `python_version < "3.11"`, and captures `<` and `3.11`.
-_PYTHON_CONDITION = re.compile(r"""\s*python_(?:full_)?version\s*([<>=!~]+)\s*["']([\d.*]+)["']\s*""")
+_PYTHON_CONDITION = re.compile(
+    r"""\s*python_(?:full_)?version\s*(?P<operator>[<>=!~]+)\s*["'](?P<version>[\d.*]+)["']\s*"""
+)
 #: Matches the `1.2.3` of `1.2.3rc1`.
 _RELEASE = re.compile(r"\d+(?:\.\d+)*")
 _COMPARISONS = {
@@ -48,12 +50,15 @@ def find_conflicts(project: Distribution, python: str | None, packages: Mapping[
 
 
 def _applies(marker: str, python: str | None) -> bool:
-    """Whether a requirement has no conditions, or only ones that the volunteers' version of Python meets."""
+    """Whether a requirement certainly applies in a task, given a marker such as `python_version < "3.11"`."""
     if not marker.strip():
         return True
     for condition in marker.split(" and "):
         match = _PYTHON_CONDITION.fullmatch(condition)
-        if match is None or python is None or _excludes(match[1] + match[2], python):
+        if match is None or python is None:
+            # The condition cannot be judged, as with `extra == "plots"`.
+            return False
+        if _excludes(match["operator"] + match["version"], python):
             return False
     return True
 
@@ -63,8 +68,11 @@ def _excludes(limits: str, version: str) -> bool:
     release = _RELEASE.match(version)
     if release is None:
         return False
-    matches = filter(None, map(_LIMIT.fullmatch, limits.split(",")))
-    return not all(_meets(_numbers(release[0]), limit) for limit in matches)
+    for text in limits.split(","):
+        limit = _LIMIT.fullmatch(text)
+        if limit is not None and not _meets(_numbers(release[0]), limit):
+            return True
+    return False
 
 
 def _meets(version: list[int], limit: re.Match[str]) -> bool:
@@ -76,10 +84,11 @@ def _meets(version: list[int], limit: re.Match[str]) -> bool:
         return padded >= bound and padded[: len(bound) - 1] == bound[:-1]
     compare = _COMPARISONS[limit["operator"]]
     if limit["suffix"] == ".*":
+        # `==1.2.*` compares only the first two numbers.
         return bool(compare(padded[: len(bound)], bound))
     padded_bound = _pad(bound, len(padded))
     if limit["suffix"] and padded == padded_bound:
-        # The limit names a pre-release or post-release of this version, so the numbers cannot decide.
+        # The numbers cannot decide, as for version 2.0 and `<2.0rc1`, so the limit counts as met.
         return True
     return bool(compare(padded, padded_bound))
 

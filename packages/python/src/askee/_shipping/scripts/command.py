@@ -25,8 +25,8 @@ from ..syntax import Import, list_imports
 from .parsing import PARSE_ERRORS, decode_source, describe_error, recover_imports
 from .unsupported import FailingCalls, find_failing_calls, may_avoid_calls, needs_numba
 
-#: This searches the text and not the tree, so that it also finds a call in a string for `exec`. What it
-#: finds is sent, so a stricter rule would change the keys of tasks.
+#: Matches `import_module("a.b")` or `__import__("a.b")` anywhere in the text, even in a string for `exec`.
+#: The matched modules are sent, so a stricter pattern would change the keys of tasks.
 _IMPORT_BY_NAME = re.compile(r"""\b(?:import_module|__import__)\(\s*["'](\w[\w.]*)["']\s*[,)]""", re.ASCII)
 #: `_blank_strings` keeps a string of one word, because it may name a type, as in `dtype="int"`.
 _WORD = re.compile(r"\w+", re.ASCII)
@@ -88,7 +88,7 @@ def main() -> None:
     request: Request = json.load(sys.stdin.buffer)
     # The parser warns about such things as invalid escape sequences.
     warnings.simplefilter("ignore")
-    # Syntax trees have no cycles, and searching a large one for them takes longer than parsing it.
+    # Syntax trees have no cycles to collect, and the collector's search takes longer than the parsing.
     gc.disable()
     print(json.dumps([_analyze(file, request["limits"]) for file in request["files"]]))
 
@@ -98,8 +98,8 @@ def _analyze(file: SourceFile, table: Table) -> Facts:
     by_name = list(dict.fromkeys(_IMPORT_BY_NAME.findall(text)))
     if len(text) > _MAX_PARSED_LENGTH:
         imports = _distinct(recover_imports(text))
-        size = f"more than {_MAX_PARSED_LENGTH:,} characters"
-        return Facts(imports=imports, importsByName=by_name, checks=_skipped_checks(), error=size)
+        reason = f"more than {_MAX_PARSED_LENGTH:,} characters"
+        return Facts(imports=imports, importsByName=by_name, checks=_skipped_checks(), error=reason)
     try:
         tree = ast.parse(text)
         imports = _distinct(list_imports(tree))
@@ -112,9 +112,10 @@ def _analyze(file: SourceFile, table: Table) -> Facts:
 
 def _skipped_checks() -> Checks:
     """
-    Returns the checks of a file that is too large to parse: no findings, and it may do anything.
+    Returns the checks of a file that is too large to parse.
 
-    With None instead, `askee run` would try again with the volunteers' Python, as it does for newer syntax.
+    There are no findings, but `mayAvoidCalls` is true, because the unread code may end the script early.
+    `checks=None` would make `askee run` try again with the volunteers' Python, as it does for newer syntax.
     """
     return Checks(
         methods=[], fallbacks=[], pitfalls=[], mayAvoidCalls=True, needsNumba=False, failingCalls=[]

@@ -61,23 +61,36 @@ def _import_statements(text: str) -> Iterator[list[tokenize.TokenInfo]]:
     """Yields the tokens of each statement that starts like an import, as far as the text can be tokenized."""
     text = text.replace("\r\n", "\n").replace("\r", "\n")
     # Tokenizing is slow, and in a generated module the data usually follows the last import.
-    last_import_line = text.count("\n", 0, text.rfind("import") + 1) + 1
-    # This has the tokens of the present statement if that is an import, and is empty otherwise.
+    last_import_line = _last_line_with("import", text)
+    # The tokens of the import statement that is being read. The list is empty outside of an import.
     import_tokens: list[tokenize.TokenInfo] = []
     is_at_statement_start = True
     with contextlib.suppress(tokenize.TokenError, *PARSE_ERRORS):
         for token in tokenize.generate_tokens(io.StringIO(text).readline):
             line, _ = token.start
-            if line > last_import_line and not import_tokens:
+            is_in_import = bool(import_tokens)
+            if line > last_import_line and not is_in_import:
                 return
-            # A statement can also start after a colon, as in `try: import a`.
-            if token.type == tokenize.NEWLINE or token.string in (";", ":"):
-                if import_tokens:
+            if _separates_statements(token):
+                if is_in_import:
                     yield import_tokens
                 import_tokens = []
                 is_at_statement_start = True
             elif token.type not in _LAYOUT_TOKENS:
                 starts_import = is_at_statement_start and token.string in ("import", "from")
-                if starts_import or import_tokens:
+                if starts_import or is_in_import:
                     import_tokens.append(token)
                 is_at_statement_start = False
+
+
+def _last_line_with(word: str, text: str) -> int:
+    """Returns the number of the last line that contains a word, counting from 1. Without any, returns 1."""
+    position = text.rfind(word)
+    if position == -1:
+        return 1
+    return text.count("\n", 0, position) + 1
+
+
+def _separates_statements(token: tokenize.TokenInfo) -> bool:
+    """Whether a new statement can start after this token, as after the colon of `try: import a`."""
+    return token.type == tokenize.NEWLINE or token.string in (";", ":")

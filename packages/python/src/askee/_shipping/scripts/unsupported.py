@@ -5,7 +5,7 @@ Here a *call* is an expression in the source text, and a *step* is a statement o
 `with`. The *table* lists the functions that fail, in rows that share one piece of advice.
 
 - `find_failing_calls` finds such calls, and tells whether every run of the script reaches them.
-- `may_avoid_calls` finds code, in the script or in one of its modules, that makes this uncertain again.
+- `may_avoid_calls` finds code, in the script or a module, that may skip or replace such a call.
 - `needs_numba` tells whether a file cannot run without Numba.
 """
 
@@ -31,7 +31,7 @@ from ..syntax import called_name, imported_names, last_name
 
 #: Code that uses one of these names may end before a call, or may have replaced the function.
 _AVOIDING_NAMES = ("exit", "_exit", "quit", "SystemExit", "setattr", "patch", "exec")
-#: So may code that assigns to an attribute of one of these modules or classes.
+#: Assigning to an attribute of one of these modules or classes may replace a failing function.
 _PATCHED_OWNERS = (
     "os",
     "subprocess",
@@ -48,10 +48,10 @@ _CATCHING_WORDS = ("suppress", "raises")
 
 
 class _Functions:
-    """The functions that a script has defined so far, without those whose name may mean something else."""
+    """The functions that the script has defined so far, and whose bodies have not been searched yet."""
 
     def __init__(self, rebound: set[str]) -> None:
-        """Starts empty. `rebound` has the names to which the script gives several meanings."""
+        """Starts empty. A function whose name is in `rebound` is ignored: a call may mean something else."""
         self._rebound = rebound
         self._by_name: dict[str, ast.FunctionDef] = {}
 
@@ -60,16 +60,16 @@ class _Functions:
             self._by_name[function.name] = function
 
     def take(self, name: str) -> ast.FunctionDef | None:
-        """Returns each function only once, so that following a recursion ends."""
+        """Removes and returns a function, so that the search enters a recursive function only once."""
         return self._by_name.pop(name, None)
 
 
 class FailingCalls(TypedDict):
     """A script's first calls of one row of the table, as source text."""
 
-    #: One that every successful run reaches, unless `may_avoid_calls` holds for the script or a module.
+    #: A call that every successful run reaches, unless `may_avoid_calls` holds for the script or a module.
     certain: str | None
-    #: One anywhere in the script.
+    #: A call anywhere in the script, even in a branch that may never run.
     possible: str | None
 
 
@@ -90,15 +90,23 @@ def may_avoid_calls(tree: ast.Module, nodes: Iterable[ast.AST]) -> bool:
 
     :param nodes: all nodes of `tree`, each before its children, as from `ast.walk`
     """
-    # The `sys.exit` of a final `sys.exit(main())` does not count. The loop sees the call before that callee.
-    final_exit = None
+    # A final `sys.exit(main())` skips nothing. The loop reaches that call first, and remembers its child
+    # `sys.exit` in order to pass over that node later.
+    harmless_exit = None
     for node in nodes:
         if isinstance(node, ast.Call) and _is_final_exit(node, tree):
-            final_exit = node.func
-        name = node.name if isinstance(node, ast.alias) else last_name(node)
-        if (name in _AVOIDING_NAMES and node is not final_exit) or _patches_module(node):
+            harmless_exit = node.func
+        if _is_avoiding_name(node) and node is not harmless_exit:
+            return True
+        if _patches_module(node):
             return True
     return False
+
+
+def _is_avoiding_name(node: ast.AST) -> bool:
+    """Whether a node spells one of `_AVOIDING_NAMES`, as in `exit`, `sys.exit` or `from sys import exit`."""
+    name = node.name if isinstance(node, ast.alias) else last_name(node)
+    return name in _AVOIDING_NAMES
 
 
 def needs_numba(nodes: Iterable[ast.AST]) -> bool:
@@ -138,7 +146,9 @@ def _find_certain(steps: Iterable[Step], row: Unsupported, rebound: set[str]) ->
     failing = failing_names(row)
     aliases: Aliases = {}
     for step in steps:
-        aliases.update({name: full for name, full in imported_aliases(step).items() if name not in rebound})
+        for name, imported in imported_aliases(step).items():
+            if name not in rebound:
+                aliases[name] = imported
         for call in outer_calls(step):
             if full_name(call.func, aliases) in failing:
                 return quote(call)
@@ -150,7 +160,7 @@ def _find_certain(steps: Iterable[Step], row: Unsupported, rebound: set[str]) ->
 
 
 def _find_possible(calls: Iterable[tuple[str, ast.Call]], row: Unsupported) -> str | None:
-    """Returns the text of the first call that runs a failing function, or creates what cannot be started."""
+    """Returns the text of the first call of a failing function, or of a class whose `start` fails."""
     for name, call in calls:
         if name in row["calls"] or name in row["starts"]:
             return quote(call)
@@ -173,8 +183,8 @@ def _certain_steps(statements: Sequence[ast.stmt], functions: _Functions) -> Ite
     """
     Yields the steps of every successful run, including those of the functions that they call.
 
-    It adds each definition that it passes to `functions`. Of the other compound statements, it enters only
-    `with` and `if __name__ == "__main__"`.
+    Each `def` on the way is added to `functions`, so that the search can follow a later call. The only blocks
+    that count as certain are a `with` that catches no error, and `if __name__ == "__main__"`.
     """
     for statement in statements:
         if isinstance(statement, ast.FunctionDef):
@@ -231,9 +241,16 @@ def _is_main_guard(condition: ast.expr) -> bool:
 
 def _is_final_exit(call: ast.Call, tree: ast.Module) -> bool:
     """Whether a call is like `sys.exit(main())` in the file's last line, where it skips nothing."""
-    if call.end_lineno != tree.body[-1].end_lineno or called_name(call) not in _AVOIDING_NAMES:
+    is_in_last_line = call.end_lineno == tree.body[-1].end_lineno
+    return is_in_last_line and called_name(call) in _AVOIDING_NAMES and _wraps_bare_call(call)
+
+
+def _wraps_bare_call(call: ast.Call) -> bool:
+    """Whether the only positional argument is a call without positional arguments, as in `f(main())`."""
+    if len(call.args) != 1:
         return False
-    return len(call.args) == 1 and isinstance(call.args[0], ast.Call) and not call.args[0].args
+    argument = call.args[0]
+    return isinstance(argument, ast.Call) and not argument.args
 
 
 def _patches_module(node: ast.AST) -> bool:
@@ -242,6 +259,8 @@ def _patches_module(node: ast.AST) -> bool:
         return False
     # The module may be anywhere in the chain of attributes, as in `os.path.join` or `tools.os.system`.
     owner = node.value
-    while isinstance(owner, ast.Attribute) and owner.attr not in _PATCHED_OWNERS:
+    while isinstance(owner, ast.Attribute):
+        if owner.attr in _PATCHED_OWNERS:
+            return True
         owner = owner.value
     return last_name(owner) in _PATCHED_OWNERS
