@@ -130,7 +130,8 @@ class UnsentPaths:
         working_folder = _ignoring_case(self._working_folder)
         home = _ignoring_case(self._home)
         holds_project_or_home = working_folder.is_relative_to(reported) or home.is_relative_to(reported)
-        if holds_project_or_home:
+        is_temporary_folder = reported == Path(_TASK_HOME)
+        if holds_project_or_home or is_temporary_folder:
             return _CAUTION
         if reported.is_relative_to(working_folder):
             # Only the names within the project count: `~/.work/project/a.csv` is not private for its `.work`.
