@@ -53,7 +53,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   it.each(discoverPythonTests('.'))('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: join(PACKAGE, 'tests'), env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
-    expect(stderr).toMatch(/Ran [1-9]\d* tests.*\nOK\n$/s)
+    expect(stderr).toMatch(/Ran [1-9]\d* tests?.*\nOK\n$/s)
   })
 
   it('CMP-9 updates a result that it has already returned if the campaign later corrects that result', async () => {

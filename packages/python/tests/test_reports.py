@@ -1,4 +1,4 @@
-"""Tests that a call reports the paths that it missed and whether it read the date, and the use of that."""
+"""Tests that askee.map reports the paths that a call missed, and whether it read the date (WSM-12)."""
 
 import os
 import pathlib

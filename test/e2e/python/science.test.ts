@@ -21,7 +21,7 @@ describe('askee.map', () => {
     }
     const options = { cwd: join(PACKAGE, 'tests/science'), env }
     const { stderr } = await promisify(execFile)('python3', ['-m', 'unittest', file], options)
-    expect(stderr).toMatch(/Ran [1-9]\d* tests/)
+    expect(stderr).toMatch(/Ran [1-9]\d* tests?/)
     expect(stderr).toMatch(SUMMARY)
   })
 })
