@@ -101,7 +101,7 @@ it.runIf(hasPython)('WSM-8 a file in UTF-16 is refused if it always runs', async
   expect((await plan('m.py')).sent).toEqual(['m.py', 'wide.py'])
 })
 
-it.runIf(hasPython)('WSM-12 a package stays at home if it has a fallback or is excluded', async () => {
+it.runIf(hasPython)('WSM-12 a package is not sent if it has a fallback or is excluded', async () => {
   install()
   const guarded = 'try: import plugin\nexcept ImportError: plugin = None'
   const exclusion = '# askee: exclude_modules=plugin\n'

@@ -341,7 +341,7 @@ class _Rounds:
         batch = current.batches[task.index]
         self.fuel += task._fuel
         if self._needs_omitted_package(current, task):
-            # The event tells later groups of this process, and the attribute this group's later rounds.
+            # Later groups in this process check the event. Later rounds of this group check the attribute.
             missed_package.set()
             self._has_missed_package = True
             current.incomplete.append(batch)

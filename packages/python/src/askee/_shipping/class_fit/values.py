@@ -28,7 +28,7 @@ class Match(enum.Enum):
 
     SAME = enum.auto()
     DIFFERENT = enum.auto()
-    #: The text does not tell, for example because its value is the module's `UNKNOWN`.
+    #: The source text does not determine the value, for example when it is the module's `UNKNOWN`.
     UNKNOWN = enum.auto()
 
     @staticmethod

@@ -72,7 +72,7 @@ class Distribution:
         self.info = info
         self.is_editable = is_editable
         #: Where its only package is on this computer, such as `~/lab/src/statistics`. None for an ordinary
-        #: installation, whose metadata tells which files of `site` belong to it.
+        #: installation, whose metadata lists which files of `site` belong to it.
         self._package_here = root
         #: Where that package is below a site in a task, such as `lab/stats`.
         self._package_in_task = path_of(root_name, root) if root else ""
