@@ -305,7 +305,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       // A spare peer is not worth another circuit on a limited relay. Pinned peers are still redialled.
       if (isSignalingOnly(detail)) peerManager.avoid(detail.remotePeer.toString())
     })
-    node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols, agentVersion } }) => {
+    node.addEventListener('peer:identify', ({ detail }) => {
+      const { peerId, connection, protocols, agentVersion, listenAddrs } = detail
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon(known.size)
       if (protocols.includes(RELAY_V2_HOP_CODEC)) {
@@ -315,7 +316,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         void refreshRelays()
       }
       if (connection.direction === 'outbound' && !isDirect(connection))
-        holePunching.onCircuit(connection.remoteAddr)
+        holePunching.onCircuit(connection.remoteAddr, listenAddrs)
       void direct.identified(connection, protocols)
       failover.spread(connection)
       // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.

@@ -86,6 +86,16 @@ describe.skipIf(SimulatedInternet.skipReason())('a direct connection', () => {
     await expectPath(homes, DIRECT)
   })
 
+  it("NET-9 results if only a relay of the researcher's answers STUN requests", async (test) => {
+    const at = createIPv4Internet(test, { hosts: 2 })
+    at.net.blockUdp('public1')
+    // The volunteer can have neither a circuit nor a reservation on the second relay.
+    at.net.refuseTcp('public2', 2)
+    const relays = await Promise.all([at.relay('public1'), at.relay('public2')])
+    const options = relays.flatMap((relay) => ['--bootstrap', addressOf(relay)])
+    await expectPath(await inviteVolunteer(at, options, undefined, 'link'), DIRECT)
+  })
+
   it('NET-9 joins two machines with public campus addresses that have no relay', async (test) => {
     const at = createIPv4Internet(test, { hosts: 2 })
     const start = (host: string): Promise<RunningAgent> => {
