@@ -1,4 +1,4 @@
-"""Applies the table in packages/jobs/src/program/python-limits.ts, which lists what does not work in a task, to functions."""
+"""Applies the table in packages/jobs/src/python/limits.ts, which lists what does not work in a task, to functions."""
 
 from __future__ import annotations
 
