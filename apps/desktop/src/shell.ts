@@ -12,6 +12,7 @@ import { buildApplicationMenu } from './app-menu.ts'
 import { serveBridge } from './bridge.ts'
 import { startWatchdog } from './crash-recovery.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
+import { protectDiskReserve } from './downloads.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { type LoginItem, START_HIDDEN_OPTION } from './login-item.ts'
@@ -152,14 +153,16 @@ export async function runDesktopApp(
   }
   let messages = loadMessages()
   let hasKeyAlarm = false
-  let isFollowingLanguage = false
+  let hasSession = false
   const followWindows = (): void => {
     const isOpen = window.isOpen() || prompt.isOpen()
     // The Dock shows the app only while it has a window.
     if (process.platform === 'darwin') app.setActivationPolicy(isOpen ? 'regular' : 'accessory')
-    if (isFollowingLanguage || !(isOpen || settings.get().language === null)) return
-    isFollowingLanguage = true
-    followLanguage(electron.session.fromPartition(STORAGE_PARTITION), settings, () => {
+    if (hasSession || !(isOpen || settings.get().language === null)) return
+    hasSession = true
+    const session = electron.session.fromPartition(STORAGE_PARTITION)
+    protectDiskReserve(session, (path) => electron.dialog.showErrorBox('Askee', messages.tray.notSaved(path)))
+    followLanguage(session, settings, () => {
       messages = loadMessages()
       draw()
     })

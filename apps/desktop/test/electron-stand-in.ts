@@ -72,7 +72,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     },
   })
 
-  const session = {
+  const session = Object.assign(new EventEmitter(), {
     spellChecker: { isEnabled: true, languages: ['en-GB'] },
     setSpellCheckerEnabled(isEnabled: boolean) {
       this.spellChecker.isEnabled = isEnabled
@@ -87,7 +87,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
         return system.language === undefined ? [] : [{ value: system.language }]
       },
     }),
-  }
+  })
   const fromPartition = () => {
     app.emit('session-created', session)
     return session

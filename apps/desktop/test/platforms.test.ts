@@ -1,4 +1,5 @@
 /** The whole app against a stand-in for Electron on each system. The agent is a stub; test/fixtures/desktop uses real ones. */
+import { EventEmitter } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -201,6 +202,25 @@ describe('the app on a stand-in for Linux', () => {
     vi.stubEnv('XDG_SESSION_TYPE', 'wayland').stubEnv('WAYLAND_DISPLAY', 'wayland-0')
     return start('linux')
   }
+
+  it('GOV-10 cancels a download that would take the reserve of the disk that the user chose', async () => {
+    const { session, system } = await start('linux')
+    const download = (path: string, bytes: number): boolean => {
+      const item = Object.assign(new EventEmitter(), {
+        getSavePath: () => path,
+        getTotalBytes: () => bytes,
+        getReceivedBytes: () => 0,
+        cancel: vi.fn(),
+      })
+      session.emit('will-download', {}, item)
+      item.emit('updated')
+      item.emit('updated')
+      return item.cancel.mock.calls.length > 0
+    }
+    const path = join(home, 'job.crate.zip')
+    expect([download(path, 1), download('', 2 ** 50), download(path, 2 ** 50)]).toEqual([false, false, true])
+    expect(system.errors).toEqual([tray.notSaved(path)])
+  })
 
   it.each([
     ['creates its icon again when the panel starts later', false],

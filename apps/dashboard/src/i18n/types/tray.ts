@@ -10,6 +10,7 @@ export type TrayMessages = MessagesOf<typeof english, {
     thanks: (who: string | number) => string
     thanksWhy: (tasks: number) => string
     news: (who: string | number) => string
+    notSaved: (path: string | number) => string
   }
   expiry: {
     trialEnds: (values: { at: number; who: string | number }) => string
