@@ -4,6 +4,7 @@ import { HashTable } from '../hash-table.ts'
 export const HEADER_PATH = 'record.json'
 export const SIGNATURE_PATH = 'record.sig'
 export const TABLE_PATH = 'results.csv'
+export const VALUES_PATH = 'values.jsonl'
 export const PAGE_PATH = 'ro-crate-preview.html'
 export const METADATA_PATH = 'ro-crate-metadata.json'
 

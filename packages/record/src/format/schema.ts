@@ -1,11 +1,12 @@
-/** The JSON of a record, version 1. */
+/** The JSON of a record, in versions 1 and 2. */
 import { digestField, nodeIdField, trapCodeField } from '@askee/compute-protocol/fields'
 import { concat, utf8 } from '@askee/core'
 import { GIB, MIB } from '@askee/core/units'
 import { z } from 'zod'
+import { inventorySchema } from './listing.ts'
 
-/** Also covers every byte of the generated files: see this package's README before you change one. */
-export const FORMAT_VERSION = 1
+/** Also covers every byte of the table and of the plain values: see this package's README before you change one. */
+export const FORMAT_VERSION = 2
 /** The size limit of `record.json`, and of each file of the index. */
 export const MAX_JSON_BYTES = 64 * MIB
 export const MAX_FRAME_BYTES = 32 * MIB
@@ -61,27 +62,38 @@ const resultSchema = z.strictObject({
 })
 export type RecordedResult = z.output<typeof resultSchema>
 
-const taskSchema = z.strictObject({
+const firstTaskSchema = z.strictObject({
   type: z.literal('task'),
   name: z.string().max(MAX_NAME_LENGTH),
   input: contentSchema,
   result: resultSchema.optional(),
   failure: z.enum(['time', 'memory', 'volunteer-time', 'volunteer-memory', 'module', 'engine']).optional(),
 })
+const taskSchema = firstTaskSchema.extend({
+  /** The plain values of a batch whose input and output are withheld. They rest on the signer's word. */
+  excerpt: contentSchema.optional(),
+})
 export type TaskLine = z.output<typeof taskSchema>
 
-export const lineSchema = z.discriminatedUnion('type', [
+const otherLineSchemas = [
   partSchema,
   z.strictObject({ type: z.literal('receipts'), document: z.base64().max(131_072) }),
-  taskSchema,
   /** A task that a later part of the job replaced. */
   z.strictObject({ type: z.literal('replaced'), input: digestField }),
-])
+] as const
+const firstLineSchema = z.discriminatedUnion('type', [...otherLineSchemas, firstTaskSchema])
+export const lineSchema = z.discriminatedUnion('type', [...otherLineSchemas, taskSchema])
 export type Line = z.output<typeof lineSchema>
 
-export const headerSchema = z.strictObject({
+export function lineSchemaOf(version: Header['version']): z.ZodType<Line> {
+  return version === 1 ? firstLineSchema : lineSchema
+}
+
+const generatedSchema = z.strictObject({ table: digestField, page: digestField, metadata: digestField })
+
+const firstHeaderSchema = z.strictObject({
   format: z.literal('askee-record'),
-  version: z.literal(FORMAT_VERSION),
+  version: z.literal(1),
   signer: nodeIdField,
   created: z.iso.datetime(),
   askee: z.string().max(64),
@@ -94,7 +106,7 @@ export const headerSchema = z.strictObject({
     .regex(/^[A-Za-z0-9][A-Za-z0-9.+-]{0,63}$/)
     .optional(),
   tasks: count,
-  /** The results that cannot be replayed, because the agent no longer had all their data. */
+  /** The results that cannot be replayed, because the record lacks some of their data. */
   lost: count,
   /** Tasks that were planned but never sent. */
   unsent: count,
@@ -102,11 +114,34 @@ export const headerSchema = z.strictObject({
   /** The digests of the index's files, in order. */
   index: z.array(digestField).min(1).max(100_000),
   /** The digests of the files that are generated from the rest. */
-  generated: z.strictObject({ table: digestField, page: digestField, metadata: digestField }),
+  generated: generatedSchema,
 })
+
+export const secondHeaderSchema = firstHeaderSchema.extend({
+  version: z.literal(2),
+  /** The revision of the page's and the metadata's text. */
+  wording: count,
+  /** When the job's last part ended. */
+  ended: z.iso.datetime().optional(),
+  /** The ORCID iD of each author who has one, in the order of `authors`. */
+  orcids: z
+    .array(
+      z
+        .string()
+        .regex(/^(?:\d{4}-){3}\d{3}[\dX]$/)
+        .nullable(),
+    )
+    .max(100),
+  inventory: inventorySchema,
+  generated: generatedSchema.extend({ values: digestField.optional() }),
+})
+
+export const headerSchema = z.discriminatedUnion('version', [firstHeaderSchema, secondHeaderSchema])
 export type Header = z.output<typeof headerSchema>
-/** The part of the header that the generated files show. */
+export type SecondHeader = z.output<typeof secondHeaderSchema>
+/** The part of the header that the generated files of every version show. */
 export type About = Omit<Header, 'generated'>
+export type SecondAbout = Omit<SecondHeader, 'generated'>
 
 /** What `record.sig` signs. The prefix keeps a record from passing for another of the node's documents. */
 export function signedBytesOf(header: Uint8Array): Uint8Array {

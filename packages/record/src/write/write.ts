@@ -22,7 +22,6 @@ import * as paths from '../format/paths.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import {
   type About,
-  FORMAT_VERSION,
   headerSchema,
   type Line,
   type PartLine,
@@ -152,7 +151,7 @@ class RecordWriter {
     const names = [...this.#volunteers].flatMap((node) => requester.attributions.of(node).name ?? [])
     return {
       format: 'askee-record',
-      version: FORMAT_VERSION,
+      version: 1,
       signer: identity.id,
       created: this.#created.toISOString(),
       askee: version,
