@@ -76,6 +76,10 @@ class JobLabels(TypedDict, total=False):
     format: OutputFormat
     #: Nonzero exit codes that count as success.
     okExit: list[int]
+    #: The id of the first job that the script has sent with some of the same items.
+    series: str
+    #: When a run of the script last began or continued the job, in milliseconds since 1970.
+    lastRun: int
 
 
 class _CampaignRequired(TypedDict):
