@@ -208,3 +208,38 @@ class StoredProgram(TypedDict):
 
     module: object
     shared: object
+
+
+class RecordedOutput(TypedDict):
+    #: In hexadecimal.
+    output: str
+    trap: str | None
+    fuel: str
+
+
+class _RecordedTaskRequired(TypedDict):
+    name: str
+    result: RecordedOutput | None
+    #: Why it has no result.
+    reason: str | None
+    format: OutputFormat
+    okExit: list[int]
+
+
+class RecordedTask(_RecordedTaskRequired, total=False):
+    #: The plain form of a function's calls: `position`, and either `item` or `args` and `kwargs`.
+    calls: list[dict[str, Any]]
+
+
+class RecordFacts(TypedDict):
+    #: Whether the tasks' names state the positions of their items.
+    hasPositions: bool
+    #: What the reader must know, such as that nothing was replayed.
+    notes: list[str]
+
+
+class RecordedResults(TypedDict):
+    """What `askee results --json --for-python` prints for a record."""
+
+    record: RecordFacts
+    tasks: list[RecordedTask]
