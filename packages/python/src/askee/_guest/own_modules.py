@@ -18,6 +18,9 @@ from types import ModuleType
 from . import codec, rebuild
 from .wire import Assignment, Namespace, Setup
 
+#: The value of an assignment that stands for `del config.N`. A built-in keeps its identity in a pickle.
+DELETED = delattr
+
 
 class OwnModules:
     """The modules that the researcher wrote, as opposed to libraries. It is empty until `configure`."""
@@ -56,7 +59,10 @@ class OwnModules:
             # The owner may be read-only, or exist only on the researcher's platform.
             with contextlib.suppress(AttributeError):
                 owner = functools.reduce(getattr, owner_path, module)
-                setattr(owner, name, assignment.value)
+                if assignment.value is DELETED:
+                    delattr(owner, name)
+                else:
+                    setattr(owner, name, assignment.value)
 
     def is_outermost_import(self, module: ModuleType) -> bool:
         """False while another own module is being imported, as for `b` when the own `a` runs `import b`."""

@@ -16,7 +16,7 @@ import contextlib
 import functools
 import importlib
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from types import CellType, CodeType, FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
@@ -45,6 +45,8 @@ definitions: list[object] = []
 
 #: The name of the function within which a sent function is compiled.
 _WRAPPER = "_"
+#: The entry among a class statement's globals with the variables that its annotations name as strings.
+ANNOTATION_NAMES = "<annotations>"
 
 
 @pickled_as("askee._guest")
@@ -145,10 +147,25 @@ def make_class(*fields: Any) -> object:
     old_values = {name: scope[name] for name in overwritten_names if name in scope}
     scope.update(arguments.used_globals)
     code = compile_tree(ast.Module([statement], []), location.filename, arguments.flags)
-    exec(code, scope)  # noqa: S102
+    with _in_main_module(scope.pop(ANNOTATION_NAMES, {})):
+        exec(code, scope)  # noqa: S102
     kind = scope[statement.name]
     scope.update(old_values)
     return kind
+
+
+@contextlib.contextmanager
+def _in_main_module(variables: Namespace) -> Iterator[None]:
+    """`dataclasses` looks up an annotation such as `"ClassVar[int]"` in the module, not in the globals."""
+    main = vars(sys.modules["__main__"])
+    old_values = {name: main[name] for name in variables if name in main}
+    main.update(variables)
+    try:
+        yield
+    finally:
+        for name in variables:
+            del main[name]
+        main.update(old_values)
 
 
 @pickled_as("askee._guest")
@@ -156,10 +173,12 @@ def fill_class(kind: type, fields: Fields) -> None:
     """Registers a new class, and gives it its members from the client and the globals that they read."""
     state = ClassState(*fields)
     state.scope.update(state.used_globals)
-    for name in vars(kind).keys() & state.deleted:
-        delattr(kind, name)
-    for name, value in state.members.items():
-        setattr(kind, name, value)
+    for path in state.deleted:
+        owner, name = _locate_member(kind, path)
+        if name in vars(owner):
+            delattr(owner, name)
+    for path, value in state.members.items():
+        setattr(*_locate_member(kind, path), value)
     for name, defaults in state.defaults.items():
         method = vars(kind).get(name)
         if defaults and isinstance(method, FunctionType):
@@ -167,6 +186,15 @@ def fill_class(kind: type, fields: Fields) -> None:
     codec.CLASS_KEYS[kind] = state.key
     scopes[id(state.scope)] = state.scope
     definitions.append(kind)
+
+
+def _locate_member(kind: type, path: str) -> tuple[object, str]:
+    """Returns `kind.Inner` and `"scale"` for the path `Inner.scale`."""
+    *owners, name = path.split(".")
+    # `setattr` accepts any name, so a member of the class itself may have a dot in its name.
+    if not owners or not hasattr(kind, owners[0]):
+        return kind, path
+    return functools.reduce(getattr, owners, kind), name
 
 
 def _replace_defaults(function: FunctionType, defaults: Namespace) -> None:

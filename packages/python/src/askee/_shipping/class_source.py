@@ -39,6 +39,7 @@ class ClassSource(Source):
     node: ast.ClassDef
     #: The names of the loaded members that the statement would make differently.
     replaced: tuple[str, ...]
+    statement: Statement
 
 
 class _Candidate(NamedTuple):
@@ -91,7 +92,9 @@ def class_source(kind: type, scope: Scope) -> ClassSource:
     replaced = dict.fromkeys(found.member for found in best.differences if found.member is not None)
     lines, node = excerpt(best.written, best.compiled, best.text)
     _sent_lines[kind] = lines
-    return ClassSource(lines, os.path.basename(best.filename), first_line(node), node, tuple(replaced))
+    statement = Statement(best.compiled, best.text, visible_variables(kind, scope))
+    filename = os.path.basename(best.filename)
+    return ClassSource(lines, filename, first_line(node), node, tuple(replaced), statement)
 
 
 def _choose(kind: type, scope: Scope) -> _Candidate:

@@ -59,10 +59,10 @@ def method_defaults(kind: type) -> dict[str, Namespace]:
     """Returns the default arguments of each method, by parameter."""
     if issubclass(kind, _FIXED_CLASSES):
         return {}
-    return {name: _defaults(value) for name, value in vars(kind).items() if isinstance(value, FunctionType)}
+    return {name: defaults_of(value) for name, value in vars(kind).items() if isinstance(value, FunctionType)}
 
 
-def _defaults(method: FunctionType) -> Namespace:
+def defaults_of(method: FunctionType) -> Namespace:
     defaults = {}
     for name, parameter in inspect.signature(method, follow_wrapped=False).parameters.items():
         # For a field with a `default_factory`, a dataclass's `__init__` has a marker as its default. It

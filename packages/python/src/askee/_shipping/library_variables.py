@@ -18,7 +18,7 @@ import os
 import re
 import sys
 import types
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from pathlib import Path
 from typing import Literal, NamedTuple
 
@@ -26,9 +26,10 @@ from .._guest.settings import ItemStep, Step, Variable, follow
 from .bytecode import codes_in
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
+from .syntax import called_name
 
-#: What code does with an object: it replaces it, changes it in place, or calls it.
-Action = Literal["assign", "mutate", "call"]
+#: What code does with an object: it replaces it, changes it in place, calls it, or deletes it.
+Action = Literal["assign", "mutate", "call", "delete"]
 
 #: The containers whose changes in place can be sent.
 MUTABLE_CONTAINERS = (dict, list, set)
@@ -41,6 +42,8 @@ _SETTER = re.compile(r"^set(?!up)|(^|_)(set|use|enable|disable|config|configure)
 _SETTER_DEPTH = 2
 #: A string of this length or more is not taken for the name of a parameter.
 _MAX_WORD_LENGTH = 100
+_CONSTRUCTORS = ("__init__", "__new__", "__post_init__")
+_ANY_NAME = "*"
 
 
 class Reference(NamedTuple):
@@ -77,6 +80,15 @@ class Script(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case. They help to judge whether a variable's value may be private.
     written: frozenset[str]
+    #: The attributes of any object that it assigns or mutates, other than in a constructor.
+    changed_names: Container[str]
+
+
+class _AnyName:
+    """The attributes that `setattr(config, name, value)` may change."""
+
+    def __contains__(self, _name: object) -> bool:
+        return True
 
 
 class _Scan(NamedTuple):
@@ -89,6 +101,8 @@ class _Scan(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case.
     written: frozenset[str]
+    #: As in `Script`, with `_ANY_NAME` if it computes an attribute's name.
+    changed_names: frozenset[str]
 
 
 def scan_script() -> Script:
@@ -96,12 +110,16 @@ def scan_script() -> Script:
     sites: dict[str, list[Site]] = {}
     words: set[str] = set()
     written: set[str] = set()
+    changed: set[str] = set()
     for name, scans in _scan_own_modules():
         sites[name] = _sites_in_imports(scans)
         for scan in scans:
             words.update(scan.words)
             written.update(scan.written)
-    return Script(sites, frozenset(words), frozenset(written))
+            changed.update(scan.changed_names)
+    return Script(
+        sites, frozenset(words), frozenset(written), _AnyName() if _ANY_NAME in changed else changed
+    )
 
 
 def _sites_in_imports(scans: list[_Scan]) -> list[Site]:
@@ -179,7 +197,14 @@ def _scan(source: str | bytes) -> _Scan:
     imports: dict[str, Reference] = {}
     sites: list[Site] = []
     words: set[str] = set()
-    for node, is_in_function in _walk(source):
+    changed_names: set[str] = set()
+    for node, function in _walk(source):
+        is_in_function = function is not None
+        if function not in _CONSTRUCTORS:
+            changed_names.update(_attributes_changed_by(node))
+        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Del):
+            deletion = _change_to(node, "delete")
+            sites += [Site(*deletion, is_in_function)] if deletion else []
         if isinstance(node, (ast.Import, ast.ImportFrom)):
             imports.update(_names_bound_by(node))
         elif isinstance(node, ast.keyword) and node.arg:
@@ -190,23 +215,38 @@ def _scan(source: str | bytes) -> _Scan:
                 words.add(node.value.rpartition("__")[2])
         elif change := _change_made_by(node):
             sites.append(Site(change.action, change.target, is_in_function))
-    return _Scan(imports, sites, frozenset(words), words_in(source))
+    return _Scan(imports, sites, frozenset(words), words_in(source), frozenset(changed_names))
 
 
-def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, bool]]:
-    """Yields each node in source order, and whether it is in a function. Yields nothing for invalid text."""
+def _attributes_changed_by(node: ast.AST) -> list[str]:
+    """Returns `b` for `a.b = 1`, `a.b[0] = 1` and `a.b.append(1)`, whatever `a` is."""
+    if isinstance(node, ast.Call) and called_name(node) == "setattr" and len(node.args) == 3:
+        name = node.args[1]
+        return [str(name.value) if isinstance(name, ast.Constant) else _ANY_NAME]
+    if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in _MUTATORS:
+        node = node.func.value
+    elif not isinstance(getattr(node, "ctx", None), (ast.Store, ast.Del)):
+        return []
+    while isinstance(node, ast.Subscript):
+        node = node.value
+    return [node.attr] if isinstance(node, ast.Attribute) else []
+
+
+def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, str | None]]:
+    """Yields each node in source order, with the name of its function. Yields nothing for invalid text."""
     try:
         tree = ast.parse(source)
     except (SyntaxError, ValueError, RecursionError, MemoryError, Warning):
         return
     # Generated code can be nested too deeply for recursion.
-    pending: list[tuple[ast.AST, bool]] = [(tree, False)]
+    pending: list[tuple[ast.AST, str | None]] = [(tree, None)]
     while pending:
-        node, is_in_function = pending.pop()
-        yield node, is_in_function
-        is_function = isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda))
+        node, function = pending.pop()
+        yield node, function
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
+            function = getattr(node, "name", "<lambda>")
         for child in reversed(list(ast.iter_child_nodes(node))):
-            pending.append((child, is_in_function or is_function))
+            pending.append((child, function))
 
 
 def _names_bound_by(statement: ast.Import | ast.ImportFrom) -> dict[str, Reference]:

@@ -124,8 +124,9 @@ def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
     # Enumerations and named tuples turn the names in their bodies into members and fields of their own kind.
     if issubclass(kind, (enum.Enum, tuple)):
         return []
-    methods = [node for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]
-    written_names = [method.name for method in methods] + _assigned_names(statement)
+    kinds = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
+    definitions = [node for node in statement.body if isinstance(node, kinds)]
+    written_names = [node.name for node in definitions] + _assigned_names(statement)
     names = [mangled(name, statement) for name in written_names]
     return [name for name in names if name not in vars(kind)]
 
@@ -224,6 +225,10 @@ def _is_generated(function: FunctionType) -> bool:
     code = function.__code__
     # Since Python 3.14, this function evaluates the annotations.
     if code.co_name == "__annotate__":
+        return True
+    # The text of attrs' `__init__` cannot be sent if it has a name such as `__attr_factory_a`: a task would
+    # compile it within the class, which mangles that name.
+    if code.co_filename.startswith("<attrs ") and any(name.startswith("__attr_") for name in code.co_names):
         return True
     # `dataclass` and attrs compile special methods, such as `__init__`, from strings.
     is_from_string = code.co_filename == "<string>" or code.co_filename.startswith("<attrs ")

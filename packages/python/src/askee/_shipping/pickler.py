@@ -13,7 +13,6 @@ from __future__ import annotations
 import __future__
 
 import ast
-import collections
 import functools
 import inspect
 import io
@@ -28,35 +27,43 @@ from typing import Any, Protocol
 from .._errors import AskeeError, ResultDiffersWarning
 from .._guest import codec, rebuild, wire
 from .._guest.model import Model
-from .._guest.random import GLOBAL_GENERATORS, is_generator
+from .._guest.random import is_generator
 from .._guest.state import CACHED_FUNCTION
 from .._guest.wire import Namespace
 from .bytecode import codes_in, global_names
+from .class_patches import PatchFinder, deleted_paths
 from .class_source import ClassSource, class_source, is_superseded, scope_of, visible_variables
-from .class_state import added_tuple_members, data_attributes, is_plain_named_tuple, method_defaults
+from .class_state import data_attributes, is_plain_named_tuple, method_defaults
 from .clock import CLOCKS
 from .estimators import reduce_sklearn
 from .files import File
 from .library_variables import Script
-from .members import changed_members, deleted_members, patched_members
+from .members import changed_members
 from .modules import Modules
+from .nested_classes import NestedClasses
 from .numba import reduce_numba
+from .reducers import (
+    Definition,
+    is_importable,
+    is_row_class,
+    is_single_dispatch,
+    needs_codec,
+    reduce_descriptor,
+    reduce_global_generator,
+    reduce_named_tuple,
+    reduce_patched_class,
+    reduce_row_class,
+)
 from .reduction import Reduction, reduce_to
 from .relative_imports import list_relative_imports
 from .session import closure_of, formula_names
 from .source import Source, function_source
+from .type_variables import pseudo_field_names, reduce_annotation
 
-#: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
-LARGE_BYTES = 256 * 1024
-#: NumPy's codes for numbers, text and times, as opposed to objects and records.
-_PLAIN_DTYPE_KINDS = "biufcSUMm"
 #: The attributes of a function that are sent in addition to its `__dict__`.
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")
 #: The number of fields in a `wire.Location` without its span.
 _FIELDS_BEFORE_SPAN = wire.Location._fields.index("span")
-
-#: A function, a class, or a wrapper from `functools`. Their attributes tell them apart.
-_Definition = Any
 
 
 class Cargo(Protocol):
@@ -112,6 +119,7 @@ class CallPickler(pickle.Pickler):
         self._modules = shipment.modules
         #: The dictionary of globals for a task, by the `id` of the native dictionary that it replaces.
         self._task_scopes: dict[int, Namespace] = {}
+        self._nested_classes = NestedClasses()
 
     def reducer_override(self, value: object) -> Any:
         """Returns how to rebuild a value. Pickle calls this for all but the basic types."""
@@ -139,7 +147,7 @@ class CallPickler(pickle.Pickler):
 
     # Functions and classes
 
-    def _reduce_definition(self, definition: _Definition) -> Reduction | None:
+    def _reduce_definition(self, definition: Definition) -> Reduction | None:
         """Returns how to rebuild a function or class. With None, pickle refers to it by name."""
         module = definition.__module__ or ""
         is_class = isinstance(definition, type)
@@ -148,15 +156,18 @@ class CallPickler(pickle.Pickler):
             # scikit-learn sends all warning filters of this process, and a filter may name the warning class
             # of a package that tasks lack. A new class of the same name takes its place.
             return rebuild.make_warning, (definition.__name__,)
-        if module == "builtins" or _is_importable(definition):
+        if module == "builtins" or (is_importable(definition) and not self._is_script_wrapper(definition)):
             self._modules.require(module, "the function")
             self.mentioned.update(definition.__qualname__.split("."))
-            return _reduce_patched_class(definition, module) if is_class else None
-        if is_class and _is_row_class(definition):
-            return _reduce_row_class(definition)
+            return reduce_patched_class(definition, module) if is_class else None
+        if is_class and is_row_class(definition):
+            return reduce_row_class(definition)
+        if is_class and definition in self._nested_classes:
+            key = self._shipment.allow(definition, is_superseded=True)
+            return self._nested_classes.reduce(definition, key)
         if is_class:
             return self._reduce_class(definition)
-        if _is_single_dispatch(definition):
+        if is_single_dispatch(definition):
             return reduce_to(
                 functools.singledispatch,
                 (definition.__wrapped__,),
@@ -166,6 +177,13 @@ class CallPickler(pickle.Pickler):
         if isinstance(definition, CACHED_FUNCTION):
             return rebuild.make_cached, (definition.__wrapped__, definition.cache_parameters())
         return self._reduce_function(definition)
+
+    def _is_script_wrapper(self, definition: Definition) -> bool:
+        """Whether `functools.wraps` has given a function of the script the name of one in an own module."""
+        is_from_script = isinstance(definition, FunctionType) and definition.__globals__ is vars(
+            sys.modules["__main__"]
+        )
+        return is_from_script and definition.__module__.partition(".")[0] in self._modules.own
 
     def _reduce_function(self, function: FunctionType) -> Reduction:
         """Serializes a function as its source text, the globals that it reads, its closure and attributes."""
@@ -198,12 +216,14 @@ class CallPickler(pickle.Pickler):
             source = class_source(kind, scope)
         except AskeeError:
             if is_plain_named_tuple(kind):
-                return self._reduce_named_tuple(kind)
+                return reduce_named_tuple(kind, self._shipment.allow(kind))
             raise
         self._modules.require_imports(source.node, kind.__name__)
         flags = _future_flags(scope)
         statement_globals, method_globals = self._globals_of_class(kind, source, scope, flags)
         statement_globals.update(self._require_relative_imports(source, scope))
+        if annotation_names := pseudo_field_names(source.node, scope, are_strings=bool(flags)):
+            statement_globals[rebuild.ANNOTATION_NAMES] = annotation_names
         # A class that is defined within a function gets separate globals, to leave the module's unchanged.
         is_local = "<locals>" in kind.__qualname__
         task_scope = _new_scope() if is_local else self._task_scope(scope)
@@ -214,13 +234,14 @@ class CallPickler(pickle.Pickler):
             flags=flags,
         )
         members, defaults = self._members_and_defaults(kind, source)
+        copies = self._nested_classes.add(kind, source.statement)
         state = wire.ClassState(
             scope=task_scope,
             used_globals=method_globals,
-            key=self._shipment.allow(kind, is_superseded(kind, scope)),
-            members=members,
+            key=self._shipment.allow(kind, is_superseded(kind, scope) or bool(copies)),
+            members={**members, **copies},
             defaults=defaults,
-            deleted=deleted_members(kind, source.node),
+            deleted=deleted_paths(kind, source.statement),
         )
         return reduce_to(
             rebuild.make_class, arguments.to_fields(), state=tuple(state), set_state=rebuild.fill_class
@@ -237,24 +258,8 @@ class CallPickler(pickle.Pickler):
             if name not in attributes:
                 changed[name] = vars(kind)[name]
         other_defaults = {name: values for name, values in defaults.items() if name not in changed}
-        return {**attributes, **changed}, other_defaults
-
-    def _reduce_named_tuple(self, kind: _Definition) -> Reduction:
-        """Serializes a named tuple's class as its fields and members, which needs no statement."""
-        create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-        # Fields such as `_0` come from `rename=True`, without which `namedtuple` refuses such names.
-        if any(name.startswith("_") for name in kind._fields):
-            create = functools.partial(create, rename=True)
-        state = wire.ClassState(
-            scope={},
-            used_globals={},
-            key=self._shipment.allow(kind),
-            members={**patched_members(kind), **added_tuple_members(kind)},
-            defaults={},
-            deleted=[],
-        )
-        arguments = (kind.__name__, kind._fields)
-        return reduce_to(create, arguments, state=tuple(state), set_state=rebuild.fill_class)
+        finder = PatchFinder(self._modules.own, self._shipment.script.changed_names, self._can_send_member)
+        return {**attributes, **changed, **finder.find(kind, source.statement)}, other_defaults
 
     def _globals_of_class(
         self, kind: type, source: ClassSource, scope: Namespace, flags: int
@@ -341,7 +346,8 @@ class CallPickler(pickle.Pickler):
             return getattr, (value.__self__, value.__name__)
         if isinstance(value, BuiltinFunctionType):
             self._record_builtin(value)
-        return _reduce_global_generator(value) or _reduce_descriptor(value) or self._reduce_data(value)
+        special = reduce_global_generator(value) or reduce_descriptor(value) or reduce_annotation(value)
+        return special or self._reduce_data(value)
 
     def _reduce_import(self, module: _Import) -> Reduction:
         self._modules.require(module.name, "the function")
@@ -371,7 +377,7 @@ class CallPickler(pickle.Pickler):
             return self._reduce_with_codec(value)
         if type(value).__module__.startswith("sklearn."):
             return reduce_sklearn(value, self._modules, self._shipment.script.words)
-        if _needs_codec(value):
+        if needs_codec(value):
             return self._reduce_with_codec(value)
         return None
 
@@ -389,30 +395,6 @@ class CallPickler(pickle.Pickler):
         return rebuild.load_value, (file_name,)
 
 
-def _is_importable(definition: _Definition) -> bool:
-    """Whether a function or class can be imported by its module and qualified name."""
-    found: object = sys.modules.get(definition.__module__)
-    if found is None or definition.__module__ in ("__main__", "__mp_main__"):
-        return False
-    for name in definition.__qualname__.split("."):
-        found = getattr(found, name, None)
-    return found is definition
-
-
-def _reduce_patched_class(kind: type, module: str) -> Reduction | None:
-    """Sends an importable class with the methods that the script has assigned to it or to its bases."""
-    patches = []
-    for base in filter(_is_importable, kind.__mro__):
-        members = patched_members(base)
-        if members:
-            patches.append((base, members))
-    if not patches:
-        return None
-    return reduce_to(
-        rebuild.module_value, (module, kind.__qualname__), state=patches, set_state=rebuild.patch_classes
-    )
-
-
 def _enclosing_class_name(function: FunctionType) -> str | None:
     """Returns the class whose name a task needs to compile a function: `Box` for `Box.resize`."""
     *enclosing, _ = function.__qualname__.split(".")
@@ -426,21 +408,6 @@ def _enclosing_class_name(function: FunctionType) -> str | None:
         if any(name.startswith(private_prefix) for name in names):
             return owner
     return None
-
-
-def _is_row_class(kind: type) -> bool:
-    """Whether this is one of the named tuples that `DataFrame.itertuples` creates."""
-    return kind.__module__.startswith("pandas.") and issubclass(kind, tuple) and not _is_importable(kind)
-
-
-def _reduce_row_class(kind: _Definition) -> Reduction:
-    # The class is not passed to `Cargo.allow`, so a row returns as a `codec.Record`, which any process reads.
-    return functools.partial(collections.namedtuple, rename=True), (kind.__name__, kind._fields)
-
-
-def _is_single_dispatch(function: object) -> bool:
-    """Whether this is a wrapper from `functools.singledispatch`, which has no type of its own."""
-    return hasattr(function, "dispatch") and getattr(function, "__globals__", None) is vars(functools)
 
 
 def _new_scope() -> Namespace:
@@ -468,31 +435,3 @@ def _used_submodules(package: str, attributes: set[str]) -> Iterator[str]:
         if submodule in sys.modules and hasattr(sys.modules.get(package), "__path__"):
             yield submodule
             yield from _used_submodules(submodule, attributes)
-
-
-def _reduce_global_generator(value: object) -> Reduction | None:
-    """Refers to the task's own generator behind `random.random()` or `np.random.rand()`, not to a copy."""
-    for module, name in GLOBAL_GENERATORS:
-        if module in sys.modules and value is getattr(sys.modules[module], name, None):
-            return rebuild.module_value, (module, name)
-    return None
-
-
-def _reduce_descriptor(value: object) -> Reduction | None:
-    """Serializes the wrappers of methods, which pickle refuses. Subclasses may have other constructors."""
-    if type(value) is staticmethod or type(value) is classmethod:
-        return type(value), (value.__func__,)
-    if type(value) is property:
-        return property, (value.fget, value.fset, value.fdel, value.__doc__)
-    if type(value) is functools.cached_property:
-        return reduce_to(functools.cached_property, (value.func,), state={"attrname": value.attrname})
-    return None
-
-
-def _needs_codec(value: Any) -> bool:
-    """Whether this is a large plain array, or a pandas object, whose pickle another version may not read."""
-    kind = type(value)
-    package = kind.__module__.partition(".")[0]
-    if package == "numpy" and kind.__name__ == "ndarray":
-        return bool(value.dtype.kind in _PLAIN_DTYPE_KINDS and value.nbytes >= LARGE_BYTES)
-    return package == "pandas" and not _is_row_class(kind)

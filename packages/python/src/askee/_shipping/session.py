@@ -161,6 +161,12 @@ def _should_send(name: str, value: object, text: _ModuleText, can_send: Callable
     return has_changed and can_send(value)
 
 
+def has_initial_value(source: bytes, name: str, value: object) -> bool:
+    """Whether a module's text assigns this value to the variable, as a literal."""
+    initial = _read_module_text(source).initial_values.get(name, _NoLiteral.COMPUTED)
+    return not isinstance(initial, _NoLiteral) and repr(initial) == repr(value)
+
+
 def _is_from_script(value: object) -> bool:
     """Whether this is a function, class or instance from the script, which no import can reproduce."""
     return getattr(value, "__module__", None) == "__main__"
@@ -173,13 +179,13 @@ def _portable_attributes(value: object, names: set[str], own: set[str]) -> Itera
             defaults = getattr(value, attribute)
             if defaults and is_portable(defaults):
                 yield attribute, defaults
-    elif _may_hold_settings(value, own):
+    elif may_hold_settings(value, own):
         for attribute, part in getattr(value, "__dict__", {}).items():
             if _is_used(attribute, names) and is_portable(part):
                 yield attribute, part
 
 
-def _may_hold_settings(value: object, own: set[str]) -> bool:
+def may_hold_settings(value: object, own: set[str]) -> bool:
     """Whether the value is a namespace, or a class of the researcher's or an instance of one."""
     kind = _class_of(value)
     return (kind.__module__ in own or kind is SimpleNamespace) and not issubclass(kind, enum.Enum)

@@ -248,6 +248,9 @@ class TaskState:
                 if is_imported_by_task and not site.is_in_function:
                     # The task runs this statement itself, when it imports the researcher's module.
                     continue
+                if site.action == "delete":
+                    # A deletion is also listed as a change of the attribute's owner.
+                    continue
                 if package in own_packages:
                     # `config.N = 7` changes no library. `session.assignments` finds such values.
                     continue

@@ -21,8 +21,10 @@ from .._guest import codec, wire
 from .._guest.wire import Call
 from .files import item_digest, item_path
 from .library_variables import scan_script
+from .module_patches import patches
 from .modules import Modules
-from .pickler import LARGE_BYTES, CallPickler
+from .pickler import CallPickler
+from .reducers import LARGE_BYTES
 from .session import assignments
 from .settings import Settings, TaskState
 from .unsupported import refuse_unsupported
@@ -188,7 +190,9 @@ class Shipment:
         key = frozenset(names), len(loaded)
         if key not in self._module_values:
             # `assignments` adds the reached names to `names`.
-            found = [wire.Assignment(*fields) for fields in assignments(loaded, names, self.can_send)]
+            plain = list(assignments(loaded, names, self.can_send))
+            others = patches(loaded, names, self.script, plain, self.can_send)
+            found = [wire.Assignment(*fields) for fields in (*plain, *others)]
             self._module_values[key] = _ModuleValues(found, reached_names=set(names))
             for module, _source in loaded:
                 self.classes.update(codec.classes_of(module))
@@ -234,9 +238,9 @@ class Shipment:
         """
         Lets answers hold instances of a class, and returns the key by which they name it, such as `0:Point`.
 
-        :param is_superseded: whether the name `Point` now stands for another class. Askee 0.6.0 could
-            confuse the two classes, so results from that version must not be reused. The key is then
-            `0 earlier:Point`, which gives the calls another digest than they had in 0.6.0
+        :param is_superseded: whether Askee 0.6.0 could confuse the class with another: because the name
+            `Point` now stands for another class, or because it made two copies of a nested class. Its results
+            must not be reused, so the key is then `0 earlier:Point`, which gives the calls another digest
         """
         for key, allowed in self.classes.items():
             if allowed is kind:

@@ -7,7 +7,8 @@ Python keeps no code of a class's body, so this compares what the body has left:
 Throughout, *written* is what the statement's text says, and *loaded* what the class, `kind`, has now.
 """
 
-from .comparison import compare_class
+from .comparison import compare_class, nested_classes
+from .fields import is_named_tuple
 from .rebinding import with_loaded_values
 from .statement import Difference, Severity, Statement
 from .values import written_tuple_fields
@@ -17,6 +18,8 @@ __all__ = [
     "Severity",
     "Statement",
     "compare_class",
+    "is_named_tuple",
+    "nested_classes",
     "with_loaded_values",
     "written_tuple_fields",
 ]

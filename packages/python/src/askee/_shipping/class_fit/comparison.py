@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import abc
 import ast
+import collections
 import dataclasses
 import enum
 from collections.abc import Iterator
+from typing import cast
 
-from ..source import patched_names
+from ..members import mangled, member_nodes
 from .bases import compare_bases
 from .enums import compare_enum
 from .fields import compare_fields, has_lost_or_moved_fields
@@ -91,26 +93,19 @@ def _later_assignment(kind: type, name: str) -> Difference:
 
 
 def _compare_nested_classes(kind: type, statement: Statement) -> Iterator[Difference]:
-    """Compares the classes that the body defines, except those that were replaced or deleted since."""
-    for node in statement.node.body:
-        if not isinstance(node, ast.ClassDef):
-            continue
-        nested = vars(kind).get(node.name)
-        if not (isinstance(nested, type) and nested.__qualname__ == f"{kind.__qualname__}.{node.name}"):
-            continue
-        nested_statement = dataclasses.replace(statement, node=node, scope={**statement.scope, **vars(kind)})
-        for difference in compare_class(nested, nested_statement):
-            severity = _severity_for_outer_class(difference.severity, kind, statement)
-            yield difference._replace(severity=severity, subject=f"class {node.name}", member=None)
+    for _name, nested, inner in nested_classes(kind, statement):
+        # A statement in a branch may not be the one that has run.
+        if inner.node in statement.node.body:
+            for difference in compare_class(nested, inner):
+                yield difference._replace(subject=f"class {inner.node.name}", member=None)
 
 
-def _severity_for_outer_class(nested_severity: Severity, outer: type, statement: Statement) -> Severity:
-    """Returns how much a difference in a nested class matters for the statement of the class around it."""
-    is_patched = outer.__name__ in patched_names(statement.text)
-    if nested_severity is not Severity.OUTDATED:
-        return nested_severity
-    if is_patched:
-        # A line such as `del Outer.Inner.size` explains the difference, so the statement may still be right.
-        return Severity.OUTDATED
-    # A nested class travels only as text in the outer statement. Its loaded members cannot be sent instead.
-    return Severity.CONFLICT
+def nested_classes(kind: type, statement: Statement) -> Iterator[tuple[str, type, Statement]]:
+    """Yields the name, class and statement of each nested class that was not replaced or deleted since."""
+    for node in member_nodes(statement.node):
+        name = mangled(node.name, statement.node)
+        nested = vars(kind).get(name)
+        is_original = isinstance(nested, type) and nested.__qualname__ == f"{kind.__qualname__}.{node.name}"
+        if isinstance(node, ast.ClassDef) and is_original:
+            scope = collections.ChainMap(dict(vars(kind)), cast("dict[str, object]", statement.scope))
+            yield name, cast(type, nested), dataclasses.replace(statement, node=node, scope=scope)

@@ -1,0 +1,108 @@
+"""Recognizes and serializes the values for which `pickler` needs neither source text nor its state."""
+
+from __future__ import annotations
+
+import collections
+import functools
+import sys
+from typing import Any
+
+from .._guest import rebuild, wire
+from .._guest.random import GLOBAL_GENERATORS
+from .class_patches import tuple_defaults
+from .class_state import added_tuple_members
+from .members import patched_members
+from .reduction import Reduction, reduce_to
+
+#: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
+LARGE_BYTES = 256 * 1024
+#: NumPy's codes for numbers, text and times, as opposed to objects and records.
+_PLAIN_DTYPE_KINDS = "biufcSUMm"
+
+#: A function, a class, or a wrapper from `functools`. Their attributes tell them apart.
+Definition = Any
+
+
+def is_importable(definition: Definition) -> bool:
+    """Whether a function or class can be imported by its module and qualified name."""
+    found: object = sys.modules.get(definition.__module__)
+    if found is None or definition.__module__ in ("__main__", "__mp_main__"):
+        return False
+    for name in definition.__qualname__.split("."):
+        found = getattr(found, name, None)
+    return found is definition
+
+
+def reduce_patched_class(kind: type, module: str) -> Reduction | None:
+    """Sends an importable class with the methods that the script has assigned to it or to its bases."""
+    patches = []
+    for base in filter(is_importable, kind.__mro__):
+        members = patched_members(base)
+        if members:
+            patches.append((base, members))
+    if not patches:
+        return None
+    return reduce_to(
+        rebuild.module_value, (module, kind.__qualname__), state=patches, set_state=rebuild.patch_classes
+    )
+
+
+def is_row_class(kind: type) -> bool:
+    """Whether this is one of the named tuples that `DataFrame.itertuples` creates."""
+    return kind.__module__.startswith("pandas.") and issubclass(kind, tuple) and not is_importable(kind)
+
+
+def reduce_row_class(kind: Definition) -> Reduction:
+    # The class is not passed to `Cargo.allow`, so a row returns as a `codec.Record`, which any process reads.
+    return functools.partial(collections.namedtuple, rename=True), (kind.__name__, kind._fields)
+
+
+def is_single_dispatch(function: object) -> bool:
+    """Whether this is a wrapper from `functools.singledispatch`, which has no type of its own."""
+    return hasattr(function, "dispatch") and getattr(function, "__globals__", None) is vars(functools)
+
+
+def reduce_global_generator(value: object) -> Reduction | None:
+    """Refers to the task's own generator behind `random.random()` or `np.random.rand()`, not to a copy."""
+    for module, name in GLOBAL_GENERATORS:
+        if module in sys.modules and value is getattr(sys.modules[module], name, None):
+            return rebuild.module_value, (module, name)
+    return None
+
+
+def reduce_descriptor(value: object) -> Reduction | None:
+    """Serializes the wrappers of methods, which pickle refuses. Subclasses may have other constructors."""
+    if type(value) is staticmethod or type(value) is classmethod:
+        return type(value), (value.__func__,)
+    if type(value) is property:
+        return property, (value.fget, value.fset, value.fdel, value.__doc__)
+    if type(value) is functools.cached_property:
+        return reduce_to(functools.cached_property, (value.func,), state={"attrname": value.attrname})
+    return None
+
+
+def needs_codec(value: Any) -> bool:
+    """Whether this is a large plain array, or a pandas object, whose pickle another version may not read."""
+    kind = type(value)
+    package = kind.__module__.partition(".")[0]
+    if package == "numpy" and kind.__name__ == "ndarray":
+        return bool(value.dtype.kind in _PLAIN_DTYPE_KINDS and value.nbytes >= LARGE_BYTES)
+    return package == "pandas" and not is_row_class(kind)
+
+
+def reduce_named_tuple(kind: Definition, key: str) -> Reduction:
+    """Serializes a named tuple's class as its fields and members, which needs no statement."""
+    create = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
+    # Fields such as `_0` come from `rename=True`, without which `namedtuple` refuses such names.
+    if any(name.startswith("_") for name in kind._fields):
+        create = functools.partial(create, rename=True)
+    state = wire.ClassState(
+        scope={},
+        used_globals={},
+        key=key,
+        members={**patched_members(kind), **added_tuple_members(kind), **dict(tuple_defaults(kind))},
+        defaults={},
+        deleted=[],
+    )
+    arguments = (kind.__name__, kind._fields)
+    return reduce_to(create, arguments, state=tuple(state), set_state=rebuild.fill_class)
