@@ -1,3 +1,4 @@
+import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { CampaignId, Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { type Database, migrateDatabase } from '@askee/store'
@@ -136,4 +137,42 @@ it('OPS-4 completes a deletion that a crash interrupted', async () => {
     [],
     0,
   ])
+})
+
+it.each(['original', 'copy'] as const)(
+  'CMP-24 a copy is a job of its own, and deleting the %s leaves the other whole, also after a restart',
+  async (deleted) => {
+    const { requester, id, start } = await finishCampaign()
+    await requester.annotate(id, { job: { name: 'survey', series: id } })
+    const [before, report] = [summaryOf(requester, id), await requester.wait(id)]
+    const copy = await requester.copy(id)
+    await requester.annotate(copy, { taskNames: [null, 'x', 'y'] })
+    expect(summaryOf(requester, id)).toEqual(before)
+    expect(summaryOf(requester, copy)?.job).toEqual({ name: 'survey' })
+    expect(summaryOf(requester, copy)?.outcomes).toEqual({ tasks: 2, succeeded: 0, failed: 2, outputs: 2 })
+    expect([report.credit.size, (await requester.overview(copy)).credit.size]).toEqual([1, 0])
+
+    const [gone, kept] = deleted === 'original' ? [id, copy] : [copy, id]
+    await requester.delete([gone], true)
+    const { module } = verifyManifest(requester.evidence(kept).manifest).manifest
+    expect(await requester.evidence(kept).open(module)).toBeDefined()
+    await requester.stop()
+    await requester.mesh.stop()
+    const restarted = await start()
+    const { tasks, confidence } = await restarted.wait(kept)
+    expect(tasks.map(({ result }) => result)).toEqual(report.tasks.map(({ result }) => result))
+    expect(confidence).toEqual(report.confidence)
+    expect([...restarted.evidence(kept).receipts()]).not.toEqual([])
+    expect(restarted.list().map((one) => one.id)).toEqual([kept])
+  },
+)
+
+it('CMP-24 a copy of a running campaign has ended, and passes neither hold nor priority to its job', async () => {
+  const { requester, id } = await finishCampaign()
+  const running = await requester.submit(request({ d: 0 }, { held: true, priority: 5 }))
+  const copy = await requester.copy(running, id)
+  expect(summaryOf(requester, copy)).toMatchObject({ state: 'finished', undecided: 1, job: { id } })
+  expect(summaryOf(requester, running)).toMatchObject({ state: 'running', held: true, undecided: 0 })
+  const later = summaryOf(requester, await requester.submit(request({ e: 0 }, { job: { id } })))
+  expect([later?.held, later?.priority]).toEqual([undefined, undefined])
 })

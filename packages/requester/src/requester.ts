@@ -34,6 +34,7 @@ import { type Campaign, createCampaign, untilFinished } from './campaigns/campai
 import { toCampaignEvent } from './campaigns/campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaigns/campaign-status.ts'
 import { CampaignRegistry } from './campaigns/campaigns.ts'
+import { copyCampaign } from './campaigns/copy.ts'
 import { deleteCampaigns, listOwnBlocks } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
 import { openEvidence } from './campaigns/evidence.ts'
@@ -219,6 +220,12 @@ class JournalingRequester implements Requester {
 
   async annotate(id: CampaignId, change: CampaignAnnotation): Promise<void> {
     await this.#started().queue.annotate(this.find(id), change)
+  }
+
+  async copy(id: CampaignId, job?: string): Promise<CampaignId> {
+    const copy = await copyCampaign(this.#started(), this.find(id), job)
+    await this.#resume(copy)
+    return copy.id
   }
 
   taskNames(id: CampaignId): TaskNames | undefined {

@@ -411,6 +411,13 @@ export const campaignRoutes = {
     }),
     maxBodyBytes: MAX_BLOCK_BYTES,
   }),
+  /** @throws AskeeError `compute/journal` if there is no space, `compute/running` while a liar's results are being reviewed */
+  copyCampaign: post('/v1/campaigns/:id/copy', {
+    summary:
+      'Copies the results so far into another job, or a new one. The job uses those tasks that it then names',
+    body: z.strictObject({ job: hexDigestSchema.exactOptional() }),
+    response: z.object({ id: z.string() }),
+  }),
   /** @throws AskeeError `compute/running`, or `compute/unfetched` unless `force` is set */
   deleteCampaigns: post('/v1/campaigns/delete', {
     summary: 'Deletes ended campaigns with their results',

@@ -26,6 +26,10 @@ export const jobLabelsSchema = z.object({
   maxFailures: z.int().min(0).exactOptional(),
   /** The number of tasks that the client will send in later campaigns of the job. */
   unsent: z.int().min(0).exactOptional(),
+  /** The id of the first job in a series: jobs that one script has sent with overlapping lists of items. */
+  series: hexDigestSchema.exactOptional(),
+  /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
+  lastRun: z.int().min(0).exactOptional(),
 })
 export type JobLabelsView = z.output<typeof jobLabelsSchema>
 

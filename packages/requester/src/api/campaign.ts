@@ -53,6 +53,10 @@ export interface JobLabels {
   readonly maxFailures?: number
   /** The number of tasks that the client will send in later campaigns of the job. */
   readonly unsent?: number
+  /** The id of the first job in a series: jobs that one script has sent with overlapping lists of items. */
+  readonly series?: string
+  /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
+  readonly lastRun?: number
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */

@@ -75,6 +75,14 @@ export interface Requester extends Startable {
   schedule(id: CampaignId, change: CampaignChange): Promise<CampaignSummary>
   /** @throws AskeeError `compute/unknown-campaign`, `compute/spec` if the names do not match the tasks */
   annotate(id: CampaignId, change: CampaignAnnotation): Promise<void>
+  /**
+   * Copies a campaign, with the results that it has so far, into another job. The copy has ended, and its tasks' names are
+   * null until `annotate` names those that the job uses. The original stays as it is.
+   * @param job the id of the job that gets the copy. Default: a new job, with the copy's id
+   * @throws AskeeError `compute/unknown-campaign`, `compute/journal` if there is no space, `compute/running` while the
+   * results of a proven liar are being reviewed
+   */
+  copy(id: CampaignId, job?: string): Promise<CampaignId>
   /** Undefined if the campaign was submitted without names. */
   taskNames(id: CampaignId): TaskNames | undefined
   /** The nonzero exit codes of the campaign's WASI programs, by output. */

@@ -1,10 +1,10 @@
-import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { CampaignId } from '@askee/core'
 import type { CampaignSummary } from '../api.ts'
 import type { Journal, JournaledKey } from '../journal/journal.ts'
 import type { Campaign } from './campaign.ts'
 import { type CampaignLookupFields, findCampaign } from './lookup.ts'
 import type { CampaignReportInput } from './report.ts'
+import { readManifest } from './restore.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignLookupFields {
@@ -100,8 +100,8 @@ export class CampaignRegistry {
   *read(id: CampaignId, journal: Journal): Generator<void, CampaignReportInput> {
     const found = findCampaign(this.#all, id)
     if (!isEnded(found)) return found
-    const { manifest, ...held } = yield* journal.reading(found.signed.id)
-    return { ...held, signed: verifyManifest(manifest) }
+    const stored = yield* journal.reading(found.signed.id)
+    return { state: stored.state, submitted: stored.submitted, signed: readManifest(stored) }
   }
 
   /** Summaries of all campaigns, newest first. */

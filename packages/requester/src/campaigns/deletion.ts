@@ -1,6 +1,7 @@
 import { type Manifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { readChunkDigests, sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { AskeeError, type CampaignId, CooperativeYield, type Digest, type Milliseconds } from '@askee/core'
+import type { JournaledManifest } from '../journal/journal.ts'
 import { decodeInputList } from './campaign.ts'
 import type { JobQueueContext } from './jobs.ts'
 
@@ -45,15 +46,15 @@ async function untilSettled({ find, clock, timers, init }: JobQueueContext, id: 
 /** Lists the blocks of the selected campaigns, except the modules, input lists and shared data that another campaign has too. */
 export async function* listOwnBlocks(
   ctx: JobQueueContext,
-  all: readonly Uint8Array[],
+  all: readonly JournaledManifest[],
   isSelected: (id: CampaignId) => boolean,
 ): AsyncGenerator<Digest> {
   const { blocks } = ctx
   const turn = new CooperativeYield(ctx)
   const selected: Manifest[] = []
   const kept = new Set<Digest | undefined>()
-  for (const bytes of all) {
-    const { id, manifest } = verifyManifest(bytes)
+  for (const { id, manifest: bytes } of all) {
+    const { manifest } = verifyManifest(bytes)
     if (isSelected(id)) selected.push(manifest)
     else kept.add(manifest.module).add(manifest.inputs).add(sharedImageOf(manifest)?.digest)
     await turn.pause()

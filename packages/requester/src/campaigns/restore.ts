@@ -1,10 +1,15 @@
-import { verifyManifest } from '@askee/compute-protocol/manifest'
+import { type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import type { BlockStore, Milliseconds } from '@askee/core'
 import type { Router } from '@askee/routing'
-import type { Journal, JournaledCampaign } from '../journal/journal.ts'
+import type { Journal, JournaledCampaign, JournaledManifest } from '../journal/journal.ts'
 import { pinImage } from '../transfers/shared-image.ts'
 import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
+
+/** Returns a campaign's manifest under the campaign's own id, which for a copy is not the manifest's digest. */
+export function readManifest({ id, manifest }: JournaledManifest): SignedManifest {
+  return { ...verifyManifest(manifest), id }
+}
 
 /** Rebuilds a campaign from its last durable state, and pins its blocks if it is still running. */
 export async function restoreCampaign(
@@ -16,7 +21,7 @@ export async function restoreCampaign(
   stored: JournaledCampaign,
   silence: Milliseconds,
 ): Promise<Campaign> {
-  const signed = verifyManifest(stored.manifest)
+  const signed = readManifest(stored)
   const { manifest } = signed
   const list = journal.blob(signed.id, manifest.inputs) ?? (await blocks.get(manifest.inputs))
   const inputs = list === undefined ? [] : decodeInputList(list)

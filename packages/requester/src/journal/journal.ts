@@ -32,6 +32,9 @@ export interface JournaledCampaign {
   readonly isTidy: boolean
 }
 
+/** The id differs from the manifest's if the campaign is a copy. */
+export type JournaledManifest = Pick<JournaledCampaign, 'id' | 'manifest'>
+
 export interface JournaledKey {
   readonly id: CampaignId
   readonly key: string
@@ -80,7 +83,7 @@ export interface Journal {
     ended?: Timestamp,
     inputs?: Iterable<Digest>,
   ): Generator<void>
-  manifests(): Uint8Array[]
+  manifests(): JournaledManifest[]
   /** Deletes campaigns atomically. Their data stays until `purge` or the next `load`. */
   delete(campaigns: readonly CampaignId[]): void
   /** Deletes the data of deleted campaigns and shrinks the file. Yields between transactions. */
@@ -198,11 +201,9 @@ export function createJournal(database: Database): Journal {
   return {
     catalog,
     manifests: () =>
-      database
-        .prepare('SELECT manifest FROM campaigns')
-        .pluck()
-        .all()
-        .flatMap((one) => bytesOf(one) ?? []),
+      (database.prepare('SELECT id, manifest FROM campaigns').all() as JournaledManifest[]).map(
+        ({ id, manifest }) => ({ id, manifest: Uint8Array.from(manifest) }),
+      ),
     delete: database.transaction((campaigns) => {
       for (const id of campaigns) {
         database.prepare('DELETE FROM campaigns WHERE id = ?').run(id)

@@ -131,6 +131,9 @@ export function createCampaignHandlers(
       withTimeLeft(await requester.schedule(requester.find(params.id), body)),
     annotateCampaign: async ({ params, body }) =>
       void (await requester.annotate(requester.find(params.id), body)),
+    copyCampaign: async ({ params, body }) => ({
+      id: await requester.copy(requester.find(params.id), body.job),
+    }),
     deleteCampaigns: async ({ body: { ids, force } }) => {
       await requester.delete(
         ids.map((id) => requester.find(id)),

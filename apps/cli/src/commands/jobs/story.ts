@@ -77,7 +77,11 @@ async function printStory(word: string, name: string, options: ClientOptions): P
   const campaigns = selectJobs(await client.campaigns(), [word], 'running').flatMap((job) => job.campaigns)
   const { campaign, task } = await findTask(client, campaigns, name)
   const story = await client.taskStory(campaign, task)
-  printResult(options, { campaign, task, name, ...story }, formatStory(story))
+  const hasEnded = campaigns.some(({ id, state }) => id === campaign && state !== 'running')
+  const withoutEvents = hasEnded
+    ? 'This job has no events of the task. The story of a reused result is in the job that computed it.'
+    : 'The task has not been assigned yet.'
+  printResult(options, { campaign, task, name, ...story }, formatStory(story) || withoutEvents)
 }
 
 async function findTask(
@@ -108,7 +112,7 @@ function formatStory({ events, names, gap }: TaskStoryView): string {
   if (gap?.cause === 'dropped')
     lines.push(`Events before ${formatTime(gap.until)} were dropped to save memory.`)
   else if (gap) lines.push(`The agent restarted at ${formatTime(gap.until)}. Earlier events are not kept.`)
-  return lines.join('\n') || 'The task has not been assigned yet.'
+  return lines.join('\n')
 }
 
 function describe(event: StoryEventView): string {
