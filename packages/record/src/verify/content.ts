@@ -10,7 +10,8 @@ import { type ContentKind, FRAME, type Layout, layoutOf, withExitCode, ZEROS } f
 import { dataFolder } from '../format/paths.ts'
 import { type Content, type FileRef, MAX_FRAME_BYTES } from '../format/schema.ts'
 import type { Described } from '../format/summary.ts'
-import { openFile, type RecordFiles, walk } from './files.ts'
+import { openFile, walk } from './disk.ts'
+import type { RecordFiles } from './files.ts'
 
 const MAX_BYTES = {
   module: MAX_MODULE_BYTES,

@@ -1,17 +1,57 @@
 import { formatCount as count, escapeTerminalText } from '@askee/core/text'
+import { VALUES_PATH } from '../format/paths.ts'
+import type { FileList } from './findings.ts'
 import type { Verification } from './verify.ts'
 
 const MAX_LISTED = 20
+const MAX_IGNORED = 10
 
 /** Says what a verification found, and what that proves and does not prove. Each paragraph is one line, and safe to print. */
 export function describeVerification(found: Verification): string {
   const heading = [
     `Record:    ${found.title} (job ${found.job.slice(0, 12)})`,
+    ...(found.folder === '' ? [] : [`In folder: ${found.folder.slice(0, 300)}`]),
     `Signed by: ${found.signer ?? 'nobody'}`,
     '',
   ]
-  const body = found.verdict === 'different' ? listDifferences(found) : describeSuccess(found)
-  return [...heading, ...body].map(escapeTerminalText).join('\n')
+  const body = found.verdict === 'different' ? describeFailure(found) : describeSuccess(found)
+  const { ignored } = found.unlisted
+  const ending =
+    ignored.count === 0
+      ? []
+      : [
+          '',
+          `Ignored ${count(ignored.count, 'file')} that the record does not list. Nothing above applies to ${ignored.count === 1 ? 'it' : 'them'}:`,
+          ...listFiles(ignored, MAX_IGNORED),
+        ]
+  return [...heading, ...body, ...ending].map(escapeTerminalText).join('\n')
+}
+
+/** The verdict `different` in words, one line for each paragraph. The lines are not escaped. */
+export function describeFailure(found: Verification): string[] {
+  const { misleading } = found.unlisted
+  if (found.differenceCount > misleading.count) return listDifferences(found)
+  const pronoun = misleading.count === 1 ? 'it' : 'them'
+  return [
+    `UNSIGNED FILES: the record's own files are unchanged, but ${count(misleading.count, 'added file')} could be taken for its results. Do not rely on ${pronoun}.`,
+    ...listFiles(misleading, MAX_LISTED),
+    `Move ${pronoun} elsewhere and try again, or use the record as it was published.`,
+  ]
+}
+
+function listFiles({ count: total, paths }: FileList, limit: number): string[] {
+  const listed = paths.slice(0, limit).map((path) => `- ${path}`)
+  return total > limit ? [...listed, `- and ${total - limit} more`] : listed
+}
+
+function describeVerdict({ verdict, replays }: Verification): string {
+  if (replays.equal > 0)
+    return verdict === 'verified'
+      ? 'Verified: nothing differs.'
+      : 'INCOMPLETE: nothing differs, but not every chosen task was replayed.'
+  return verdict === 'verified'
+    ? 'NOT REPLAYED: the record is unchanged, but none of its results was computed again.'
+    : 'INCOMPLETE: the record is unchanged, but none of its results could be computed again.'
 }
 
 function listDifferences({ differences, differenceCount }: Verification): string[] {
@@ -24,14 +64,13 @@ function listDifferences({ differences, differenceCount }: Verification): string
 }
 
 function describeSuccess(found: Verification): string[] {
-  const { verdict, tasks, results, incomplete, replaced, receipts, replays, sandbox } = found
+  const { tasks, results, incomplete, replaced, excerpts, receipts, replays, sandbox } = found
+  const shown = [found.isPageCompared && 'page', 'table', found.hasValues && VALUES_PATH].filter(Boolean)
   const bullets = (items: readonly (string | false)[]): string[] =>
     items.flatMap((item) => (item ? `- ${item}` : []))
   const others = results - replays.equal
   return [
-    verdict === 'verified'
-      ? 'Verified: nothing differs.'
-      : 'INCOMPLETE: nothing differs, but not every chosen task was replayed.',
+    describeVerdict(found),
     ...bullets([
       replays.missingData > 0 &&
         `Missing data: ${count(replays.missingData, 'task')}. If files were left out, name their folder with --inputs.`,
@@ -42,7 +81,7 @@ function describeSuccess(found: Verification): string[] {
     '',
     'This proves:',
     ...bullets([
-      `The record of ${count(tasks, 'task')} is unchanged since that key signed it, and its page and table show what it holds.`,
+      `The record of ${count(tasks, 'task')} is unchanged since that key signed it, and its ${shown.join(', ').replace(/, (?!.*,)/, ' and ')} ${shown.length === 1 ? 'shows' : 'show'} what it holds.`,
       receipts.verified > 0 &&
         `${count(receipts.verified, 'receipt')}, signed by ${count(receipts.keys, 'key')}, ${receipts.verified === 1 ? 'is valid and states its result' : 'are valid and state these results'}.`,
       replays.equal > 0 &&
@@ -56,6 +95,10 @@ function describeSuccess(found: Verification): string[] {
         `That the ${count(others, 'result')} without a replay ${others === 1 ? 'is' : 'are'} right. ${describeBound(found)}`.trim(),
       incomplete > 0 &&
         `That the data of ${count(incomplete, 'task')} is as stated, since the record has only digests of some of it.`,
+      excerpts > 0 &&
+        `That the values of ${count(excerpts, 'task')}, marked "unverified" in ${VALUES_PATH}, were ever computed. The authors have withheld the data that would show it.`,
+      !found.isPageCompared &&
+        'That the page and the metadata agree with the results. They are signed, but another release of Askee has worded them, so they were not compared.',
       receipts.withheld > 0 &&
         `That ${count(receipts.withheld, 'further receipt')}, withheld for the volunteers' privacy, ever existed.`,
       receipts.verified > 0 &&

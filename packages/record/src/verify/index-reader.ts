@@ -8,7 +8,7 @@ import {
   type Header,
   headerSchema,
   type Line,
-  lineSchema,
+  lineSchemaOf,
   MAX_JSON_BYTES,
   signedBytesOf,
 } from '../format/schema.ts'
@@ -57,7 +57,7 @@ export async function readHeader(files: RecordFiles): Promise<{ header: Header; 
  */
 export async function* readIndex(
   files: RecordFiles,
-  { index }: Header,
+  { index, version }: Header,
   onChanged: (path: string) => void,
 ): AsyncGenerator<Line> {
   for (const [number, digest] of index.entries()) {
@@ -67,7 +67,7 @@ export async function* readIndex(
     if (digestOf(bytes) !== digest) onChanged(path)
     for (let at = 0; at < bytes.byteLength; ) {
       const end = bytes.indexOf('\n', at) + 1 || bytes.byteLength
-      yield parseJson(path, bytes.toString('utf8', at, end), lineSchema)
+      yield parseJson(path, bytes.toString('utf8', at, end), lineSchemaOf(version))
       at = end
     }
   }

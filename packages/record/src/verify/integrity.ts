@@ -47,6 +47,9 @@ export class IntegrityCheck {
   readonly signers = new Set<NodeId>()
   /** How many tasks have an input, a result, a program or shared data that is absent, and so was not verified. */
   incomplete = 0
+  /** How many tasks have plain values without the output that they come from. */
+  excerpts = 0
+  isPageCompared = true
   readonly #header: Header
   readonly #files: RecordFiles
   readonly #contents: ContentReader
@@ -97,8 +100,7 @@ export class IntegrityCheck {
         findings.add(undefined, `${path} was changed`)
       else if (signed !== regenerated) findings.add(undefined, `${path} does not show what the record holds`)
     }
-    for await (const path of this.#files.unused())
-      findings.add(undefined, `${path} was added, and is not signed`)
+    for await (const file of this.#files.unlisted()) findings.addUnlisted(file)
   }
 
   async #beginPart(line: PartLine): Promise<void> {

@@ -1,7 +1,6 @@
 import { addAbortListener } from 'node:events'
 import { hashAndDiscard } from '@askee/compute-protocol/disputes/replay'
 import type { Manifest } from '@askee/compute-protocol/manifest'
-import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { isStreamed, openStoredInput, readWholeInput } from '@askee/compute-protocol/stored-input'
 import { digestOfOutput } from '@askee/compute-protocol/task-output'
 import { type Digest, errorCode, type Fuel, type Milliseconds } from '@askee/core'
@@ -9,6 +8,7 @@ import { type Executor, toInputFields } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
 import type { StoredBytes } from '../bytes.ts'
 import type { PartLine, RecordedResult, TaskLine } from '../format/schema.ts'
+import { allowedMemoryBytes } from '../memory-limit.ts'
 import { type ContentReader, Difference, joinContent } from './content.ts'
 import { readManifest } from './integrity.ts'
 
@@ -100,10 +100,9 @@ export class Replayer {
     return { line, resources: readManifest(line).manifest.resources, module, shared }
   }
 
-  async #prepare(module: StoredBytes, allowedBytes: number): Promise<Prepared> {
+  async #prepare(module: StoredBytes, statedBytes: number): Promise<Prepared> {
     const bytes = await module.read(0, module.size)
-    // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
-    const memoryBytes = Math.max(allowedBytes, readMemoryGuardLimit(bytes) ?? 0)
+    const memoryBytes = allowedMemoryBytes(bytes, statedBytes)
     const instrumented = await instrumentInThread(
       bytes,
       { abi: 'askee', maxMemoryBytes: memoryBytes },

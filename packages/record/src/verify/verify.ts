@@ -9,7 +9,7 @@ import {
 } from '@askee/core'
 import { chooseExecutor, type EngineDescription, type Executor } from '@askee/sandbox'
 import { SIGNATURE_PATH } from '../format/paths.ts'
-import type { Header, PartLine } from '../format/schema.ts'
+import type { Header, Line, PartLine } from '../format/schema.ts'
 import { ContentReader } from './content.ts'
 import { RecordFiles } from './files.ts'
 import { type Finding, Findings } from './findings.ts'
@@ -19,6 +19,7 @@ import { Replayer, type ReplayOutcome } from './replay.ts'
 
 const DEFAULT_SAMPLE = 10
 const DEFAULT_TIME: Milliseconds = 600_000
+const NO_REPLAYS = { chosen: 0, equal: 0, missingData: 0, outOfTime: 0, notRunnable: 0 }
 
 export interface VerifyOptions {
   /** How many results to replay, chosen at random. */
@@ -34,19 +35,30 @@ export interface VerifyOptions {
 }
 
 export interface Verification {
-  /** `incomplete`: nothing differs, but a chosen task could not be replayed. */
+  /**
+   * `incomplete`: nothing differs, but a chosen task could not be replayed. `verified` covers the results only as far as
+   * `replays` says.
+   */
   readonly verdict: 'verified' | 'different' | 'incomplete'
   /** Untrusted text. */
   readonly title: string
   readonly job: string
   /** The node id whose signature is valid, or null. */
   readonly signer: string | null
+  /** The wrapping folder that was entered, with a final slash, or empty. Untrusted text. */
+  readonly folder: string
   readonly tasks: number
   readonly results: number
   /** The results whose program or data is partly absent, and so was not verified. */
   readonly incomplete: number
   /** The tasks that later ones replaced. The record has only the digests of their inputs. */
   readonly replaced: number
+  /** The tasks whose plain values rest on the signer's word, because their inputs and outputs are withheld. */
+  readonly excerpts: number
+  /** False if another release has worded the page and the metadata, so that only their digests were checked. */
+  readonly isPageCompared: boolean
+  /** Whether the record has a function's items and values in plain form. */
+  readonly hasValues: boolean
   /** `keys`: how many different keys signed the verified receipts. */
   readonly receipts: { readonly verified: number; readonly withheld: number; readonly keys: number }
   readonly replays: Readonly<Record<ReplayOutcome | 'chosen', number>>
@@ -55,6 +67,8 @@ export interface Verification {
   readonly differenceCount: number
   /** The first 100. */
   readonly differences: readonly Finding[]
+  /** The files that the record does not list. They are looked for only if its own files are unchanged. */
+  readonly unlisted: Findings['unlisted']
 }
 
 interface Components {
@@ -74,6 +88,42 @@ export async function verifyRecord(
   components: Components = {},
 ): Promise<Verification> {
   using files = await RecordFiles.open(path)
+  const checked = await checkRecord(files, options)
+  const { header, contents, findings, results } = checked
+
+  // A replay adds nothing once a difference is traced to its task.
+  const sample = findings.listed.some(({ task }) => task !== undefined)
+    ? 0
+    : (options.sample ?? DEFAULT_SAMPLE)
+  const chosen = sample === 'all' ? results : Math.min(sample, results)
+  const replayed = await replaySample(
+    { files, header, contents, findings, results, chosen },
+    options,
+    components,
+  )
+  return toVerification(checked, replayed)
+}
+
+export interface CheckedRecord {
+  readonly header: Header
+  readonly isSigned: boolean
+  readonly folder: string
+  readonly contents: ContentReader
+  readonly findings: Findings
+  readonly check: IntegrityCheck
+  readonly tasks: number
+  readonly results: number
+}
+
+/**
+ * Verifies every digest and signature, and replays nothing.
+ * @param onLine receives each line of the index. It can be trusted only if the check ends without a finding
+ */
+export async function checkRecord(
+  files: RecordFiles,
+  options: VerifyOptions,
+  onLine?: (line: Line) => void,
+): Promise<CheckedRecord> {
   const { header, isSigned } = await readHeader(files)
   const contents = new ContentReader(files, options.inputs ?? [])
   const findings = new Findings()
@@ -88,6 +138,7 @@ export async function verifyRecord(
     findings.add(undefined, `${file} was changed`),
   )) {
     await check.add(line)
+    onLine?.(line)
     if (line.type === 'task') tasks++
     if (line.type === 'task' && line.result) results++
     await turn.pause()
@@ -95,34 +146,37 @@ export async function verifyRecord(
     options.onProgress?.('check', tasks)
   }
   await check.end()
+  return { header, isSigned, folder: files.folder, contents, findings, check, tasks, results }
+}
 
-  // A replay adds nothing once a difference is traced to its task.
-  const sample = findings.listed.some(({ task }) => task !== undefined)
-    ? 0
-    : (options.sample ?? DEFAULT_SAMPLE)
-  const chosen = sample === 'all' ? results : Math.min(sample, results)
-  const { replays, sandbox } = await replaySample(
-    { files, header, contents, findings, results, chosen },
-    options,
-    components,
-  )
+export function toVerification(
+  { header, isSigned, folder, findings, check, tasks, results }: CheckedRecord,
+  { replays, sandbox }: Replayed = { replays: NO_REPLAYS, sandbox: null },
+): Verification {
   const { returned, signed } = check.summary.receipts
   return {
-    verdict: findings.count > 0 ? 'different' : replays.equal < chosen ? 'incomplete' : 'verified',
+    verdict: findings.count > 0 ? 'different' : replays.equal < replays.chosen ? 'incomplete' : 'verified',
     title: header.title,
     job: header.job,
     signer: isSigned ? header.signer : null,
+    folder,
     tasks,
     results,
     incomplete: check.incomplete,
     replaced: check.summary.counts.replaced,
+    excerpts: check.excerpts,
+    isPageCompared: check.isPageCompared,
+    hasValues: header.version !== 1 && header.generated.values !== undefined,
     receipts: { verified: signed, withheld: returned - signed, keys: check.signers.size },
     replays,
     sandbox,
     differenceCount: findings.count,
     differences: findings.listed,
+    unlisted: findings.unlisted,
   }
 }
+
+type Replayed = Pick<Verification, 'replays' | 'sandbox'>
 
 interface Sampling {
   readonly files: RecordFiles
@@ -137,8 +191,8 @@ async function replaySample(
   { files, header, contents, findings, results, chosen }: Sampling,
   { timeMs = DEFAULT_TIME, signal = new AbortController().signal, onProgress }: VerifyOptions,
   { random = systemRandom, executor: given }: Components,
-): Promise<Pick<Verification, 'replays' | 'sandbox'>> {
-  const replays = { chosen, equal: 0, missingData: 0, outOfTime: 0, notRunnable: 0 }
+): Promise<Replayed> {
+  const replays = { ...NO_REPLAYS, chosen }
   if (chosen === 0) return { replays, sandbox: null }
   const ports = { clock: systemClock, timers: systemTimers, logger: silentLogger }
   // V8 starts at once, whereas wasmtime first compiles the whole program. Only Linux can contain V8.

@@ -1,9 +1,9 @@
 /**
- * Lists an untrusted ZIP archive. Its entries must be uncompressed and follow each other without gaps, and both headers of each
- * must agree, so that every other program finds the same files in it.
+ * Lists an untrusted ZIP archive. Its entries must follow each other without gaps, and both headers of each must
+ * agree, so that every other program finds the same files in it.
  */
+import type { AskeeError } from '@askee/core'
 import { asBuffer, buffered, invalidRecord, type StoredBytes } from '../bytes.ts'
-import { isPortablePath } from '../format/paths.ts'
 import { MAX_U32, SIGNATURES } from './writer.ts'
 
 export interface ZipEntry {
@@ -11,6 +11,8 @@ export interface ZipEntry {
   /** The position of its content. */
   readonly offset: number
   readonly size: number
+  /** Whether it is compressed or encrypted, and so cannot be read in place. */
+  readonly isPacked: boolean
 }
 
 const END_BYTES = 22
@@ -21,6 +23,17 @@ const ZIP64_FIELD = 0x0001
 /** The extra field that gives an entry a second name. */
 const UNICODE_PATH = 0x7075
 const MAX_DESCRIPTOR_BYTES = 24
+
+/** Matches a path that could lead out of its folder on some system, or that programs read in different ways. */
+const UNSAFE_PATH = /(?:^|\/)\.{0,2} *(?:\/|$)|^[a-z]:|[\\\0]/i
+
+/** @param folder the folder in the archive that holds the record */
+export function compressedArchive(folder = ''): AskeeError {
+  const name = folder && ` ${JSON.stringify(folder.slice(0, -1).slice(0, 200))}`
+  return invalidRecord(
+    `the archive is compressed, unlike a record. If you trust it, unpack it and verify the folder${name}`,
+  )
+}
 
 function check(condition: boolean): asserts condition {
   if (!condition) throw invalidRecord('the file is not a record, or is incomplete or damaged')
@@ -84,30 +97,32 @@ export async function* listZipEntries(file: StoredBytes): AsyncGenerator<ZipEntr
     at += 46 + rest.byteLength + head.readUInt16LE(32)
     const name = rest.subarray(0, nameBytes)
     const fields = [24, 20, 42].map((field) => head.readUInt32LE(field))
-    const [size = 0, storedSize, position = 0] = widen(rest.subarray(nameBytes), fields)
-    if (head.readUInt16LE(10) !== 0 || storedSize !== size || head.readUInt16LE(8) & ENCRYPTED)
-      throw invalidRecord(
-        'the archive is compressed, unlike a record. If you trust it, unpack it and verify the folder',
-      )
+    const [size = 0, storedSize = 0, position = 0] = widen(rest.subarray(nameBytes), fields)
+    const method = head.readUInt16LE(10)
+    const isPacked = method !== 0 || storedSize !== size || (head.readUInt16LE(8) & ENCRYPTED) !== 0
+    const path = name.toString()
+    if (UNSAFE_PATH.test(path.replace(/\/$/, '')))
+      throw isPacked
+        ? compressedArchive()
+        : invalidRecord(`the path ${JSON.stringify(path.slice(0, 200))} is unsafe`)
     // A regular file or a folder, and no link.
     check(
       [0, 0o10, 0o04].includes(head.readUInt32LE(38) >>> 28) && position >= earliest && position <= latest,
     )
 
     const local = await readExactly(contents, position, 30 + nameBytes)
-    check(local.readUInt32LE(0) === SIGNATURES.local && local.readUInt16LE(8) === 0)
+    check(local.readUInt32LE(0) === SIGNATURES.local && local.readUInt16LE(8) === method)
     check(local.readUInt16LE(26) === nameBytes && local.subarray(30).equals(name))
     const localExtra = await readExactly(contents, position + local.byteLength, local.readUInt16LE(28))
     const hasDescriptor = (local.readUInt16LE(6) & HAS_DESCRIPTOR) !== 0
     const localSizes = widen(localExtra, [local.readUInt32LE(22), local.readUInt32LE(18)])
-    check(localSizes.every((one) => one === size || (hasDescriptor && one === 0)))
+    check(localSizes.every((one, i) => one === [size, storedSize][i] || (hasDescriptor && one === 0)))
     const offset = position + local.byteLength + localExtra.byteLength
-    earliest = offset + size
+    earliest = offset + storedSize
     latest = earliest + (hasDescriptor ? MAX_DESCRIPTOR_BYTES : 0)
     check(earliest <= start)
-    const path = name.toString()
-    if (size > 0 || !path.endsWith('/')) yield { path, offset, size }
-    else check(isPortablePath(path.slice(0, -1)))
+    if (path.endsWith('/')) check(size === 0)
+    else yield { path, offset, size, isPacked }
   }
   check(at === end && start <= latest)
 }
