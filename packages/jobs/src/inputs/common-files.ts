@@ -1,17 +1,18 @@
 import { createHash } from 'node:crypto'
 import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
-import { systemClock } from '@askee/core'
+import { orUndefined, systemClock } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { SharedImageReader } from '@askee/sandbox'
 import type { ProgramFile } from '@askee/wasi'
 import { createFileChangedError, MAX_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import { type Emit, type JobContext, withProgress } from '../events.ts'
+import { type Emit, type JobContext, warning, withProgress } from '../events.ts'
 import { fromRoot, tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
 import { checkLinks } from './links.ts'
 import { expandInputs } from './patterns.ts'
+import { PrivateFiles } from './private-files.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
 /** Up to this total size, common files are embedded in each task's input. Unlike an image, that works with all Askee versions. */
@@ -20,6 +21,8 @@ export const MAX_INLINE_FILE_BYTES = 64 * 1024
 const MAX_BASE_NAMES = 10_000
 /** Version control folders, which are never sent to volunteers. */
 const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
+/** Marks the folder in which the Python package has laid out a function's files. It has already chosen what to withhold. */
+const FUNCTION_SCRIPT = '.askee/main.py'
 
 /** A file of a shared image. With `bytes`, its `source` is only a unique name, and is not read. */
 export type ImageFile = MountedFile & { readonly bytes?: Uint8Array }
@@ -43,10 +46,15 @@ export interface CommonFilesInit {
   readonly isOwnOutput?: (path: string) => boolean
 }
 
-function createSkipFilter({ outputDir, isOwnOutput }: CommonFilesInit): (source: string) => boolean {
+type Filter = (source: string) => boolean
+
+function createSkipFilter({ outputDir, isOwnOutput }: CommonFilesInit, isPrivate: Filter): Filter {
   const output = outputDir && resolve(outputDir)
   return (source) =>
-    source === output || PRIVATE_FOLDERS.includes(basename(source)) || isOwnOutput?.(source) === true
+    source === output ||
+    PRIVATE_FOLDERS.includes(basename(source)) ||
+    isOwnOutput?.(source) === true ||
+    isPrivate(source)
 }
 
 /** The files that are available to every task of a run. */
@@ -58,7 +66,9 @@ export class CommonFiles {
   /** The user's files, at every path that they have in a task. */
   readonly mounted: readonly MountedFile[]
   /** Whether a file or subfolder is excluded when its parent folder is sent. */
-  readonly skips: (source: string) => boolean
+  readonly skips: Filter
+  /** Whether a local path is a hidden or key-like entry of a sent folder, or lies below one. It accesses no file. */
+  readonly isWithheld: Filter
   readonly #created = systemClock.now()
   /** The user's files that are sent in the image. */
   readonly #shared: readonly MountedFile[]
@@ -84,26 +94,36 @@ export class CommonFiles {
     const named = new Set(init.names.map((name) => fromRoot(context.root, name)))
     const files = listed.filter((path) => named.has(path) || !init.isOwnOutput?.(path))
     const code = (init.code ?? []).map(({ source }) => source)
-    if (init.followLinks !== true)
-      checkLinks(
-        [...files, ...folders, ...code, ...(init.inputs ?? []), ...(init.absolute ?? [])],
-        createSkipFilter(init),
-        context,
-      )
-    return new CommonFiles(files, folders, init, context)
+    const all = [...files, ...folders, ...code, ...(init.inputs ?? []), ...(init.absolute ?? [])]
+    const isStaged = init.names[0] === '.' && tryStat(fromRoot(context.root, FUNCTION_SCRIPT)) !== undefined
+    const privateFiles = new PrivateFiles(isStaged ? [] : all)
+    const examine = createSkipFilter(init, (source) => privateFiles.examine(source))
+    if (init.followLinks !== true) checkLinks(all, examine, context)
+    // This examines every entry, also behind a link. A folder that cannot be read is reported when it is sent.
+    for (const path of isStaged ? [] : all)
+      orUndefined(() => [...walkFiles(resolve(path), '', () => {}, examine)])
+    const common = new CommonFiles(files, folders, init, privateFiles, context)
+    const withheld = privateFiles.describe(context.root)
+    if (withheld !== undefined) context.emit(warning('skipped-path', withheld))
+    return common
   }
 
   private constructor(
     named: readonly string[],
     folders: readonly string[],
     init: CommonFilesInit,
+    privateFiles: PrivateFiles,
     { root, emit }: JobContext,
   ) {
-    this.skips = createSkipFilter(init)
+    this.isWithheld = (source) => privateFiles.isWithheld(source)
+    this.skips = createSkipFilter(init, this.isWithheld)
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {
       const [source, path] = [resolve(typed), toTaskPath(typed, root)]
+      // `../a/.env` and `../b/.env` have one base name, but their folders bring them too.
+      const isTaken = (this.sourceOf(path) ?? source) !== source
+      if (isTaken && privateFiles.findNamedFolder(source) !== undefined) continue
       for (const one of new Set([typed, relative(root, source)]))
         if (isAbsolute(one) || one.startsWith('..'))
           this.#moved.push([one.replaceAll(sep, '/').replace(/\/$/, ''), path || '.'])

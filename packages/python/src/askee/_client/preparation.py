@@ -14,7 +14,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import cast
 
-from .._shipping.files import Files
+from .._limits import warn_without_raising
+from .._shipping.files import Files, UserFiles
 from .._shipping.modules import Modules
 from .._shipping.settings import Settings
 from .._shipping.shipment import Shipment
@@ -73,7 +74,7 @@ def prepare(
     job: Job,
     submitter: Submitter | None,
     runtime: Runtime,
-    files: Files,
+    files: UserFiles,
     shipment: Shipment,
 ) -> tuple[Prepared, list[Batch]]:
     """
@@ -106,6 +107,9 @@ def prepare(
     # These steps need the packed batches, because pickling is what finds the modules and the items' files.
     shipment.modules.announce()
     job.unsent_paths.add_withheld(shipment.modules.withheld_paths())
+    job.unsent_paths.add_withheld_entries(files.withheld)
+    if withheld := files.describe_withheld():
+        warn_without_raising(withheld)
     shipment.modules.check_types([*variables, *arguments[0]])
     shipment.modules.check_files([*map(str, shipment.item_files), *files])
     shipment.modules.check_integers(names)

@@ -1,8 +1,8 @@
 """
 The files that travel with a job: their paths in a task, and the checks before they are sent.
 
-`user_files` lists those of the option `files=`, which every task gets. A `File` goes only to the task of its
-item. `lay_out` creates such files in a folder, as a task sees them.
+`user_files` lists those of the option `files=`, which every task gets, without a folder's private files.
+A `File` goes only to the task of its item. `lay_out` creates such files in a folder, as a task sees them.
 
 An *alias* is a further path at which a task finds a file of `files=`, so that code which uses the file's path
 on this computer still works. `absolute_aliases` and `aliases_beside_modules` choose them.
@@ -24,6 +24,8 @@ from typing import Union
 from .._agent import local_path
 from .._errors import AskeeError
 from .._inputs import read_file, same_name_error
+from .packages.descriptions import list_paths
+from .packages.private_files import is_private
 
 #: Files by their path in a task: their content, or a file of this machine.
 Files = Mapping[str, Union[bytes, Path]]
@@ -113,25 +115,44 @@ def state_of(source: bytes | Path) -> FileState:
     return str(source), stat.st_size, stat.st_mtime_ns
 
 
-def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
+class UserFiles(dict[str, Path]):
+    """The files of the option `files`, by their names in a task."""
+
+    #: The hidden and key-like files and subfolders that are left out of the given folders.
+    withheld: Sequence[Path] = ()
+
+    def describe_withheld(self) -> str | None:
+        if not self.withheld:
+            return None
+        here = Path.cwd()
+        shown = [str(path.relative_to(here) if path.is_relative_to(here) else path) for path in self.withheld]
+        return (
+            f"these hidden or key-like files are withheld, so tasks do not see them: {list_paths(shown)}. "
+            "If volunteers may read one, add its path to files="
+        )
+
+
+def user_files(paths: Sequence[str | os.PathLike[str]]) -> UserFiles:
     """
-    Returns the given files, and those in the given folders, by their names in a task.
+    Returns the given files, and those in the given folders that hold no secret, by their names in a task.
 
     A path inside the current folder is named relative to that. Any other path gets its base name.
     """
     absolute_paths = [_absolute(given) for given in paths]
-    allowed = {Path(os.path.realpath(path)) for path in absolute_paths}
+    walker = _Walker(absolute_paths)
     files: dict[str, Path] = {}
     for given, path in zip(paths, absolute_paths):
         if not path.exists():
             raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
         root = _root_of(path)
-        for file in _walk(path, allowed, ancestors=()):
+        for file in walker.walk(path):
             name = file.relative_to(root).as_posix()
-            if name in files and files[name] != file:
+            # `../a/.env` and `../b/.env` have one base name, but their folders bring them too.
+            if files.setdefault(name, file) != file and walker.named.isdisjoint(path.parents):
                 raise same_name_error(name)
-            files[name] = file
-    return dict(sorted(files.items()))
+    selected = UserFiles(sorted(files.items()))
+    selected.withheld = sorted(walker.withheld)
+    return selected
 
 
 def named_paths(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
@@ -213,31 +234,45 @@ def _root_of(path: Path) -> Path:
     return Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
 
 
-def _walk(path: Path, allowed: set[Path], ancestors: tuple[Path, ...]) -> Iterator[Path]:
-    """
-    Yields a file, or all files below a folder. Raises `askee/outside-link` for a link that leaves `allowed`.
+class _Walker:
+    """Lists the files below the paths that the researcher has named. A named path is never withheld."""
 
-    :param ancestors: the real paths of the folders that led here, so that a cycle of links ends
-    """
-    if path.is_file():
-        yield path
-        return
-    if not path.is_dir():
-        warnings.warn(f"{str(path)!r} is not sent: it is not a regular file", stacklevel=2)
-        return
-    real_path = path.resolve()
-    if real_path in ancestors:
-        return
-    for child in path.iterdir():
-        if child.name in _VERSION_CONTROL_FOLDERS:
-            continue
-        if child.is_symlink() and child.exists() and not stays_inside(child, allowed):
-            raise AskeeError(
-                "askee/outside-link",
-                f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named. "
-                "To send that too, add the link to files=. Nothing was sent",
-            )
-        yield from _walk(child, allowed, (*ancestors, real_path))
+    def __init__(self, named: Sequence[Path]) -> None:
+        self.named = set(named)
+        self.withheld: set[Path] = set()
+        self._above_named = {folder for path in named for folder in path.parents}
+        self._allowed = {Path(os.path.realpath(path)) for path in named}
+
+    def walk(self, path: Path, below_named: str = "", ancestors: tuple[Path, ...] = ()) -> Iterator[Path]:
+        """
+        Yields a file, or the files below a folder. Raises `askee/outside-link` for a link to an unnamed path.
+
+        :param below_named: the path below the nearest named folder, such as `/keys/a.pem`
+        :param ancestors: the real paths of the folders that led here, so that a cycle of links ends
+        """
+        if path.is_file():
+            yield path
+            return
+        if not path.is_dir():
+            warnings.warn(f"{str(path)!r} is not sent: it is not a regular file", stacklevel=2)
+            return
+        real_path = path.resolve()
+        if real_path in ancestors:
+            return
+        for child in path.iterdir():
+            if child.name in _VERSION_CONTROL_FOLDERS:
+                continue
+            name = "" if child in self.named else f"{below_named}/{child.name}"
+            if name and child not in self._above_named and is_private(name, child):
+                self.withheld.add(child)
+                continue
+            if child.is_symlink() and child.exists() and not stays_inside(child, self._allowed):
+                raise AskeeError(
+                    "askee/outside-link",
+                    f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named. "
+                    "To send that too, add the link to files=. Nothing was sent",
+                )
+            yield from self.walk(child, name, (*ancestors, real_path))
 
 
 def stays_inside(path: Path, allowed: set[Path]) -> bool:

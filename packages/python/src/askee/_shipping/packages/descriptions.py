@@ -37,9 +37,9 @@ def describe_packages(
 def describe_private_files(private_paths: set[str], sent_paths: Iterable[str], naming: str) -> Iterator[str]:
     """Lists the files that may hold a secret: first those that are sent, and then those that are withheld."""
     if sent := sorted(private_paths.intersection(sent_paths)):
-        yield f"Volunteers can read these hidden or key-like files of named packages: {_list(sent)}"
+        yield f"Volunteers can read these hidden or key-like files of named packages: {list_paths(sent)}"
     if withheld := sorted(private_paths.difference(sent_paths)):
-        yield f"These hidden or key-like files are withheld: {_list(withheld)}"
+        yield f"These hidden or key-like files are withheld: {list_paths(withheld)}"
         # The path of metadata begins like `name-1.0.dist-info`.
         package = top_of_path(withheld[0]).partition("-")[0]
         yield f"To send those of a package, {naming.format(package)}"
@@ -86,6 +86,7 @@ def _describe(distribution: Distribution, size: int, is_named: bool) -> str:
     return f"{distribution.label} ({details})"
 
 
-def _list(paths: list[str]) -> str:
+def list_paths(paths: list[str]) -> str:
     omitted_count = len(paths) - _MAX_LISTED
-    return ", ".join(paths[:_MAX_LISTED]) + (f" and {omitted_count} more" if omitted_count > 0 else "")
+    shown = [path if path.isprintable() else ascii(path) for path in paths[:_MAX_LISTED]]
+    return ", ".join(shown) + (f" and {omitted_count} more" if omitted_count > 0 else "")

@@ -1,61 +1,53 @@
-"""Recognizes the files of a package that may hold a secret. They are sent only if the package is named."""
+"""Recognizes the files of a package or folder that may hold a secret. They are sent only if named."""
 
 from __future__ import annotations
 
+import functools
 import re
 from collections.abc import Sequence
 from pathlib import Path
 
-#: Matches the end of a path such as `/server.key`, `/aws_credentials.json`, `/secrets/prod.yaml`,
-#: `/auth.token` or `/keys.txt`, but not `/secrets.html` or `/tokens.txt`.
-_KEY_LIKE_NAME = re.compile(
-    r"""
-    # Either a suffix that marks keys or settings, whatever the name before it:
-    \.(?:env|jks|kdbx|key|keystore|keytab|p12|pfx|ppk)$
-    # Or one of three kinds of name:
-    | (?:
-        # 1. A telling word after a separator, and perhaps more words, as in `/secrets/prod`.
-        [/_.-]
-        (?:credential|secret|password|passwd|netrc|(?:api|access|private)[_-]?key|service[_-]?account)s?
-        (?:[/_-][\w-]*)?
-        # 2. A name whose last word is `token`.
-        | [/_.-]token
-        # 3. The whole name `key` or `keys`.
-        | /keys?
-    )
-    # Such a name must have no suffix, or the suffix of a data file.
-    (?:\.(?:cfg|conf|csv|dat|ini|json|pickle|pkl|properties|toml|txt|xml|ya?ml))?$
-    """,
-    re.IGNORECASE | re.VERBOSE,
-)
-#: Matches `/id_rsa` and `/server.pem`. Only the content shows whether such a file has a private key.
+from .private_patterns import HIDDEN_PATH, KEY_LIKE_PATH, PRIVATE_KEY
+
+_HIDDEN_PATH = re.compile(HIDDEN_PATH, re.IGNORECASE | re.VERBOSE)
+_KEY_LIKE_PATH = re.compile(KEY_LIKE_PATH, re.IGNORECASE | re.VERBOSE)
+_PRIVATE_KEY = re.compile(PRIVATE_KEY.encode(), re.VERBOSE)
+#: Matches `/id_rsa.old` and `/server.pem`. Only the content shows whether such a file has a private key.
 _POSSIBLE_KEY_NAME = re.compile(r"/id_(?:dsa|ecdsa|ed25519|rsa)[^/]*$|\.pem$", re.IGNORECASE)
-#: Matches `-----BEGIN RSA PRIVATE KEY-----` and the start of the key. In JSON, the line end is escaped.
-_PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[\w+/]{4}")
 #: A key is near the beginning of its file.
 _SEARCHED_BYTES = 16 * 1024
 
 
 def is_private(path: str, file: Path) -> bool:
-    """Whether a file with this path in a task is hidden, is named like a key, or has a private key."""
-    is_hidden = "/." in path
-    if path.endswith(".py") and not is_hidden:
-        return False
+    """
+    Whether a file or folder is hidden, or a file is named like a key or has a private key.
+
+    :param path: its path, whose first part is the package or the named folder, and does not count
+    """
+    is_hidden = _HIDDEN_PATH.search(path) is not None
     try:
-        with open(file, "rb") as opened:
-            beginning = opened.read(_SEARCHED_BYTES)
+        if file.is_dir():
+            return is_hidden and any(file.iterdir())
+        stat = file.stat()
+        # An empty file reveals nothing, and neither does a pipe, which must not be opened.
+        if stat.st_size == 0 or (path.endswith(".py") and not is_hidden):
+            return False
+        return has_private_name(path) or _has_private_key(file, stat.st_size, stat.st_mtime_ns)
     except OSError:
-        return False
-    if not beginning:
-        # An empty file, such as `.gitkeep`, reveals nothing.
-        return False
-    return has_private_name(path) or _PRIVATE_KEY.search(beginning) is not None
+        return is_hidden
+
+
+@functools.lru_cache(maxsize=2**17)
+def _has_private_key(file: Path, _size: int, _modified_ns: int) -> bool:
+    """The unused arguments make the cache read a changed file again."""
+    with open(file, "rb") as opened:
+        return _PRIVATE_KEY.search(opened.read(_SEARCHED_BYTES)) is not None
 
 
 def has_private_name(path: str) -> bool:
     """Whether a path is hidden or named like a key. Its first part, the package's name, does not count."""
     below_top = "/" + path.partition("/")[2]
-    return "/." in below_top or _KEY_LIKE_NAME.search(below_top) is not None
+    return any(pattern.search(below_top) for pattern in (_HIDDEN_PATH, _KEY_LIKE_PATH))
 
 
 def may_be_private(names: Sequence[str]) -> bool:

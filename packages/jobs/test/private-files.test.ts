@@ -1,0 +1,67 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeEach, expect, it } from 'vitest'
+import { CommonFiles, type CommonFilesInit } from '../src/inputs/common-files.ts'
+import { context, emit } from './context.ts'
+
+/** `test_sent_folders.py` runs the same examples through the Python package. */
+const EXAMPLES: Record<'withheld' | 'sent', Record<string, string>> = JSON.parse(
+  readFileSync(new URL('../../python/tests/private_folder.json', import.meta.url), 'utf8'),
+)
+
+const top = mkdtempSync(join(tmpdir(), 'askee-private-'))
+afterAll(() => rmSync(top, { recursive: true }))
+beforeEach(() => void emit.mockClear())
+
+function write(folder: string, files: Record<string, string>): string {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(top, folder, name)), { recursive: true })
+    writeFileSync(join(top, folder, name), text)
+  }
+  return join(top, folder)
+}
+
+const data = write('data', { ...EXAMPLES.withheld, ...EXAMPLES.sent })
+const other = write('.other', { '.env': 'x', '.ssh/a': 'x', '.ssh/b': 'x', 'a.csv': 'x' })
+
+const find = (init: CommonFilesInit, root = top) => CommonFiles.find(init, { ...context, root })
+const pathsOf = ({ files }: CommonFiles): string[] => files.map(({ path }) => path).sort()
+
+it('WSM-12 a folder is sent without its hidden and key-like files, which a warning names', async () => {
+  const common = await find({ names: ['data'] })
+  expect(pathsOf(common)).toEqual(Object.keys(EXAMPLES.sent).map((name) => `data/${name}`))
+  expect(emit.mock.calls.flat()).toEqual([
+    expect.objectContaining({ message: expect.stringMatching(/data.\.env, data.\.ssh, .*to --files$/) }),
+  ])
+  expect(common.isWithheld(join(data, '.ssh/config'))).toBe(true)
+})
+
+it('WSM-12 a named file keeps its place in its folder, also outside the working directory', async () => {
+  const names = [data, other, join(data, '.env'), join(other, '.env'), join(other, '.ssh/a')]
+  const paths = pathsOf(await find({ names }, write('elsewhere', { a: '' })))
+  expect(paths).toContain('data/.env')
+  expect(paths.filter((path) => path.startsWith('.other/'))).toEqual([
+    '.other/.env',
+    '.other/.ssh/a',
+    '.other/a.csv',
+  ])
+})
+
+it('WSM-12 the folder of a single task is filtered too', async () => {
+  const { skips } = await find({ names: [], inputs: [other] })
+  expect([skips(join(other, '.env')), skips(join(other, 'a.csv'))]).toEqual([true, false])
+})
+
+it.skipIf(process.platform === 'win32')(
+  'WSM-12 a link to a subfolder does not bring its private files',
+  async () => {
+    symlinkSync('run', join(write('linked', { 'run/.env': 'x', 'run/a': 'x' }), 'latest'))
+    expect(pathsOf(await find({ names: ['linked'] }))).toEqual(['linked/latest/a', 'linked/run/a'])
+  },
+)
+
+it('WSM-12 the files that the Python package has chosen for a function are all sent', async () => {
+  const staged = write('staged', { '.askee/main.py': 'x', '.env': 'x' })
+  expect(pathsOf(await find({ names: ['.'] }, staged))).toEqual(['.askee/main.py', '.env'])
+})
