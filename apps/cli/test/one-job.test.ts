@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { toAskeeError } from '../../../packages/client/src/transport.ts'
 import { formatCampaignTable } from '../src/commands/jobs/campaigns.ts'
 import { addJobFilters, matchesFilters, selectJobs } from '../src/commands/jobs/job-selection.ts'
+import { printNote } from '../src/terminal/output.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
 
@@ -73,6 +74,21 @@ it('CMP-18 a name or any campaign selects a job, and an ambiguous word selects n
   expect(selectJobs(QUEUE, ['dock', 'cccc'], 'running').map(({ id }) => id)).toEqual(['aaaa2'])
   for (const word of ['dock', 'aaaa']) expect(() => selectJobs(QUEUE, [word], 'none')).toThrow('2 jobs match')
   for (const word of ['ccc', '']) expect(() => selectJobs(QUEUE, [word], 'all')).toThrow('no job')
+})
+
+it('CMP-24 a name selects the last run among the jobs of one series, and says so', () => {
+  const select = (first: object, second: object) => {
+    const series = [
+      campaign('bbbb1', { submitted: 2, job: { name: 'dock', series: 'aaaa1', ...second } }),
+      campaign('aaaa1', { submitted: 1, job: { name: 'dock', ...first } }),
+    ]
+    return selectJobs(series, ['dock'], 'none').map(({ id }) => id)
+  }
+  expect(select({}, { lastRun: 5 })).toEqual(['bbbb1'])
+  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/Using bbbb1.*give an id: aaaa1/))
+  expect(select({ lastRun: 6 }, { lastRun: 5 })).toEqual(['aaaa1'])
+  expect(select({}, {})).toEqual(['aaaa1'])
+  expect(() => select({}, { series: 'cccc1' })).toThrow('2 jobs match')
 })
 
 it('OPS-4 the age of a job counts from its end, and a mistyped age selects nothing', () => {

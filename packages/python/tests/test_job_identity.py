@@ -49,12 +49,83 @@ class OtherRuns(ScriptRuns):
             self.assertEqual(stored, edited["values"])
 
 
+class Reuse(ScriptRuns):
+    def run_items(self, items, batch_size=1):
+        """Returns how many items a run has sent, after checking its values and those of its job."""
+        script = f"""
+            results = run(divide, {items}, batch_size={batch_size}, name="n")
+            print([values_of(results), values_of(askee.results(results.id)), sum(sent), results.id])
+        """
+        values, stored, sent, self.job = self.script(DIVIDE, script)
+        self.assertEqual([values, stored], [[60 // item for item in items]] * 2)
+        return sent
+
+    def test_a_changed_list_sends_only_its_new_items_and_leaves_the_other_job_as_it_is(self):
+        state = "print(repr(repr(agent.campaigns['0aaaaaaaaaaa'])))"
+        self.run_items([1, 2, 3, 4])
+        before = self.script(state)
+        self.assertEqual(self.run_items([4, 10, 1, 3]), 1)
+        self.assertIn("Reusing 3 results of job 0aaaaaaaaaaa", self.notices())
+        self.assertEqual((self.job, self.script(state)), ("1aaaaaaaaaaa", before))
+
+    def test_each_list_keeps_its_job_and_the_name_selects_the_last_run(self):
+        for items, job in [([1, 2, 3], "0aaaaaaaaaaa"), ([1, 2], "1aaaaaaaaaaa")] * 2:
+            self.run_items(items)
+            self.assertEqual(self.job, job)
+            self.assertEqual(self.script("print(len(askee.results('n')))"), len(items))
+        self.assertRegex(self.notices(), "2 jobs .* Using 1aaaaaaaaaaa.* give an id: 0aaaaaaaaaaa")
+
+    def test_a_task_with_a_removed_item_is_never_used(self):
+        self.run_items([1, 2, 3, 4, 5, 6], batch_size=2)
+        self.assertEqual(self.run_items([1, 2, 3], batch_size=2), 1)
+        self.assertIn("Computing 1 finished item again", self.notices())
+        self.assertEqual(self.run_items([1, 2, 3, 5], batch_size=2), 1)
+        self.assertEqual(self.script("print(agent.campaigns['1aaaaaaaaaaa']['names'])"), ["0", None, None])
+
+    def test_results_come_from_several_jobs_also_for_a_continued_one(self):
+        for items in ([1, 2], [3, 4], [5]):
+            self.run_items(items)
+        self.assertEqual((self.run_items([5, 1, 4]), self.job), (0, "2aaaaaaaaaaa"))
+
+    def test_reused_results_outlive_their_job(self):
+        self.run_items([1, 2, 3])
+        self.run_items([1, 2])
+        self.script("del agent.campaigns['0aaaaaaaaaaa']; askee.results('n')")
+        self.assertEqual((self.run_items([1, 2]), self.run_items([2, 4])), (0, 1))
+
+    def test_an_older_agent_computes_the_items_again(self):
+        self.run_items([1, 2, 3])
+        script = """
+            def refuse(*_):
+                raise askee.AskeeError("control/not-found", "")
+            agent.copy_campaign = refuse
+            show([1, 2], batch_size=1, name="n")
+        """
+        self.assertEqual(self.script(DIVIDE, script), {"values": [60, 30], "job": 1, "sent": [2]})
+        self.assertIn("the agent is too old", self.notices())
+        self.assertNotIn("Reusing", self.notices())
+
+    def test_resume_false_reuses_nothing(self):
+        self.run_items([1, 2, 3])
+        self.assertEqual(self.script(DIVIDE, "show([1, 2], name='n', resume=False)")["sent"], [2])
+
+    def test_a_received_date_is_not_revived_by_a_copy(self):
+        function = """
+            def work(n):
+                return n or __import__("time").time()
+        """
+        self.script(function, "run(work, [0, 1, 2], batch_size=1).values()")
+        self.script(function, "run(work, [0, 1], batch_size=1)")
+        self.assertEqual(self.script(function, "run(work, [0, 1], batch_size=1).values(); print(sent)"), [1])
+
+
 class Executors(ScriptRuns):
     SCRIPT = """
-        with askee.Executor(compare="off", batch_size=100) as executor:
+        with askee.Executor(compare="off", batch_size=100, name="n") as executor:
             for group in GROUPS:
                 list(executor.map(divide, group))
-        print(dict(sent=sum(sent), jobs=count_jobs(), first=values_of(askee.results("0aaa"))))
+        first, last = values_of(askee.results("0aaa")), values_of(askee.results("n"))
+        print(dict(sent=sum(sent), jobs=count_jobs(), first=first, last=last))
     """
 
     def run_groups(self, *groups):
@@ -63,14 +134,32 @@ class Executors(ScriptRuns):
     def test_other_calls_leave_an_earlier_job_as_it_is_whenever_they_come(self):
         unchanged = [60, 30, 20]
         self.run_groups([1], [2, 3])
-        self.assertEqual(self.run_groups([1]), {"sent": 0, "jobs": 1, "first": unchanged})
-
         for sent in (1, 0):
-            self.assertEqual(self.run_groups([1], [10]), {"sent": sent, "jobs": 2, "first": unchanged})
-            self.assertIn("The calls now differ from those of job 0aaaaaaaaaaa", self.notices())
-            self.assertIn("may lack the 1 reused so far", self.notices())
+            expected = {"sent": sent, "jobs": 2, "first": unchanged, "last": [60, 6]}
+            self.assertEqual(self.run_groups([1], [10]), expected)
+            self.assertEqual("The calls now differ from those of job 0aaa" in self.notices(), sent == 1)
 
-        self.assertEqual(self.run_groups([1, 20]), {"sent": 2, "jobs": 3, "first": unchanged})
+        expected = {"sent": 1, "jobs": 3, "first": unchanged, "last": [60, 2, 30, 20]}
+        self.assertEqual(self.run_groups([1], [30], [2, 3]), expected)
+
+    def test_a_run_without_the_last_calls_gets_one_job_of_its_own(self):
+        whole = [60, 30, 20]
+        self.run_groups([1], [2, 3])
+        for _ in range(2):
+            self.assertEqual(self.run_groups([1]), {"sent": 0, "jobs": 2, "first": whole, "last": [60]})
+        self.assertEqual(self.run_groups([1], [2, 3]), {"sent": 0, "jobs": 2, "first": whole, "last": whole})
+        self.assertIn("Continuing job 0aaaaaaaaaaa", self.notices())
+
+        self.assertEqual(self.run_groups([1], [2])["last"], [60, 30])
+        self.assertIn("also has calls of the earlier job that this run has not made", self.notices())
+
+    def test_an_executor_that_is_never_shut_down_gets_its_job_unless_the_script_fails(self):
+        self.run_groups([1], [2, 3])
+        first_call = 'askee.Executor(compare="off", batch_size=100, name="n").submit(divide, 1).result()'
+        self.script(DIVIDE, first_call, "__import__('sys').last_value = ValueError()")
+        self.assertEqual(self.script("print(count_jobs())"), 1)
+        self.script(DIVIDE, first_call)
+        self.assertEqual(self.script("print(askee.results('n').values())"), [60])
 
 
 class FollowedJobs(ScriptRuns):
@@ -117,7 +206,7 @@ class FollowedJobs(ScriptRuns):
         """
         self.assertEqual(self.script(self.FUNCTION, other), [before, True, 2])
         self.assertIn("job 3aaaaaaaaaaa has the calls that are sent again", self.notices())
-        self.assertNotIn("may lack", self.notices())
+        self.assertNotIn("lacks", self.notices())
 
     def test_another_run_does_not_replace_a_date(self):
         self.check_that_another_run_changes_nothing("date")

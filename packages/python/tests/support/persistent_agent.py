@@ -7,6 +7,7 @@ computes a campaign in the fake sandbox when the results are read. Askee's log g
 
 import base64
 import copy
+import itertools
 import logging
 import pathlib
 import pickle
@@ -92,6 +93,8 @@ def route(segments, body):
 
     campaign = campaigns[segments[1]]
     action = segments[2]
+    if action == "copy":
+        return copy_campaign(campaign, body)
     if action == "annotate":
         campaign["names"] = body.get("taskNames", campaign["names"])
         campaign["job"].update(body.get("job", {}))
@@ -100,14 +103,26 @@ def route(segments, body):
     return {**campaign, "tasks": list_tasks(campaign)}
 
 
+def copy_campaign(original, request):
+    labels = {"name": original["job"]["name"], **({"id": request["job"]} if request else {})}
+    own = {"id": next_id(), "job": labels, "names": [None] * original["tasks"], "idempotencyKey": None}
+    campaigns[own["id"]] = {**copy.deepcopy(original), **own, "state": "finished"}
+    return {"id": own["id"]}
+
+
+def next_id():
+    """The ids are 0aaaaaaaaaaa, 1aaaaaaaaaaa, and so on."""
+    ids = (f"{number:x}".ljust(12, "a") for number in itertools.count(len(campaigns)))
+    return next(one for one in ids if one not in campaigns)
+
+
 def submit(request):
     # A new task takes its name from the earlier tasks of its job.
     for earlier in campaigns.values():
         if job_id(earlier) == request["job"].get("id"):
             earlier["names"] = [None if name in request["taskNames"] else name for name in earlier["names"]]
 
-    # The ids are 0aaaaaaaaaaa, 1aaaaaaaaaaa, and so on.
-    campaign_id = f"{len(campaigns):x}".ljust(12, "a")
+    campaign_id = next_id()
     inputs = [base64.b64decode(task["stdin"]["base64"]) for task in request["tasks"]]
     campaigns[campaign_id] = {
         "id": campaign_id,

@@ -2,6 +2,7 @@ import { type CampaignSummaryView, groupJobs, JOB_STATES, type QueuedJob } from 
 import { AskeeError, systemClock } from '@askee/core'
 import { parseDuration } from '@askee/core/text'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { printNote } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { shortId } from './waiting.ts'
 
@@ -18,13 +19,16 @@ export interface SelectedJob extends QueuedJob {
 
 /**
  * Resolves names and ids, so that a mistake in one is found before any job is changed. Each job is returned once.
- * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error
+ * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error.
+ * Except with `all`, the jobs that one script has sent with overlapping items count as one: that of its last run
+ * @param notify receives the text that names the other jobs of such a script
  * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
  */
 export function selectJobs(
   campaigns: readonly CampaignSummaryView[],
   words: readonly string[],
   namesakes: 'all' | 'running' | 'none',
+  notify: (text: string) => void = printNote,
 ): SelectedJob[] {
   const jobs = groupJobs(campaigns)
   const selected = new Map<string, SelectedJob>()
@@ -33,8 +37,9 @@ export function selectJobs(
       word.length >= MIN_PREFIX_LENGTH && id.startsWith(word)
     const byName = jobs.filter(({ title }) => title === word)
     const running = namesakes === 'running' ? byName.filter((job) => job.running.length > 0) : []
-    const found =
-      [running, byName].find(({ length }) => length > 0) ?? jobs.filter((job) => job.campaigns.some(isPrefix))
+    const candidates =
+      namesakes === 'all' ? byName : preferLatestRun(running.length > 0 ? running : byName, notify)
+    const found = candidates.length > 0 ? candidates : jobs.filter((job) => job.campaigns.some(isPrefix))
     if (found.length === 0)
       throw new AskeeError(
         'compute/unknown-campaign',
@@ -57,6 +62,27 @@ export function selectJobs(
     }
   }
   return [...selected.values()]
+}
+
+/** Reduces the jobs of one series to the one that ran last, and names the others. Unrelated jobs are all returned. */
+function preferLatestRun(
+  namesakes: readonly QueuedJob[],
+  notify: (text: string) => void,
+): readonly QueuedJob[] {
+  const seriesOf = ({ id, campaigns }: QueuedJob): string =>
+    campaigns.find(({ job }) => job?.series)?.job?.series ?? id
+  const lastRunOf = ({ campaigns }: QueuedJob): number =>
+    campaigns.reduce((last, { job }) => Math.max(last, job?.lastRun ?? 0), 0)
+  if (namesakes.length < 2 || new Set(namesakes.map(seriesOf)).size > 1) return namesakes
+  // The oldest job wins a tie, because a later one without a time has only the calls that an executor sent again.
+  const [latest, ...older] = namesakes.toSorted(
+    (a, b) => lastRunOf(b) - lastRunOf(a) || a.submitted - b.submitted,
+  ) as [QueuedJob, ...QueuedJob[]]
+  const listed = older.slice(0, MAX_LISTED).map(({ id }) => shortId(id))
+  notify(
+    `${namesakes.length} jobs of one script have this name. Using ${shortId(latest.id)}, from its last run. For an earlier run, give an id: ${listed.join(', ')}`,
+  )
+  return [latest]
 }
 
 export interface JobFilters {

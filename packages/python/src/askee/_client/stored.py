@@ -1,5 +1,5 @@
 """
-Implements `askee.results`, which reads a job's results from the agent without the script that sent it.
+Implements `askee.results`, which reads a job's results from the agent or from its record.
 
 It finds the job's campaigns by their *labels*, which the client has attached to each, and reads their tasks.
 A task's name says where its results belong: it states the positions of its items, such as `0-2,9`. The tasks
@@ -8,6 +8,7 @@ of `askee run` have other names, and one result each.
 
 from __future__ import annotations
 
+import logging
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
@@ -19,6 +20,7 @@ from .._errors import AskeeError, escape_controls
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import CampaignSummary, JobLabels
 from .positions import Positions, parse_positions
+from .recorded import read_record
 from .remote import select_socket
 
 #: A shorter prefix of an id is probably a typo.
@@ -40,7 +42,7 @@ class StoredResults(list[Result]):
 
 
 def results(
-    job: str,
+    job: str | os.PathLike[str],
     *,
     classes: Iterable[type] = (),
     data: str | os.PathLike[str] | None = None,
@@ -53,27 +55,53 @@ def results(
     Any process can call this, until the job is deleted. The agent does not have the items, so `input` is
     None. For a job of `askee run`, it is the task's name.
 
-    :param job: the job's name, or the beginning of its id, as `askee jobs` lists them
+    If no job has that name, `job` may be the path of a record, zipped or unpacked. That needs no agent. The
+    record is checked, but none of its code runs, so nothing is replayed: `verify` does that. `input` is then
+    a function's item as JSON holds it, so a tuple or an array is a list.
+
+    :param job: the job's name, or the beginning of its id, as `askee jobs` lists them. If a script has
+        run with other items, so that several jobs have the name, it selects the job of the last run
     :param classes: your own classes whose instances the function returns. They are matched by name
     :param data: the agent's data directory, if it is not the default one
     :param control: the path of the agent's control socket, if it is not the default one
     :param host: `user@server`, to use that machine's agent over ssh. Default: `ASKEE_HOST`
-    :raises AskeeError: if no job or several jobs match
+    :raises AskeeError: if no job or several jobs match, or `record/different` if a record was changed
     """
-    agent = Agent(select_socket(host, data, control))
-    campaigns = _find_job(agent.ask("GET", "/v1/campaigns"), job)
+    if isinstance(job, os.PathLike):
+        return _read_record(job, None, classes)
+    try:
+        agent = Agent(select_socket(host, data, control))
+        campaigns = _find_job(agent.ask("GET", "/v1/campaigns"), job)
+    except AskeeError as error:
+        if error.code == "compute/ambiguous-campaign":
+            raise
+        job_error = error
+    else:
+        tasks = ((*task, _labels_of(one)) for one in campaigns for task in _read_tasks(agent, one))
+        return _collect(tasks, classes)
+    return _read_record(job, job_error, classes)
+
+
+def _read_record(
+    path: str | os.PathLike[str], job_error: AskeeError | None, classes: Iterable[type]
+) -> StoredResults:
+    tasks, items = read_record(path, job_error)
+    ordered = _collect(tasks, classes)
+    return StoredResults(replace(one, input=items.get(one.index, one.input)) for one in ordered)
+
+
+def _collect(tasks: Iterable[tuple[str, Result, JobLabels]], classes: Iterable[type]) -> StoredResults:
+    """:param tasks: each task's name and result, with its campaign's labels. The oldest campaign is first"""
     known_classes = _ClassesByName(classes)
     # The results of a later campaign replace those of an earlier one.
     by_position: dict[int, Result] = {}
     by_name: dict[str, Result] = {}
-    for campaign in campaigns:
-        labels = _labels_of(campaign)
-        for name, task in _read_tasks(agent, campaign):
-            positions = _find_positions(name, task, labels)
-            if positions is None:
-                by_name[name] = _as_named_result(name, task, labels)
-            else:
-                by_position.update(_read_items(task, positions, known_classes))
+    for name, task, labels in tasks:
+        positions = _find_positions(name, task, labels)
+        if positions is None:
+            by_name[name] = _as_named_result(name, task, labels)
+        else:
+            by_position.update(_read_items(task, positions, known_classes))
     return _put_in_order(by_position, by_name.values())
 
 
@@ -107,7 +135,7 @@ def _match_jobs(jobs: Mapping[str, list[CampaignSummary]], word: str) -> list[st
     # A job goes by the name of its newest campaign.
     named = [job_id for job_id, campaigns in jobs.items() if _name_of(campaigns[-1]) == word]
     if named:
-        return named
+        return _prefer_latest_run(jobs, named)
     if len(word) < _MIN_PREFIX_LENGTH:
         return []
     return [
@@ -115,6 +143,33 @@ def _match_jobs(jobs: Mapping[str, list[CampaignSummary]], word: str) -> list[st
         for job_id, campaigns in jobs.items()
         if any(campaign["id"].startswith(word) for campaign in campaigns)
     ]
+
+
+def _prefer_latest_run(jobs: Mapping[str, list[CampaignSummary]], namesakes: list[str]) -> list[str]:
+    """
+    Reduces the jobs of one series to the one that ran last, and names the others. Keeps unrelated jobs.
+
+    :param namesakes: the ids of the jobs that have one name, oldest first
+    """
+
+    def series_of(job_id: str) -> str:
+        return next(filter(None, (_labels_of(one).get("series") for one in jobs[job_id])), job_id)
+
+    def last_run_of(job_id: str) -> int:
+        return max(_labels_of(one).get("lastRun", 0) for one in jobs[job_id])
+
+    if len(namesakes) == 1 or len(set(map(series_of, namesakes))) > 1:
+        return namesakes
+    # The oldest job wins a tie, because a later one without a time has only calls that were sent again.
+    latest, *older = sorted(namesakes, key=last_run_of, reverse=True)
+    logging.getLogger("askee").warning(
+        "%d jobs of one script have this name. Using %s, from its last run. "
+        "For an earlier run, give an id: %s",
+        len(namesakes),
+        latest[:12],
+        ", ".join(job_id[:12] for job_id in older[:_MAX_LISTED]),
+    )
+    return [latest]
 
 
 def _labels_of(campaign: CampaignSummary) -> JobLabels:

@@ -58,6 +58,8 @@ class EarlierCampaign:
     is_extended: bool = False
     #: Whether it has lost data or has other limits, so that its unfinished tasks must be sent again.
     is_outdated: bool = False
+    #: Whether it belongs to another job, so that the present run can use only a copy of its finished tasks.
+    is_foreign: bool = False
     #: Whether its job is known to be the present run's. Until then, the run only reads it.
     is_taken_over: bool = False
     #: Whether a `Reused` has begun to read the campaign before the takeover.
@@ -80,7 +82,7 @@ class EarlierCampaign:
 
     def usable_tasks(self) -> list[int]:
         """Returns the indexes of the tasks that have a result or may get one."""
-        may_finish = self.is_running and not self.is_outdated
+        may_finish = self.is_running and not self.is_outdated and not self.is_foreign
         return [task["index"] for task in self.overview["tasks"] if _is_usable(task, may_finish)]
 
     def take_over(self, agent: Agent) -> None:

@@ -40,11 +40,17 @@ class EarlierItem(NamedTuple):
     def key(self) -> str:
         return self.campaign.part.tasks[self.task][self.offset].key
 
+    @property
+    def is_in_use(self) -> bool:
+        """Whether its job had a position for it when the present run found the job."""
+        return self.campaign.positions[self.task][self.offset] is not None
+
 
 class EarlierJob:
     """The campaigns of a ledger that the agent still has. No method changes them in the agent."""
 
     def __init__(self, agent: Agent, ledger: Ledger) -> None:
+        self.ledger = ledger
         self.campaigns = _find_campaigns(agent, ledger)
         #: The positions at which the run has repeated the job's own items.
         self.repeated: set[int] = set()
@@ -63,13 +69,15 @@ class EarlierJob:
         return self.campaigns[0].job_id
 
     @property
+    def series(self) -> str:
+        """The id of the first job that the script has sent with some of the same items."""
+        labels = (earlier.overview.get("job", {}) for earlier in self.campaigns)
+        return next(filter(None, (one.get("series") for one in labels)), self.id)
+
+    @property
     def is_covered(self) -> bool:
         """Whether the run has had all items that the job must keep."""
         return not self._remaining
-
-    def count_shared(self, keys: Iterable[str]) -> int:
-        """Returns how many of the remaining items have one of these keys."""
-        return len({item.key for item in self._remaining.values()}.intersection(keys))
 
     def has_in_place(self, keys: Mapping[int, str]) -> bool:
         """Whether the job has each of these items at the same position."""
@@ -179,7 +187,7 @@ def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
             overview: CampaignOverview = agent.ask("GET", f"/v1/campaigns/{campaign}/overview")
             positions = _fetch_positions(agent, campaign, part)
             # A run has received the results of the oldest `received_parts` submissions.
-            is_received = number < ledger.received_parts
+            is_received = number < ledger.received_parts or part.key in ledger.received_copies
             found.append(EarlierCampaign(campaign, part, overview, positions, is_received))
     return found
 

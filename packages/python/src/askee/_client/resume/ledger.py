@@ -7,6 +7,10 @@ a script starts a new job. Each line is `[kind, value]`, with one of these kinds
 - "owner": the token of a process that claims the job.
 - "part": the fields of a `Part`, written before it is submitted.
 - "campaign": `[key, id]`, the campaign that the agent made of the part with this key.
+- "copy": `[fields, is_received]`, the `Part` of a campaign that was copied from another job, and whether a
+  run of that job has received its results.
+- "reused": the keys of items that the job has begun to use from its copies.
+- "shortened": the job has only the first calls of a longer one.
 - "received": the script has received all results so far. The value says whether all of them depend on the
   date. 0.6.0 wrote null.
 
@@ -31,7 +35,7 @@ import secrets
 import sys
 import threading
 import time
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Container, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
@@ -45,7 +49,7 @@ _MAX_CANDIDATES = 16
 #: A moved script is looked for among so many of the scripts that ran last.
 _MAX_SCRIPTS = 100
 
-LineKind = Literal["owner", "part", "campaign", "received"]
+LineKind = Literal["owner", "part", "campaign", "copy", "reused", "shortened", "received"]
 
 
 class SentItem(NamedTuple):
@@ -95,7 +99,7 @@ class Ledger:
         self.path = path
         #: Oldest first.
         self.parts: list[Part] = []
-        #: The keys of all items.
+        #: The keys of all items, except for those of copies that the job has never used.
         self.keys: set[str] = set()
         #: The tokens of the processes that have claimed the job, oldest first.
         self.owners: list[str] = []
@@ -105,10 +109,19 @@ class Ledger:
         self.is_all_dated: bool | None = None
         #: How many parts the job had when a run last ended with all results.
         self.received_parts = 0
+        #: The keys of the copied parts whose results a run of their original job has received.
+        self.received_copies: set[str] = set()
+        self.is_shortened = False
+
+    @property
+    def name(self) -> str:
+        """The part of the file's name that `move` keeps."""
+        return self.path.name.partition("-")[2]
 
     def read(self) -> Ledger:
         """Updates the attributes from the file, and returns this ledger."""
         parts: dict[str, Part] = {}
+        keys: set[str] = set()
         self.owners = []
         self.is_received = False
         for line in self.path.read_bytes().split(b"\n"):
@@ -118,7 +131,19 @@ class Ledger:
                 if kind == "part":
                     part = _parse_part(value)
                     parts[part.key] = part
+                    keys.update(item.key for task in part.tasks for item in task)
                     self.is_received = False
+                elif kind == "copy":
+                    fields, was_received = value
+                    part = _parse_part(fields)
+                    parts[part.key] = part
+                    if was_received:
+                        self.received_copies.add(part.key)
+                    self.is_received = False
+                elif kind == "reused":
+                    keys.update(map(str, value))
+                elif kind == "shortened":
+                    self.is_shortened = True
                 elif kind == "campaign":
                     key, campaign = value
                     parts[key].campaign = str(campaign)
@@ -131,8 +156,14 @@ class Ledger:
                     self.is_all_dated = value
         self._end_run(len(parts))
         self.parts = list(parts.values())
-        self.keys = {item.key for part in self.parts for task in part.tasks for item in task}
+        self.keys = keys
         return self
+
+    def has_only_stale_results(self, code_reads_clock: bool) -> bool:
+        """Whether a run has received all results of the job, and each depends on the date."""
+        # Version 0.6.0 did not record `is_all_dated`.
+        is_all_dated = code_reads_clock if self.is_all_dated is None else self.is_all_dated
+        return self.is_received and is_all_dated
 
     def append(self, kind: LineKind, value: object = None) -> None:
         line = json.dumps([kind, value], separators=(",", ":"))
@@ -142,9 +173,9 @@ class Ledger:
 
     def move(self, work: str) -> None:
         """Files the job under another name of its work."""
-        present_work, _, rest = self.path.name.partition("-")
-        if present_work != work:
-            self.path = self.path.replace(self.path.with_name(f"{work}-{rest}"))
+        moved = self.path.with_name(f"{work}-{self.name}")
+        if moved != self.path:
+            self.path = self.path.replace(moved)
 
     def _end_run(self, part_count: int) -> None:
         """
@@ -209,12 +240,14 @@ class Ledgers:
             (self._folder / f"{hashlib.sha256(path).hexdigest()[:32]}.script").write_bytes(path)
             self._registered_scripts.add(script)
 
-    def find(self, work: str, keys: Collection[str]) -> Iterator[Ledger]:
+    def find(self, work: str, keys: Collection[str], skipped: Container[str] = ()) -> Iterator[Ledger]:
         """
         Yields the available jobs that have any of these items.
 
         The best match comes first (see `_rank_candidates`). The first search for a work reads its ledgers. A
         job that turns out to be unavailable is left out of later searches too.
+
+        :param skipped: the names of ledgers that are neither read nor yielded
         """
         with self._lock:
             for path in self._unread.pop(work, ()):
@@ -222,6 +255,8 @@ class Ledgers:
                     self._offer(work, Ledger(path).read())
             candidates = self._rank_candidates(work, keys)
         for ledger in candidates:
+            if ledger.name in skipped:
+                continue
             with self._lock:
                 is_available = self._is_available(ledger)
                 if not is_available:
@@ -258,9 +293,13 @@ class Ledgers:
             for ledger in itertools.islice(newest_first, _MAX_CANDIDATES):
                 shared_counts[ledger] += 1
 
-        def rank(ledger: Ledger) -> tuple[int, int, Path]:
-            """Prefers more shared items, then fewer items in all, then the later time in the file's name."""
-            return shared_counts[ledger], -len(ledger.keys), ledger.path
+        def rank(ledger: Ledger) -> tuple[int, bool, int, Path]:
+            """
+            Prefers more shared items, then fewer items in all, then the later time in the file's name.
+
+            A shortened job must not win by its size: it would attract every later run of the longer job.
+            """
+            return shared_counts[ledger], not ledger.is_shortened, -len(ledger.keys), ledger.path
 
         return sorted(shared_counts, key=rank, reverse=True)
 

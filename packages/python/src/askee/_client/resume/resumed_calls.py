@@ -48,11 +48,11 @@ class ResumedCalls:
             job.continuation.join(submitter, group)
             job.id = job.continuation.id
             # Once the lock is released, another group may make the run leave the job, and take over another.
-            has_taken_over = job.continuation.has_taken_over
+            is_own_job = job.continuation.is_continued and not job.continuation.is_following
         self.reused += group.reused
         for reused in self.reused:
             campaigns.add(reused.campaign, reused.used_tasks)
-        if has_taken_over and job.options.priority is not None:
+        if is_own_job and job.options.priority is not None:
             campaigns.schedule({"priority": job.options.priority})
 
     def cancel(self, reason: str) -> None:

@@ -8,23 +8,16 @@ claims the first job that fits. `continuation.py` explains the terms, and contin
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ..._agent import Agent
 from .earlier_job import EarlierJob
-from .ledger import Ledger, open_ledgers
+from .ledger import open_ledgers
 
 #: The search gives up after so many jobs that do not fit, since all jobs of a loop may share an item.
-_MAX_OTHER_JOBS = 4
-
-
-class Claimed(NamedTuple):
-    """An earlier job that fits, and that no other process can continue now."""
-
-    job: EarlierJob
-    ledger: Ledger
+MAX_OTHER_JOBS = 4
 
 
 class Obstacle(NamedTuple):
@@ -32,6 +25,8 @@ class Obstacle(NamedTuple):
 
     #: The end of the notice "Starting a new job, because ...".
     reason: str
+    #: The series of the earlier job, if that job has some of the run's items.
+    series: str | None = None
 
 
 @dataclass
@@ -47,8 +42,10 @@ class JobSearch:
     reads_clock: bool
     #: Whether the group has all items, as in a `map`.
     is_whole_job: bool
+    #: The search adds the jobs that have some of the items but do not fit, the best match first.
+    other_jobs: list[EarlierJob] = field(default_factory=list)
 
-    def claim_job(self, own_script: str, name_work: Callable[[str], str]) -> Claimed | Obstacle | None:
+    def claim_job(self, own_script: str, name_work: Callable[[str], str]) -> EarlierJob | Obstacle | None:
         """
         Claims the first job that fits. None means a new job that needs no explanation.
 
@@ -74,47 +71,37 @@ class JobSearch:
     def _has_job_with_items(self, work: str) -> bool:
         return any(open_ledgers().find(work, self.group_keys.values()))
 
-    def _claim_job_of(self, work: str) -> Claimed | Obstacle | None:
+    def _claim_job_of(self, work: str) -> EarlierJob | Obstacle | None:
         """Like `claim_job`, but for the ledgers of one work. It also deletes the ledgers of deleted jobs."""
         ledgers = open_ledgers()
-        # The jobs that belong to runs with other items.
-        other_jobs: list[EarlierJob] = []
         for ledger in ledgers.find(work, self.group_keys.values()):
-            if self._has_only_stale_results(ledger):
-                return Obstacle(
-                    "the function reads the clock, and the script's last run has received its results"
-                )
             job = EarlierJob(self.agent, ledger)
             job.repeat(self.previous_keys)
             if not job.campaigns:
                 # The user has deleted the job.
                 ledger.path.unlink(missing_ok=True)
                 continue
+            if ledger.has_only_stale_results(self.reads_clock):
+                reason = "the function reads the clock, and the script's last run has received its results"
+                return Obstacle(reason, job.series)
             fits = tick_off(job, self.group_keys, self.is_whole_job)
             if fits:
                 # The claim fails if another process was faster.
                 if ledgers.claim(work, ledger):
-                    return Claimed(job, ledger)
+                    return job
             else:
-                other_jobs.append(job)
-                if len(other_jobs) == _MAX_OTHER_JOBS:
+                self.other_jobs.append(job)
+                if len(self.other_jobs) >= MAX_OTHER_JOBS:
                     break
-        return self._explain_new_job(other_jobs, work)
+        return self._explain_new_job(work)
 
-    def _has_only_stale_results(self, ledger: Ledger) -> bool:
-        """Whether a run has received all results of the ledger's job, and each depends on the date."""
-        # Version 0.6.0 did not record `is_all_dated`.
-        is_all_dated = self.reads_clock if ledger.is_all_dated is None else ledger.is_all_dated
-        return ledger.is_received and is_all_dated
-
-    def _explain_new_job(self, other_jobs: Iterable[EarlierJob], work: str) -> Obstacle | None:
+    def _explain_new_job(self, work: str) -> Obstacle | None:
         """Returns None if no earlier job is worth a mention."""
-        for job in other_jobs:
-            if shared := job.count_shared(self.group_keys.values()):
-                return Obstacle(
-                    f"job {job.id[:12]} also has items that this run lacks, and stays as it is. "
-                    f"The items that both have ({shared}) are computed again. To reuse them, keep all items"
-                )
+        if self.other_jobs:
+            job = self.other_jobs[0]
+            return Obstacle(
+                f"job {job.id[:12]} also has items that this run lacks, and stays as it is", job.series
+            )
         if open_ledgers().has_runtime_changed(work):
             return Obstacle(
                 "Askee or its Python runtime has changed. "
