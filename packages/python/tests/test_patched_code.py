@@ -167,6 +167,10 @@ class OwnModules(Cases):
         statements = "import m\nx = m.other\nm.other = functools.wraps(x)(lambda: 2 * x())"
         self.assert_native((statements, "m.other()"), m=MODULE)
 
+    def test_an_edit_without_a_reload_does_not_replace_a_nested_value(self):
+        edit = "x = pathlib.Path('m.py')\nx.write_text(x.read_text().replace('width = 1', 'width = 2'))"
+        self.assert_native((f"import m\n{edit}", "m.Model.Layer.width"), m=MODULE)
+
     def test_a_change_that_cannot_be_sent_causes_a_warning(self):
         script = (
             f"{SETUP}import m\nm.LOCK = threading.Lock()\nunchecked(lambda _: bool(m.LOCK), [0]).values()"

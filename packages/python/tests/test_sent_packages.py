@@ -118,13 +118,17 @@ class PrivateFiles(Projects):
 class Fallbacks(Projects):
     def setUp(self):
         super().setUp()
-        self.install("bar", {"bar.py": ""})
+        self.install("bar", {"bar.py": "def track(items): threading.Thread().start()"})
 
-    def test_a_package_with_a_fallback_is_not_sent_unless_it_is_named(self):
+    def test_a_package_that_may_fail_is_left_to_a_complete_fallback_unless_it_is_named(self):
         for code in (
             "try: from bar import track\nexcept ImportError: track = iter",
             "try: import bar as json\nexcept (OSError, ModuleNotFoundError): import json",
             "try: import bar\nexcept: bar = None\nif bar: from bar import track",
+            "try: import bar; OK = True\nexcept ImportError: OK = False\nx = bar.track(y) if OK else y",
+            "try: import bar\nexcept ImportError: bar = None\ndef f():\n if not bar: return y\n bar.track(y)",
+            "try: import bar; x = bar.track(y)\nexcept ImportError: x = y",
+            "try: from bar import track\nexcept ImportError:\n def track(items): return items",
             "try: from bar import print\nexcept ImportError: pass",
             "track = iter\nwith suppress(ImportError): from bar import track",
         ):
@@ -140,12 +144,47 @@ class Fallbacks(Projects):
             "try: import bar\nexcept ImportError: raise RuntimeError('install bar')",
             "try: import bar\nexcept ImportError: code = 1; sys.exit(code)",
             "try: import bar\nexcept ImportError: print('install bar')",
+            "try: from bar import track\nexcept ImportError:\n def track(items): raise ImportError",
+            "try: import bar; bar.track(y)\nexcept ImportError: print('install bar'); return",
             "try: import bar\nexcept ImportError: import older_bar as bar",
             "try: import bar; value = bar.fit()\nexcept Exception: value = None",
             "try: import bar\nexcept ImportError: bar = None\nimport bar",
         ):
             with self.subTest(code):
                 self.assertEqual((self.send(code), self.warnings), (["bar.py"], []))
+
+    def test_a_package_is_sent_if_later_code_needs_it(self):
+        for rest in (
+            "bar.track(y)",
+            "def f():\n if bar.size > 1: bar.track(y)",
+            "if bar: bar.reset()\nbar.track(y)",
+            "if bar is None: sys.exit('install bar')\nif bar: bar.track(y)",
+            "def f():\n if not OK: raise RuntimeError\n bar.track(y)",
+            "def f():\n if not OK:\n  print('install bar')\n  return 1\n bar.track(y)",
+            "if OK: bar.track(y)\nelse: print('install bar')",
+            "def f():\n if OK: return bar.track(y)\n raise ImportError",
+            "x = bar.track(y) if bar else None",
+            "assert OK\nif OK: bar.track(y)",
+            "",
+        ):
+            with self.subTest(rest):
+                code = f"try: import bar; OK = True\nexcept ImportError: bar = None; OK = False\n{rest}"
+                self.assertEqual((self.send(code), self.warnings), (["bar.py"], []))
+
+    def test_a_package_that_needs_nothing_unsupported_is_sent(self):
+        self.install("calm", {"calm.py": "def track(items): import json, absent"})
+        code = "try: from calm import track\nexcept ImportError: track = iter"
+        self.assertEqual((self.send(code), self.warnings), (["calm.py"], []))
+
+    def test_a_package_that_imports_compiled_code_later_may_fail(self):
+        self.install("lazy", {"lazy/__init__.py": "def track(): from . import _c", "lazy/_c.so": ""})
+        self.assertEqual(self.send("try: from lazy import track\nexcept ImportError: track = iter"), [])
+
+    def test_a_fallback_for_an_installed_package_that_cannot_run_causes_a_warning(self):
+        self.install("fast", {"fast/__init__.py": "from . import _c", "fast/_c.so": ""})
+        self.send("try: import fast, absent\nexcept ImportError: fast = None")
+        (warning,) = self.warnings
+        self.assertRegex(warning, r"^fast cannot run on volunteers.*may differ.*exclude_modules=\['fast'\]")
 
     def test_an_excluded_package_is_never_sent(self):
         self.install("user", {"user.py": "def f(): import bar"}, "Requires-Dist: bar")
@@ -156,6 +195,17 @@ class Fallbacks(Projects):
         )
         with self.assertRaisesRegex(askee.AskeeError, "f needs bar, which you have named in exclude_modules"):
             self.send("import bar", excluded=["bar"])
+
+
+class UpgradedPackages(Projects):
+    def test_a_package_that_has_changed_since_its_import_causes_a_warning(self):
+        self.install("upgraded", {"upgraded.py": "FACTOR = 2"})
+        self.addCleanup(sys.modules.pop, "upgraded")
+        importlib.import_module("upgraded")
+        self.assertEqual((self.send("import upgraded"), self.warnings), (["upgraded.py"], []))
+        self.write({"upgraded.py": "FACTOR = 3"})
+        self.send("import upgraded")
+        self.assertRegex(self.warnings[0], "upgraded have changed since it was imported")
 
 
 class DryRun(Projects):

@@ -20,8 +20,8 @@ const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).max(MAX_ITE
 const checksSchema = z.object({
   /** Those of the table's `methods` that the file calls. */
   methods: listOf(text),
-  /** The top-level modules that the file can do without, each with those that its fallback imports. */
-  fallbacks: listOf(z.object({ module: text, imports: listOf(text) })),
+  /** The top-level modules whose failed import the file handles, with the fallback's imports and whether it does the whole work. */
+  fallbacks: listOf(z.object({ module: text, imports: listOf(text), isComplete: z.boolean() })),
   pitfalls: listOf(z.object({ line: text, advice: text })),
   /** Whether the file may end the script early, or replace a function that fails in a task. */
   mayAvoidCalls: z.boolean(),
@@ -42,7 +42,10 @@ const factsSchema = z.object({
   error: text.nullable(),
 })
 
-export type SourceFacts = z.infer<typeof factsSchema>
+export interface SourceFacts extends z.infer<typeof factsSchema> {
+  /** Whether the volunteers' own interpreter has found a syntax error, so that no task can run the file. */
+  readonly isRejected?: boolean
+}
 
 export interface SourceFile {
   readonly bytes: Uint8Array
@@ -60,6 +63,8 @@ export interface AnalysisSetting {
 interface Interpreter {
   /** Its name in messages. */
   readonly label: string
+  /** Whether it is the interpreter that tasks use. */
+  readonly isRuntime: boolean
   /** Runs the analysis, and returns its standard output. */
   readonly run: (request: object) => Promise<string>
 }
@@ -88,7 +93,12 @@ export class SourceAnalyzer {
       const unparsed = files.filter((file) => !facts.get(file)?.checks)
       if (unparsed.length === 0) break
       const answers = await this.#ask(interpreter, unparsed)
-      for (const [index, answer] of answers.entries()) facts.set(unparsed[index] as SourceFile, answer)
+      for (const [index, answer] of answers.entries()) {
+        // Only a syntax error has a line. A task may have more memory than the analysis.
+        const isRejected =
+          interpreter.isRuntime && answer.checks === null && /^line \d/.test(answer.error ?? '')
+        facts.set(unparsed[index] as SourceFile, { ...answer, isRejected })
+      }
     }
     return facts
   }
@@ -115,7 +125,11 @@ export class SourceAnalyzer {
 
 function createNativeInterpreter(executable: string, { signal }: JobContext): Interpreter {
   const options = { isIsolated: true, timeout: TIMEOUT, signal }
-  return { label: executable, run: (request) => runNatively(executable, 'scripts', request, options) }
+  return {
+    label: executable,
+    isRuntime: false,
+    run: (request) => runNatively(executable, 'scripts', request, options),
+  }
 }
 
 /** Preparing the runtime takes seconds, so it waits for the first request. */
@@ -126,5 +140,5 @@ function createSandboxedInterpreter(runtime: InterpreterRuntime, context: JobCon
     prepared ??= await prepareSandboxedAnalysis(runtime, TIMEOUT, context)
     return prepared(request)
   }
-  return { label: "the volunteers' Python", run }
+  return { label: "the volunteers' Python", isRuntime: true, run }
 }

@@ -52,10 +52,17 @@ function listNamedPackages({ text }: Source, comment: RegExp): string[] {
   return [...text.matchAll(comment)].flatMap(([, list = '']) => list.match(/[\p{IDC}.-]+/gu) ?? [])
 }
 
-/** Returns the top-level modules for which a file has a fallback that needs no installed package. */
-function listReplaceable({ checks }: Source, isPresent: (top: string) => boolean): Set<string> {
-  const usable = checks?.fallbacks.filter(({ imports }) => imports.every(isPresent))
-  return new Set(usable?.map(({ module }) => module))
+/** Returns the top-level modules for which a file has a fallback. One that needs an installed package is not complete. */
+function listFallbacks(
+  { checks }: Source,
+  isPresent: (top: string) => boolean,
+): Map<string, PackageImport['need']> {
+  return new Map(
+    checks?.fallbacks.map(({ module, imports, isComplete }) => [
+      module,
+      isComplete && imports.every(isPresent) ? 'replaceable' : 'guarded',
+    ]),
+  )
 }
 
 /**
@@ -101,7 +108,7 @@ export async function findScriptAndImports(
       excluded.add(topOf(name))
       foreign.push({ name, need: 'excluded', label, isInScript })
     }
-    const replaceable = listReplaceable(source, isPresent)
+    const fallbacks = listFallbacks(source, isPresent)
     for (const name of source.importsByName)
       if (available?.has(topOf(name)) === false)
         foreign.push({ name, need: 'optional', label, isInScript: false })
@@ -109,7 +116,7 @@ export async function findScriptAndImports(
       const [top, isRequired] = [topOf(name), isAlwaysRun && !isNested]
       if (seen.has(top)) continue
       const isAvailable = isInRuntime(top)
-      const optionalNeed = replaceable.has(top) ? 'replaceable' : 'optional'
+      const optionalNeed = fallbacks.get(top) ?? 'optional'
       const local = excluded.has(top) ? [] : localModule(folder, top, isAvailable, emit)
       // Which modules of a package run is not known.
       for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
@@ -131,13 +138,17 @@ export async function findScriptAndImports(
   return { sources, packages: packages.files, wantsAdvice }
 }
 
-function checkRunnable({ label, error, checks, isUtf16 }: Source, emit: Emit): void {
+function checkRunnable({ label, error, checks, isUtf16, isRejected }: Source, emit: Emit): void {
   if (isUtf16)
     throw usageError(
       `${label} is saved as UTF-16, which Python cannot run. Save it as UTF-8. Nothing was sent.`,
     )
   if (error === null) return
   const detail = escapeTerminalText(error)
+  if (isRejected)
+    throw usageError(
+      `the volunteers' Python cannot parse ${label} (${detail}), so every task would fail. Nothing was sent.`,
+    )
   const cause = checks === null ? `Python cannot parse ${label} (${detail})` : `${label} has ${detail}`
   emit(warning('unchecked-script', `${cause}, so only its imports were checked`))
 }

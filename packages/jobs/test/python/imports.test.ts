@@ -101,14 +101,29 @@ it.runIf(hasPython)('WSM-8 a file in UTF-16 is refused if it always runs', async
   expect((await plan('m.py')).sent).toEqual(['m.py', 'wide.py'])
 })
 
-it.runIf(hasPython)('WSM-12 a package is not sent if it has a fallback or is excluded', async () => {
+it.runIf(hasPython)(
+  'WSM-12 a package with a fallback is sent, unless it may fail and is not needed',
+  async () => {
+    install()
+    const guard = (name: string) => `try: import ${name}\nexcept ImportError: ${name} = None\n`
+    write({
+      'site-packages/busy.py': 'def run(): threading.Thread().start()',
+      'n.py': `${guard('busy')}if busy: busy.run()`,
+      'n1.py': `${guard('busy')}busy.run()`,
+      'n2.py': `${guard('plugin')}if plugin: plugin.run()`,
+    })
+    expect((await plan('n.py')).messages).toEqual([
+      expect.stringMatching(/^busy is not sent.*# askee: modules=busy/),
+    ])
+    expect((await plan('n1.py')).messages).toContainEqual(expect.stringMatching(/^Tasks get .*: busy /))
+    expect((await plan('n2.py')).messages).toContainEqual(expect.stringMatching(/^Tasks get .*: plugin /))
+  },
+)
+
+it.runIf(hasPython)('WSM-12 an excluded package is not sent', async () => {
   install()
-  const guarded = 'try: import plugin\nexcept ImportError: plugin = None'
   const exclusion = '# askee: exclude_modules=plugin\n'
-  write({ 'n.py': guarded, 'o.py': `${exclusion}if 0: import plugin`, 'p.py': `${exclusion}import plugin` })
-  expect((await plan('n.py')).messages).toEqual([
-    expect.stringMatching(/^plugin is not sent.*# askee: modules=plugin/),
-  ])
+  write({ 'o.py': `${exclusion}if 0: import plugin`, 'p.py': `${exclusion}import plugin` })
   expect((await plan('o.py')).messages).toEqual([])
   await expect(programOf('p.py')).rejects.toThrow(/imports plugin, which you have named in exclude_modules/)
 })
@@ -202,16 +217,24 @@ it("WSM-8 the script of a function's tasks is sent with its package, and is not 
   expect([sent.map((path) => basename(path)), messages]).toEqual([['main.py', 'guest.py'], []])
 })
 
-it.runIf(hasPython)('WSM-8 a syntax error causes a warning only in a file that always runs', async () => {
-  write({
-    'i.py': 'import os\nif 0: import i1',
-    'i1.py': 'print "old"\n"""\nimport unused\n"""\nimport os; from i2 import (\n  x)',
-    'i2.py': '',
-    'j.py': 'import os\nprint "old"',
-  })
-  expect(await plan('i.py')).toEqual({ sent: ['i.py', 'i1.py', 'i2.py'], messages: [] })
-  expect((await plan('j.py')).messages).toEqual([expect.stringMatching(/cannot parse .*j\.py \(line 2: /)])
-})
+it.runIf(hasPython)(
+  'WSM-8 a syntax error in a file that always runs is refused once the runtime confirms it',
+  async () => {
+    write({
+      'i.py': 'import os\nif 0: import i1',
+      'i1.py': 'print "old"\n"""\nimport unused\n"""\nimport os; from i2 import (\n  x)',
+      'i2.py': '',
+      'j.py': 'import os\nprint "old"',
+    })
+    expect(await plan('i.py')).toEqual({ sent: ['i.py', 'i1.py', 'i2.py'], messages: [] })
+    expect((await plan('j.py')).messages).toEqual([expect.stringMatching(/cannot parse .*j\.py \(line 2: /)])
+    imitateRuntime()
+    expect((await plan('i.py')).messages).toEqual([])
+    await expect(programOf('j.py')).rejects.toThrow(
+      /volunteers' Python cannot parse .*j\.py \(line 2: .*Nothing was sent/,
+    )
+  },
+)
 
 it.runIf(hasPython).each([
   ['a byte order mark', Buffer.from('\ufeffimport k1')],

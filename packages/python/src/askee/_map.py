@@ -85,7 +85,7 @@ def map(  # type: ignore[misc]
     :param args: a program's arguments. If they contain `placeholder`, each input is passed as a file, and the
         file's name replaces the placeholder
     :param files: files that every run can read. A function finds files and folders at their relative paths. A
-        program finds small files by their base names
+        program finds small files by their base names. A folder's hidden and key-like files are sent only if you list them too
     :param modules: packages to send whole, whatever their size. Your own modules, and the installed pure-Python
         packages that the function imports, are sent automatically
     :param exclude_modules: packages that are never sent. A job that always imports one is refused

@@ -12,7 +12,8 @@ import ast
 import contextlib
 import functools
 import importlib.util
-from collections.abc import Iterator
+import sys
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 from typing import TypeVar
@@ -20,7 +21,8 @@ from typing import TypeVar
 from .._errors import AskeeError
 from .._guest.codec import field_names
 from .class_fit import Severity, Statement, compare_class, written_tuple_fields
-from .load_record import is_unedited
+from .load_record import is_unedited, was_rewritten
+from .packages.installed import module_name, top_of
 from .session import functions_in
 from .source import (
     DefinitionNode,
@@ -57,6 +59,22 @@ def refuse_edited(module: ModuleType, file: Path, source: bytes) -> None:
             f"Load it again: importlib.reload({module.__name__})",
         )
     remember_text(file_of(vars(module)) or str(file), text)
+
+
+def describe_rewritten_packages(files: Mapping[str, Path]) -> Iterator[str]:
+    """
+    Warns of each installed package that was edited or upgraded after its import.
+
+    :param files: the sent files of installed packages, by their paths below a folder of `sys.path`
+    """
+    modules = (module_name(path) for path in files if path.endswith(".py"))
+    for top in sorted(
+        {top_of(name) for name in modules if name in sys.modules and was_rewritten(sys.modules[name])}
+    ):
+        yield (
+            f"the files of {top} have changed since it was imported, and tasks get the new ones, so their "
+            "results may differ from yours. Restart Python to load the package again"
+        )
 
 
 def _outdated_functions(module: ModuleType, text: str) -> Iterator[str]:

@@ -38,6 +38,22 @@ def is_unedited(module: ModuleType, file: Path, source: bytes) -> bool:
     return False
 
 
+def was_rewritten(module: ModuleType) -> bool:
+    """Whether the module's file has certainly been written since its import. The content may be the same."""
+    # `vars` would make a lazily imported module load.
+    spec: ModuleSpec | None = object.__getattribute__(module, "__dict__").get("__spec__")
+    if spec is None or spec.origin is None:
+        return False
+    with contextlib.suppress(OSError):
+        imported_source = _recorded_source(spec)
+        if imported_source is not None:
+            return imported_source != Path(spec.origin).read_bytes()
+        # The hook would have a record if the import had come after this change.
+        status = os.stat(spec.origin)
+        return _HOOK_START < max(status.st_mtime, status.st_ctime) <= time.time()
+    return False
+
+
 def _recorded_source(spec: ModuleSpec | None) -> bytes | None:
     """Returns the file's content at the import that created `spec`, or None if the hook has no record."""
     origin = getattr(spec, "origin", "")
@@ -118,5 +134,6 @@ class _RecordingFinder:
 
 
 _PROCESS_START = _process_start()
+_HOOK_START = time.time()
 if PathFinder in sys.meta_path:
     sys.meta_path.insert(sys.meta_path.index(PathFinder), _RecordingFinder)

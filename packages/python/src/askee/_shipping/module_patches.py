@@ -20,6 +20,7 @@ from typing import cast
 from .._guest.own_modules import DELETED
 from .._limits import warn_without_raising
 from .library_variables import MUTABLE_CONTAINERS, Script, Site
+from .load_record import was_rewritten
 from .session import Assignment, has_initial_value, is_portable, may_hold_settings
 
 _Path = tuple[str, ...]
@@ -62,7 +63,9 @@ def patches(
                 "the value from the import. Make the change in an initializer"
             )
     for module, owner in by_name.items():
-        for path, value in _plain_parts(owner, names, set(by_name), script.changed_names):
+        # An edit without a reload may have changed any value that a task's import makes.
+        changed_names = names if was_rewritten(owner) else script.changed_names
+        for path, value in _plain_parts(owner, names, set(by_name), changed_names):
             if is_new(module, path):
                 yield module, path, value
 

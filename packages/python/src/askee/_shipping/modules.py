@@ -30,7 +30,7 @@ from .._errors import AskeeError
 from .._limits import Limits, warn_without_raising
 from .clock import reads_clock
 from .code_advice import advise_on_dtypes, advise_on_methods, advise_on_pitfalls, advise_on_time
-from .edited_modules import refuse_edited
+from .edited_modules import describe_rewritten_packages, refuse_edited
 from .fallbacks import find_fallbacks
 from .local_packages import (
     COMPILED_SUFFIXES,
@@ -200,7 +200,7 @@ class Modules:
         """Prints which installed packages are sent, and warns if they may give other results."""
         if summary := self._packages.summary():
             _print_once(summary)
-        for warning in self._packages.warnings():
+        for warning in (*self._packages.warnings(), *describe_rewritten_packages(self._packages.files)):
             warn_without_raising(warning)
 
     def check_types(self, values: Iterable[object]) -> None:
@@ -246,13 +246,13 @@ class Modules:
         return is_local(roots) and not self._packages.is_excluded(top)
 
     def _require_statements(self, tree: ast.AST, user: str, is_optional: bool) -> None:
-        """Requires what import statements name, except installed packages for which there is a fallback."""
-        replaceable = self._find_replaceable(tree)
+        """Requires what import statements name, except installed packages that are left to a fallback."""
+        fallbacks = self._find_fallbacks(tree)
         for imported in list_imports(tree):
-            if imported.is_conditional and top_of(imported.name) in replaceable:
-                with contextlib.suppress(Unavailable):
-                    self._packages.leave_to_fallback(imported.name)
-            else:
+            is_complete = fallbacks.get(top_of(imported.name)) if imported.is_conditional else None
+            # Code that may never run gets no warning about a package that it needs.
+            is_judged = is_complete or (is_complete is False and not is_optional)
+            if not (is_judged and self._packages.leaves_to_fallback(imported.name, bool(is_complete))):
                 self.require(imported.name, user, is_optional or imported.is_conditional)
 
     def _require_imported_by_name(self, tree: ast.AST, user: str) -> None:
@@ -262,22 +262,22 @@ class Modules:
             if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
                 self.require(name, user, is_optional=True)
 
-    def _find_replaceable(self, tree: ast.AST) -> set[str]:
+    def _find_fallbacks(self, tree: ast.AST) -> dict[str, bool]:
         """
-        Returns the top-level modules that need not be sent, because the code has a fallback for them.
+        Returns the installed packages for which the code has a fallback, and whether each is complete.
 
         An example is `ujson` in `try: import ujson as json` with `except ImportError: import json`.
-        A fallback does not count if it needs an installed package itself.
+        A fallback is not complete if it needs an installed package itself.
         """
 
         def needs_package(top: str) -> bool:
             return not self.is_available(top) and not self._is_own(top, roots_of(top))
 
-        replaceable = set()
-        for top, fallback_imports in find_fallbacks(tree).items():
-            if needs_package(top) and not any(map(needs_package, fallback_imports)):
-                replaceable.add(top)
-        return replaceable
+        return {
+            top: fallback.is_complete and not any(map(needs_package, fallback.imports))
+            for top, fallback in find_fallbacks(tree).items()
+            if needs_package(top)
+        }
 
     def _check_code(self, tree: ast.AST, user: str) -> None:
         """Warns once about the pitfalls of some code, and records whether it reads the clock."""

@@ -21,8 +21,8 @@ _NAMING = 'add the line "# askee: modules={}" to the script'
 class PackageImport(TypedDict):
     name: str
     #: An "excluded" package is never sent, and a "named" one is sent whole. The script may never import an
-    #: "optional" one, and has a fallback for a "replaceable" one.
-    need: Literal["excluded", "named", "required", "optional", "replaceable"]
+    #: "optional" one. It has a fallback for a "guarded" one, and a complete fallback for a "replaceable" one.
+    need: Literal["excluded", "named", "required", "optional", "guarded", "replaceable"]
 
 
 class Request(TypedDict):
@@ -70,8 +70,9 @@ def _add(packages: Packages, wanted: PackageImport) -> str | None:
     try:
         if wanted["need"] == "excluded":
             packages.exclude(wanted["name"])
-        elif wanted["need"] == "replaceable":
-            packages.leave_to_fallback(wanted["name"])
+        elif wanted["need"] in ("guarded", "replaceable"):
+            if not packages.leaves_to_fallback(wanted["name"], is_complete=wanted["need"] == "replaceable"):
+                packages.add(wanted["name"], is_optional=True)
         elif wanted["need"] == "named":
             packages.add_named(wanted["name"])
         else:

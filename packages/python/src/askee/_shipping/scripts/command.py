@@ -64,6 +64,7 @@ class Pitfall(TypedDict):
 class Fallback(TypedDict):
     module: str
     imports: list[str]
+    isComplete: bool
 
 
 class Checks(TypedDict):
@@ -134,7 +135,10 @@ def _check(tree: ast.Module, is_script: bool, table: Table) -> Checks:
     _blank_strings(nodes)
     return Checks(
         methods=[method for method in limits.methods if method in called],
-        fallbacks=[Fallback(module=top, imports=imports) for top, imports in find_fallbacks(tree).items()],
+        fallbacks=[
+            Fallback(module=top, imports=found.imports, isComplete=found.is_complete)
+            for top, found in find_fallbacks(tree).items()
+        ],
         pitfalls=[Pitfall(line=line, advice=advice) for line, advice in limits.pitfalls(_unparse(tree))],
         mayAvoidCalls=may_avoid_calls(tree, nodes),
         needsNumba=needs_numba(nodes),
