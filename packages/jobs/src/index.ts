@@ -70,6 +70,7 @@ export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
+export { readCallResults } from './python/answers.ts'
 export { omitPackages } from './python/archive.ts'
 export { fetchFunctionResults, type ItemResult, isFunctionJob } from './python/function-results.ts'
 export { findRuntimeLicenses } from './python/licenses.ts'
@@ -80,6 +81,8 @@ export {
   type JobPart,
   loadJobPart,
   loadTaskNames,
+  type ResultPart,
+  type ResultSource,
   readOutcome,
   withOutcome,
 } from './results/fetch.ts'

@@ -3,11 +3,10 @@
  * gets files for each item, named after its position, and a table with a row for each.
  */
 import { buffer } from 'node:stream/consumers'
-import type { ControlClient } from '@askee/client'
 import { collectCampaignResults } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
 import { discardResult } from '../results/doubt.ts'
-import { assertNameIsFree, confirmFetched, type JobPart } from '../results/fetch.ts'
+import { assertNameIsFree, confirmFetched, type ResultPart, type ResultSource } from '../results/fetch.ts'
 import { writeOutcome } from '../results/outputs.ts'
 import { RunRecord } from '../results/record.ts'
 import { writeTable } from '../results/table.ts'
@@ -42,7 +41,7 @@ interface Origin {
 }
 
 /** Whether `askee.map` or an executor sent the job, with a function. */
-export function isFunctionJob(parts: readonly JobPart[]): boolean {
+export function isFunctionJob(parts: readonly ResultPart[]): boolean {
   return parts.every(
     ({ campaign: { job }, names, isNamed }) =>
       isNamed &&
@@ -57,8 +56,8 @@ export function isFunctionJob(parts: readonly JobPart[]): boolean {
  * @throws AskeeError `cli/usage` if the folder has other results with the same names
  */
 export async function fetchFunctionResults(
-  client: ControlClient,
-  parts: readonly JobPart[],
+  client: ResultSource,
+  parts: readonly ResultPart[],
   outputDir: string,
   emit: Emit,
 ): Promise<{ record: RunRecord; items: ItemResult[] }> {
@@ -73,7 +72,7 @@ export async function fetchFunctionResults(
 }
 
 /** Writes the items of one of the job's campaigns, until that has ended. */
-async function fetchPart(client: ControlClient, part: JobPart, folder: ItemFolder): Promise<void> {
+async function fetchPart(client: ResultSource, part: ResultPart, folder: ItemFolder): Promise<void> {
   const campaign = part.campaign.id
   /** The positions that were written for each task, by the task's index. */
   const written = new Map<number, number[]>()

@@ -51,7 +51,11 @@ export class ResultCollector {
   }
 
   /** Collects a campaign's results until it has ended. `names` has the results to collect, by task index. */
-  async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
+  async follow(
+    client: Pick<ControlClient, 'results' | 'output'>,
+    campaign: string,
+    names: ReadonlyMap<number, string>,
+  ): Promise<void> {
     /** A task's result name and record entry; undefined if the result is not needed or already written. */
     const entryFor = (index: number, correction?: string): readonly [string, RunRecordEntry] | undefined => {
       const name = names.get(index) ?? ''

@@ -23,6 +23,17 @@ export interface JobPart {
   readonly isNamed: boolean
 }
 
+/** What fetching needs to know about a campaign. */
+export interface ResultPart extends Omit<JobPart, 'campaign'> {
+  readonly campaign: Pick<CampaignSummaryView, 'id' | 'job'>
+}
+
+/** What fetching needs from an agent. A job's record can provide it too. */
+export interface ResultSource
+  extends Pick<ControlClient, 'results' | 'output' | 'campaigns' | 'annotateCampaign'> {
+  overview(campaign: string): Promise<{ tasks: readonly { failure?: { message: string } | undefined }[] }>
+}
+
 /** If an earlier version submitted the campaign, this waits for its first output, which shows the format. */
 export async function loadJobPart(
   client: ControlClient,
@@ -95,8 +106,8 @@ export async function withOutcome<T>(
  * @returns the folder's record, and a description of each result in the folder that differs from it. Those cause a warning
  */
 export async function fetchJobResults(
-  client: ControlClient,
-  parts: readonly JobPart[],
+  client: ResultSource,
+  parts: readonly ResultPart[],
   outputDir: string,
   emit: Emit,
 ): Promise<{ record: RunRecord; changed: readonly string[] }> {
@@ -160,8 +171,8 @@ export function assertNameIsFree(
 
 /** A table of `askee run` stays, because it has the inputs and parameters, which the agent lacks. */
 async function writeFetchedTable(
-  client: ControlClient,
-  parts: readonly JobPart[],
+  client: ResultSource,
+  parts: readonly ResultPart[],
   { record, outputDir }: { readonly record: RunRecord; readonly outputDir: string },
   emit: Emit,
 ): Promise<void> {
@@ -181,7 +192,10 @@ async function writeFetchedTable(
 }
 
 /** The folder of an earlier version's `askee run` has the names that the agent lacks. */
-function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: RunRecord): JobPart['names'] {
+function namesInFolder(
+  { campaign: { id }, names, isNamed }: ResultPart,
+  record: RunRecord,
+): JobPart['names'] {
   if (isNamed || !record.campaigns.has(id)) return names
   return new Map(
     record.entries
@@ -196,7 +210,7 @@ function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: Ru
  * @param listed the campaigns as they were when the folder was last compared with them. Default: as they are now.
  */
 export async function confirmFetched(
-  client: ControlClient,
+  client: ResultSource,
   record: RunRecord,
   changes: ReadonlyMap<string, string>,
   listed?: readonly CampaignSummaryView[],
