@@ -32,9 +32,15 @@ function beginRecord(kind: u8, length: u32): void {
   outputWrite(heapBase + scratch, 5)
 }
 
-function writeNumber(value: u32, bytes: u32): void {
+export function writeNumber(value: u32, bytes: u32): void {
   setField(scratch, 0, value)
   outputWrite(heapBase + scratch, bytes)
+}
+
+/** Begins the record of an empty file. The caller must then write its path. */
+export function beginEmptyFile(pathBytes: u32): void {
+  beginRecord(FILE_RECORD, 4 + pathBytes)
+  writeNumber(pathBytes, 4)
 }
 
 /** Writes I/O vectors to standard output or standard error, and returns their total length. */

@@ -23,7 +23,7 @@ const FOLLOW_SYMLINK: i32 = 1
 /** A nonstandard lookup flag that makes `path_open` duplicate its descriptor. `askee cc` implements `dup` with it. */
 const DUPLICATE: i32 = 1 << 30
 
-const O_CREATE: i32 = 1
+export const O_CREATE: i32 = 1
 const O_DIRECTORY: i32 = 2
 const O_EXCLUSIVE: i32 = 4
 const O_TRUNCATE: i32 = 8

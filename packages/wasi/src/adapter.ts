@@ -28,6 +28,9 @@ const PYTHON_INITIAL_BYTES = 128 * 1024 * 1024
  */
 export type InputFormat = 'plain' | 'described'
 
+/** `shared` mounts shared files. `observed` does so too, and reports what the program does. */
+export type AdapterBuild = 'basic' | 'shared' | 'observed'
+
 const STACK_WARNING =
   'The stack of this program may have only 64 KiB. Larger local variables or deep recursion would overwrite its other data and give wrong ' +
   'results without an error. Link it with -Wl,--stack-first,-z,stack-size=8388608.'
@@ -41,7 +44,7 @@ export async function linkAdapter(
   program: Uint8Array,
   memoryBytes: number,
   input: InputFormat,
-  shared: boolean,
+  build: AdapterBuild,
   initialBytes: number = PYTHON_INITIAL_BYTES,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
@@ -54,7 +57,7 @@ export async function linkAdapter(
   const wrapped = moved ?? withSnapshotEntry(program)
   const isPython = moved === undefined && wrapped !== program
   const bare = withMergedDataSegments(withoutCustomSections(wrapped))
-  const module = linkLibrary(bare, await loadAdapter(shared), {
+  const module = linkLibrary(bare, await loadAdapter(build), {
     provides: WASI_IMPORT_MODULE_NAME,
     start: '_start',
     run: `run_${input}`,
@@ -69,10 +72,12 @@ export async function linkAdapter(
   return { module, warnings: moved === undefined && canStackOverwriteData(program) ? [STACK_WARNING] : [] }
 }
 
-async function loadAdapter(shared: boolean): Promise<Uint8Array> {
-  const url = shared
-    ? new URL('../build/adapter-shared.wasm', import.meta.url)
-    : new URL('../build/adapter.wasm', import.meta.url)
+async function loadAdapter(build: AdapterBuild): Promise<Uint8Array> {
+  const url = {
+    basic: new URL('../build/adapter.wasm', import.meta.url),
+    shared: new URL('../build/adapter-shared.wasm', import.meta.url),
+    observed: new URL('../build/adapter-observed.wasm', import.meta.url),
+  }[build]
   try {
     return new Uint8Array(await readFile(url))
   } catch (cause) {

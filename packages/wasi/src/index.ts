@@ -16,3 +16,4 @@ export {
   sliceOutput,
 } from './output-index.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'
+export { extractReport, type TaskReport } from './report.ts'

@@ -1,4 +1,5 @@
 import { badOutput, EXIT, FILE, fileOf, HEAD_BYTES, STDERR, STDOUT } from './output.ts'
+import { extractReport, type TaskReport } from './report.ts'
 
 /** How much of an output is read at a time. */
 const WINDOW_BYTES = 1024 * 1024
@@ -24,6 +25,7 @@ export interface ProgramOutputIndex {
   readonly stderr: OutputPart
   readonly files: readonly (OutputPart & { readonly path: string })[]
   readonly exitCode: number | null
+  readonly report?: TaskReport | undefined
   /** Whether the output has more than one record's header. */
   readonly hasContent: boolean
 }
@@ -70,7 +72,7 @@ export async function indexProgramOutput(stored: OutputSource): Promise<ProgramO
   return {
     stdout: partOf(STDOUT),
     stderr: partOf(STDERR),
-    files,
+    ...extractReport(files, ({ size }) => size),
     exitCode,
     hasContent: source.size > HEAD_BYTES,
   }

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { AskeeError } from '@askee/core'
 import { isContainedPath, type ProgramFile } from './input.ts'
+import { extractReport, type TaskReport } from './report.ts'
 
 /** The streams, files and exit code that a program produced. */
 export interface ProgramOutput {
@@ -10,6 +11,8 @@ export interface ProgramOutput {
   readonly files: readonly ProgramFile[]
   /** Null if the program did not finish; the task's trap gives the reason. */
   readonly exitCode: number | null
+  /** Absent if the task has nothing to report, or was not observed. */
+  readonly report?: TaskReport | undefined
 }
 
 export const EXIT = 0
@@ -45,7 +48,8 @@ export function decodeProgramOutput(output: Uint8Array): ProgramOutput {
     } else throw badOutput()
     at = end
   }
-  return { stdout: joined(stdout), stderr: joined(stderr), files, exitCode }
+  const created = extractReport(files, ({ bytes }) => bytes.byteLength)
+  return { stdout: joined(stdout), stderr: joined(stderr), ...created, exitCode }
 }
 
 /** Whether a task's output is in the encoding of {@link decodeProgramOutput}. It has an exit code, unless the task trapped. */

@@ -27,6 +27,8 @@ export interface PrepareOptions {
   readonly input?: InputFormat
   /** Whether a WASI program mounts the campaign's shared files (`computeImageLayout`). Older nodes reject such tasks. */
   readonly shared?: boolean
+  /** Whether a WASI program with `described` input reports what it does, in `ProgramOutput.report`. That takes more fuel. */
+  readonly isObserved?: boolean
   /** `deep` gives eight times the default stack budget, which WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
   /** Skips the check of the function bodies, for a pinned module that is known to pass. Every node still checks them. */
@@ -46,6 +48,8 @@ export interface PreparedTask {
   readonly kind: 'program' | 'task'
   /** Socket functions that the program imports. They always fail, because tasks have no network. */
   readonly networkFunctions: readonly string[]
+  /** Whether the program imports a function that finds a file, lists a folder or reads a clock. */
+  readonly mayHaveFindings?: boolean
   /** Ways in which the task may give wrong results, each with a remedy. Show them to the user. */
   readonly warnings: readonly string[]
 }
@@ -62,6 +66,7 @@ export async function prepareTask(
     initialMemoryBytes,
     input = 'plain',
     shared = false,
+    isObserved = false,
     stack = 'usual',
     isKnownAdmissible = false,
   }: PrepareOptions,
@@ -70,10 +75,11 @@ export async function prepareTask(
   const survey = surveyModule(bytes)
   const reasons = reasonsToRefuse(survey)
   const isProgram = survey.imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME)
+  const build = isObserved ? 'observed' : shared ? 'shared' : 'basic'
   try {
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram
-      ? await linkAdapter(bytes, memoryBytes, input, shared, initialMemoryBytes)
+      ? await linkAdapter(bytes, memoryBytes, input, build, initialMemoryBytes)
       : undefined
     let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
     let admission = isKnownAdmissible ? checkInterface(module, memoryBytes) : checkAdmissible(module, limits)
@@ -84,12 +90,14 @@ export async function prepareTask(
     const networkFunctions = survey.imports.map(({ name }) => name).filter((name) => /^sock_/.test(name))
     const kind = isProgram ? 'program' : 'task'
     const warnings = linked?.warnings ?? []
-    return { module, source: digestOf(bytes), admission, kind, networkFunctions, warnings }
+    const mayHaveFindings = survey.imports.some(({ name }) => OBSERVED_FUNCTIONS.includes(name))
+    return { module, source: digestOf(bytes), admission, kind, networkFunctions, mayHaveFindings, warnings }
   } catch (error) {
     throw explained(error, reasons)
   }
 }
 
+const OBSERVED_FUNCTIONS = ['clock_time_get', 'fd_readdir', 'path_filestat_get', 'path_open']
 const LOWERABLE: readonly string[] = ['wasm/exceptions', 'wasm/reference-types', 'wasm/extended-const']
 
 /**

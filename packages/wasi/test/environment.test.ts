@@ -15,20 +15,26 @@ const MEMORY = 64 * 2 ** 20
 const program = compileForWasi('environment.c')
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-async function prepare(shared: boolean): Promise<Uint8Array> {
-  return (await prepareTask(program as Uint8Array, { memoryBytes: MEMORY, input: 'described', shared }))
-    .module
+async function prepare(shared: boolean, isObserved = false): Promise<Uint8Array> {
+  return (
+    await prepareTask(program as Uint8Array, { memoryBytes: MEMORY, input: 'described', shared, isObserved })
+  ).module
 }
 
-async function run(command: string, input: Partial<ProgramInput> = {}, shared?: Uint8Array) {
-  const { bytes } = instrument(await prepare(shared !== undefined), { maxMemoryBytes: MEMORY })
+async function run(
+  command: string,
+  input: Partial<ProgramInput> = {},
+  shared?: Uint8Array,
+  isObserved = false,
+) {
+  const { bytes } = instrument(await prepare(shared !== undefined, isObserved), { maxMemoryBytes: MEMORY })
   const { trap, output, fuel } = runInV8(bytes, {
     input: encodeProgramInput({ args: ['test', ...command.split(' ')], seed: new Uint8Array(8), ...input }),
     fuel: 10n ** 10n,
     outputBytes: MEMORY,
     ...(shared && { shared }),
   })
-  const { stdout, stderr, files, exitCode } = decodeProgramOutput(output)
+  const { stdout, stderr, files, exitCode, report } = decodeProgramOutput(output)
   expect({ trap, exitCode }, text(stderr)).toEqual({ trap: null, exitCode: 0 })
   const paths = files.map(({ path }) => path)
   return {
@@ -36,6 +42,7 @@ async function run(command: string, input: Partial<ProgramInput> = {}, shared?: 
     stderr: text(stderr),
     files,
     paths,
+    report,
     fuel: Number(fuel),
   }
 }
@@ -132,5 +139,27 @@ describe.skipIf(program === undefined)('the WASI adapter with shared files', () 
     const [few, many] = [await costs(1000), await costs(100_000)]
     expect(many.open / few.open).toBeLessThan(2)
     expect(many.list / few.list).toBeLessThan(120)
+  })
+})
+
+describe.skipIf(program === undefined)('the adapter for observed runs', () => {
+  const input = { files: [{ path: 'ref/a', bytes: utf8('1') }] }
+
+  it.for([
+    ['cat ref/a put b timer', undefined],
+    ['cat größe/b exists ref/c cat größe/b', { missed: ['/größe/b', '/ref/c'] }],
+    ['ls ref ls .', { listed: ['/ref/', '/'] }],
+    ['date date', { readDate: 'yes' }],
+  ] as const)('WSM-12 reports the findings of "%s", and changes no output', async ([command, expected]) => {
+    const { report, fuel: _, ...observed } = await run(command, input, undefined, true)
+    const usual = await run(command, input)
+    expect([report, usual.report]).toEqual([expected, undefined])
+    expect(usual).toMatchObject(observed)
+  })
+
+  it('WSM-12 limits the number and the length of reported paths', async () => {
+    const names = ['x'.repeat(500), ...Array.from({ length: 150 }, (_, index) => `f${index}`)]
+    const { report } = await run(names.map((name) => `cat ${name}`).join(' '), {}, undefined, true)
+    expect(report?.missed).toEqual(names.slice(1, 101).map((name) => `/${name}`))
   })
 })

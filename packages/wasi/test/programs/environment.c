@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 #include <wasi/api.h>
 
@@ -96,6 +97,9 @@ int main(int argc, char **argv) {
     else if (!strcmp(*word, "cat")) cat(*++word);
     else if (!strcmp(*word, "ls")) list(*++word, 1);
     else if (!strcmp(*word, "count")) printf("%d\n", list(*++word, 0));
+    else if (!strcmp(*word, "exists")) printf("%d\n", access(*++word, F_OK) == 0);
+    else if (!strcmp(*word, "date")) printf("%lld\n", (long long)time(NULL));
+    else if (!strcmp(*word, "timer")) assert(clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}) == 0);
     else if (!strcmp(*word, "put")) put(*++word, "new");
     else if (!strcmp(*word, "mkdir")) assert(mkdir(*++word, 0755) == 0);
     else if (!strcmp(*word, "read-only")) {

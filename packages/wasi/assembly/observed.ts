@@ -1,0 +1,44 @@
+/** The adapter for observed runs. It is the usual one, except that four functions also report what the program does. */
+import { clock_time_get as readClock } from './clock'
+import { getInode } from './descriptors'
+import { NOENT, OK } from './errno'
+import { fd_readdir as readDirectory } from './files'
+import { O_CREATE, path_filestat_get as statPath, path_open as openPath } from './paths'
+import { LISTED, MISSED, reportDate, reportPath } from './report'
+
+export * from './adapter'
+
+const REALTIME_CLOCK: i32 = 0
+
+export function clock_time_get(clock: i32, precision: u64, result: u32): i32 {
+  if (clock == REALTIME_CLOCK) reportDate()
+  return readClock(clock, precision, result)
+}
+
+export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, result: u32): i32 {
+  const error = readDirectory(fd, buffer, length, cookie, result)
+  if (error == OK && cookie == 0) reportPath(LISTED, getInode(fd), 0, 0)
+  return error
+}
+
+export function path_filestat_get(from: i32, lookup: i32, path: u32, length: u32, result: u32): i32 {
+  const error = statPath(from, lookup, path, length, result)
+  if (error == NOENT) reportPath(MISSED, getInode(from), path, length)
+  return error
+}
+
+export function path_open(
+  from: i32,
+  lookup: i32,
+  path: u32,
+  length: u32,
+  how: i32,
+  rights: u64,
+  inherited: u64,
+  flags: i32,
+  result: u32,
+): i32 {
+  const error = openPath(from, lookup, path, length, how, rights, inherited, flags, result)
+  if (error == NOENT && (how & O_CREATE) == 0) reportPath(MISSED, getInode(from), path, length)
+  return error
+}

@@ -1,0 +1,41 @@
+/**
+ * A task's report of what it took from its surroundings. Each finding is the name of an empty file in the output, so the encoding
+ * of outputs is the one that all releases read, and a record stores the findings in its frame.
+ */
+
+/** The limit for each list of paths in a report. */
+const MAX_REPORTED_PATHS = 100
+/** Matches the name of a finding. A path is in hexadecimal. */
+const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|listed|left)-((?:[0-9a-f]{2}){1,500}))$/
+
+/** It comes from volunteers. Relative paths start at the task's folder. */
+export interface TaskReport {
+  /** `possibly` if compiled code in Python has read a clock that may have been a timer. */
+  readonly readDate?: 'yes' | 'possibly' | undefined
+  /** The paths that the task looked for in vain. */
+  readonly missed?: string[] | undefined
+  /** The folders that it listed. */
+  readonly listed?: string[] | undefined
+  /** Files that it left in /tmp, which are not returned. */
+  readonly left?: string[] | undefined
+}
+
+/** Separates the findings in an output from the files that the program created. Without findings, there is no report. */
+export function extractReport<File extends { readonly path: string }>(
+  all: readonly File[],
+  sizeOf: (file: File) => number,
+): { files: File[]; report?: TaskReport } {
+  const files: File[] = []
+  const report: { -readonly [Field in keyof TaskReport]: TaskReport[Field] } = {}
+  for (const file of all) {
+    const [finding, clock, kind, hex = ''] = (sizeOf(file) === 0 && FINDING.exec(file.path)) || []
+    if (finding === undefined) files.push(file)
+    else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
+    else {
+      const field = kind as 'missed' | 'listed' | 'left'
+      const [paths, path] = [report[field] ?? [], Buffer.from(hex, 'hex').toString()]
+      if (paths.length < MAX_REPORTED_PATHS && !paths.includes(path)) report[field] = [...paths, path]
+    }
+  }
+  return files.length === all.length ? { files } : { files, report }
+}
