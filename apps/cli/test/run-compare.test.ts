@@ -47,6 +47,20 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect(await compare(['a'], '--compare', mode)).toEqual({ code, notes })
   })
 
+  it.each([
+    ['echo none', false],
+    ['echo 5', true],
+  ])(
+    'WSM-12 claims no cause for `%s`, and suggests an overflow only for numbers',
+    async (script, isSuggested) => {
+      const { notes } = await (await withNative(script)).compare(['b'])
+      expect(notes).toContain('The cause is not known')
+      expect(/overflow|32/.test(notes.slice(notes.indexOf('The cause'), notes.indexOf('askee help')))).toBe(
+        isSuggested,
+      )
+    },
+  )
+
   it('WSM-9 names the times that it ignored', async () => {
     const { compare, write } = await withNative('echo 7 roots, took 31 ms')
     write('a', '7 roots, took 0 ms')
@@ -82,7 +96,7 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     async () => {
       const { compare } = await withNative('case $GLIBC_TUNABLES in *-FMA*) echo 2;; *) echo 2.5;; esac')
       expect((await compare(['b'])).notes).toContain('Without FMA, the native run agrees')
-      expect((await compare(['c'])).notes).toContain('Likely cause: 32-bit')
+      expect((await compare(['c'])).notes).toContain('The cause is not known. To check: an overflow')
     },
   )
 

@@ -112,7 +112,7 @@ class Reports(unittest.TestCase):
     def test_only_the_first_reading_of_the_date_walks_the_stack(self):
         observer = observation.Observer()
         observer.start_call()
-        with mock.patch.object(observation, "_stack", return_value=[]) as stack:
+        with mock.patch.object(observation, "calling_frames", return_value=[]) as stack:
             for _ in range(3):
                 observer._read_date(float)
         self.assertEqual(stack.call_count, 1)
@@ -172,19 +172,6 @@ class Unsent(unittest.TestCase):
         (warning,) = run(script, **{"data/a": "", "data/index": ""})
         self.assertRegex(warning, "'data/index.py'.*askee.File")
 
-    def test_a_listing_counts_if_files_of_the_same_kind_stayed_behind(self):
-        script = """
-            os.mkdir("data")
-            for name in ("a.csv", "b.csv", "notes.txt"):
-                pathlib.Path("data", name).touch()
-            for files in (["data"], ["data/a.csv", "data/b.csv"], ["data/a.csv"]):
-                unchecked(lambda name: os.listdir(name), ["data"], files=files).values()
-                print(*warned)
-        """
-        whole, same_kind, part = run(script)
-        self.assertEqual([whole, same_kind], ["", ""])
-        self.assertIn("listed 'data', but 'data/b.csv' was not sent", part)
-
     def test_paths_of_the_network_the_system_and_settings_are_not_even_tested(self):
         paths = (
             "//server/share/a",
@@ -223,9 +210,9 @@ class Unsent(unittest.TestCase):
 
     def test_a_withheld_file_of_a_package_is_named_with_its_remedy(self):
         script = """
-            import tune
             for name in ("keys.json", "secrets.toml"):
-                pathlib.Path(tune.__file__).with_name(name).write_text("1")
+                pathlib.Path("site-packages/tune", name).write_text("1")
+            import tune
             for name in ("keys.json", "secrets.toml", "absent.toml"):
                 unchecked(tune.has, [name]).values()
             print(*unchecked(tune.has, ["keys.json"], modules=["tune"]).values(), *warned, sep="\\n")

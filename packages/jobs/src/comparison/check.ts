@@ -1,4 +1,4 @@
-import { delimiter, extname } from 'node:path'
+import { delimiter, extname, resolve } from 'node:path'
 import { systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -10,7 +10,14 @@ import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { findNativeProgram } from '../program/native-program.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from '../python/guard.ts'
-import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
+import { TaskReports } from '../results/reports.ts'
+import {
+  compareOutputs,
+  type Difference,
+  haveDifferentNumbers,
+  isOverflow,
+  type Verdict,
+} from './difference.ts'
 import {
   MAX_COMPARED_BYTES,
   type NativeCommand,
@@ -18,6 +25,7 @@ import {
   runNatively,
   TOO_LARGE,
 } from './native-run.ts'
+import { type ObservedProgram, observeTasks } from './observed-run.ts'
 import { SAMPLING, WITHOUT_FMA } from './rules.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
@@ -30,6 +38,7 @@ const EXCERPT_LENGTH = 100
 /** Matches the errors of a Python that lacks a package or is too old for the script. */
 const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
 const MAX_LISTED_TIMES = 3
+const HELP = 'askee help researchers/programs#where-results-can-differ-from-a-native-build'
 
 interface Sample {
   /** The first native run, or why it gave no output. */
@@ -39,6 +48,8 @@ interface Sample {
 
 /** Runs a sample of a job's tasks natively while the job runs, and warns about results that differ. */
 export class NativeCheck implements AsyncDisposable {
+  /** A native run has only the sent files too, so only a task's report shows that one is missing. */
+  readonly reports: TaskReports
   readonly #job: PlannedJob
   readonly #isPython: boolean
   readonly #executable: string | undefined
@@ -51,6 +62,7 @@ export class NativeCheck implements AsyncDisposable {
   constructor(job: PlannedJob) {
     const { compare, compareWith } = job.options
     this.#job = job
+    this.reports = new TaskReports(job)
     this.#isPython = extname(job.program).toLowerCase() === '.py'
     if (!compare) return
     if (compareWith !== undefined || this.#isPython) this.#executable = findNativeProgram(compareWith)
@@ -61,12 +73,27 @@ export class NativeCheck implements AsyncDisposable {
       )
   }
 
-  /** Starts the native runs of the first, the last and the middle task. */
-  start(tasks: readonly JobDefinition[]): void {
+  /** Starts the native runs of the first, the last and the middle task, and for a compiled program their observed runs. */
+  start(
+    tasks: readonly JobDefinition[],
+    program: ObservedProgram,
+    nameOf: (task: JobDefinition) => string,
+  ): void {
+    const positions = SAMPLING.positions.map((at) => Math.round(at * (tasks.length - 1)))
+    const sample = [...new Set(positions)].flatMap((at) => tasks[at] ?? [])
+    if (this.#job.options.compare && !this.#job.source.isInterpreter) {
+      this.#enqueue(async (signal) => {
+        try {
+          for await (const [task, observation] of observeTasks(this.#job, program, sample, signal))
+            this.reports.add(task, nameOf(task), observation)
+        } catch {
+          // The remaining tasks count as not checked.
+        }
+      })
+    }
     if (this.#executable === undefined) return
     const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
-    for (const task of SAMPLING.positions.map((at) => tasks[Math.round(at * (tasks.length - 1))]))
-      if (task !== undefined) this.#samples.set(task, { native: '', verdict })
+    for (const task of sample) this.#samples.set(task, { native: '', verdict })
     const text = `also running ${formatCount(this.#samples.size, 'task')} with ${escapeTerminalText(this.#executable)}, outside the sandbox, to compare the results (--no-compare skips this)`
     if (this.#job.options.compareWith === undefined) this.#job.context.emit(note('comparison', text))
     this.#enqueue(async (signal) => {
@@ -113,18 +140,22 @@ export class NativeCheck implements AsyncDisposable {
           task: failure,
           native: `exit code ${native.output.exitCode}`,
         }
-        this.#warn(name, sample.verdict, `a limit, a file that was not sent, ${this.#causes().others}`)
+        // Only the task's own messages or its trap can show why it failed.
+        this.#warn(name, sample.verdict, this.#suggestChecks(task, ["the task's error"]))
       } else sample.verdict = { type: 'unknown', reason: 'the task failed, and so did its native run' }
     })
   }
 
   /**
    * Waits for the comparisons, and emits how many tasks were compared.
-   * @returns false if a result differs and the options make that an error
+   * @param isSilent whether to emit only what the tasks have reported
+   * @returns false if a result differs or a task lacked a file, and the options make that an error
    */
-  async conclude(): Promise<boolean> {
+  async conclude({ isSilent = false } = {}): Promise<boolean> {
     const { definitions, options, context } = this.#job
     await this.#queue
+    const isComplete = this.reports.conclude()
+    if (isSilent) return isComplete
     const verdicts = [...this.#samples.values()].map(({ verdict }) => verdict)
     const differing = verdicts.filter(({ type }) => type === 'different').length
     const reasons = verdicts.flatMap((one) =>
@@ -135,15 +166,24 @@ export class NativeCheck implements AsyncDisposable {
       ? 'there is no python3 on the PATH'
       : 'name a build for this machine with --compare-with'
     const why = reasons[0] ?? (options.compare ? remedy : undefined)
-    const outcome =
-      differing === 0 ? 'no difference' : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
+    const agreement = this.reports.hasUnsentPaths
+      ? 'not conclusive, because it had only the sent files too'
+      : 'no difference'
+    const outcome = differing === 0 ? agreement : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
     const rest = reasons.length === 0 ? '' : `; ${reasons.length} more could not be compared: ${why}`
+    const isUnchecked = this.#samples
+      .entries()
+      .some(([task, { verdict }]) => verdict.type === 'same' && !this.reports.isChecked(task))
+    const caveat =
+      isUnchecked && !this.reports.hasUnsentPaths
+        ? '. Both had only the sent files, and whether they needed others was not checked'
+        : ''
     const text =
       compared === 0
         ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`
-        : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${formatIgnored(verdicts)}${rest}`
+        : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${formatIgnored(verdicts)}${rest}${caveat}`
     context.emit(note('comparison', text))
-    return differing === 0 || options.compare !== 'error'
+    return isComplete && (differing === 0 || options.compare !== 'error')
   }
 
   /** Whether the options ask for a comparison of this program. */
@@ -192,7 +232,7 @@ export class NativeCheck implements AsyncDisposable {
     return verdict
   }
 
-  /** Tries the native program without fused multiply-add first, because the other causes are guesses. */
+  /** Returns a sentence that names the cause if it is established, and otherwise what to check. */
   async #findCause(
     task: JobDefinition,
     output: ProgramOutput,
@@ -201,10 +241,25 @@ export class NativeCheck implements AsyncDisposable {
   ): Promise<string> {
     const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
     if (isFma)
-      return "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, the native run agrees with the task"
-    const { integers, others } = this.#causes()
-    if (isOverflow(difference)) return `overflow. ${integers}`
-    return isFma === undefined ? `fused multiply-add (a run without it was not possible), ${others}` : others
+      return "Likely cause: rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, the native run agrees with the task"
+    const integers = this.#isPython
+      ? "NumPy's default integer has 32 bits in a task; use dtype=np.int64"
+      : 'long and size_t have 32 bits in a task; use int64_t'
+    if (isOverflow(difference)) return `Likely cause: overflow. ${integers}`
+    // What was observed is a better lead than these guesses.
+    if (!haveDifferentNumbers(difference) || this.reports.describe(task).length > 0)
+      return this.#suggestChecks(task, [])
+    const fma =
+      isFma === undefined ? ['rounding by fused multiply-add (a run without it was not possible)'] : []
+    return this.#suggestChecks(task, [...fma, `an overflow (${integers})`])
+  }
+
+  #suggestChecks(task: JobDefinition, suggestions: readonly string[]): string {
+    const versions = this.#isPython ? 'the versions of packages (askee runtime lists them)' : undefined
+    const all = [...this.reports.describe(task), ...suggestions, versions, HELP].filter(
+      (one) => one !== undefined,
+    )
+    return `The cause is not known. To check: ${all.join('; ')}`
   }
 
   /** Returns undefined if this system cannot turn FMA off. */
@@ -236,7 +291,7 @@ export class NativeCheck implements AsyncDisposable {
   }
 
   #commandOf(task: JobDefinition): NativeCommand {
-    const { invocation, source, options } = this.#job
+    const { invocation, source, options, context } = this.#job
     const executable = this.#executable as string
     const linksShared = invocation.common.bytes > MAX_COPIED_BYTES
     if (linksShared && options.compareWith === undefined)
@@ -245,6 +300,7 @@ export class NativeCheck implements AsyncDisposable {
     const { stdin, files = [], folders } = invocation.programInput(task, task.input.read())
     const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
     const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
+    const outside = invocation.common.files.filter((file) => file.source !== resolve(context.root, file.path))
     const guard = this.#isPython ? ['-c', PYTHON_GUARD] : []
     return {
       executable,
@@ -254,6 +310,7 @@ export class NativeCheck implements AsyncDisposable {
       files,
       folders,
       shared: invocation.common.mounted,
+      outsideNames: [...new Set(outside.map(({ path }) => path.split('/')[0] ?? ''))],
       linksShared,
     }
   }
@@ -272,25 +329,9 @@ export class NativeCheck implements AsyncDisposable {
       `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
       `task:   ${excerpt(task)}`,
       `native: ${excerpt(native)}`,
-      `Likely cause: ${cause}`,
+      cause,
     ]
     this.#job.context.emit(warning('native-difference', lines.join('\n  ')))
-  }
-
-  #causes(): { integers: string; others: string } {
-    const [integers, others] = this.#isPython
-      ? [
-          "NumPy's default integer has 32 bits in a task; use dtype=np.int64",
-          "NumPy's 32-bit integers, or other package versions (askee runtime lists them)",
-        ]
-      : [
-          'long and size_t have 32 bits in a task; use int64_t',
-          '32-bit long and pointers, another C library, FMA from the native compiler, or undefined behavior',
-        ]
-    return {
-      integers,
-      others: `${others}: askee help researchers/programs#where-results-can-differ-from-a-native-build`,
-    }
   }
 }
 
@@ -310,5 +351,5 @@ function explainNativeFailure({ native }: Sample, { exitCode }: ProgramOutput): 
   if (typeof native === 'string' || native.output.exitCode === 0 || exitCode !== 0) return undefined
   const error = Buffer.from(native.output.stderr).toString().trim().split('\n').at(-1)
   if (!error) return undefined
-  return `only the native run failed: ${escapeTerminalText(error.slice(0, 2 * EXCERPT_LENGTH))}`
+  return `Likely cause: only the native run failed: ${escapeTerminalText(error.slice(0, 2 * EXCERPT_LENGTH))}`
 }

@@ -208,3 +208,15 @@ export function isOverflow({ task = '', native = '' }: Difference): boolean {
     return gap !== 0n && gap % 2n ** 32n === 0n
   })
 }
+
+/** Whether two lines of an output have the same words, so that only their numbers differ. */
+export function haveDifferentNumbers({ place, task, native }: Difference): boolean {
+  if (task === undefined || native === undefined || place === 'exit code') return false
+  const words = (line: string): string =>
+    line
+      .split(NUMBER)
+      .filter((_, i) => i % 2 === 0)
+      .join('\0')
+      .replaceAll(' ', '')
+  return words(task) === words(native) && !/^\(\d+ bytes of binary data\)$/.test(task)
+}

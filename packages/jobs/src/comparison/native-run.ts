@@ -1,10 +1,19 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, constants, mkdtempSync, openSync, realpathSync, rmSync, statSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  mkdtempSync,
+  openSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs'
 import { copyFile, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
-import { assertDiskSpace, systemTimers } from '@askee/core'
+import { assertDiskSpace, orUndefined, systemTimers } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { ProgramFile, ProgramOutput } from '@askee/wasi'
 import { tryStat } from '../inputs/files.ts'
@@ -31,6 +40,8 @@ export interface NativeCommand {
   readonly files: readonly ProgramFile[]
   readonly folders?: readonly string[] | undefined
   readonly shared: readonly MountedFile[]
+  /** The names of sent files and folders that lie outside the working directory. A task finds them at `../NAME` too. */
+  readonly outsideNames?: readonly string[]
   /** Whether the shared files are linked. Otherwise they are copied, so that the program cannot change the originals. */
   readonly linksShared: boolean
 }
@@ -61,6 +72,8 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
   const given = await placeFiles(cwd, command, signal)
   // Node's pipes are sockets, which a program can neither seek in nor open as /dev/stdout.
   const stdio = [openSync(at('stdin'), 'r'), openSync(at('stdout'), 'a'), openSync(at('stderr'), 'a')]
+  // A link fails if its name is taken, or if Windows forbids links.
+  for (const name of command.outsideNames ?? []) orUndefined(() => symlinkSync(join(cwd, name), at(name)))
   const [argv0, ...args] = command.args
   const env = { ...process.env, TMPDIR: at('tmp'), PWD: cwd, ...command.env }
   const child = spawn(command.executable, args, {

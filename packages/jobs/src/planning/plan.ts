@@ -12,9 +12,10 @@ import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram, type ProgramToRun } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
+import { createAliasFiles } from '../python/aliases.ts'
 import { OMITTED_PACKAGE_EXIT_CODE, omitPackages } from '../python/archive.ts'
 import { hasEarlierWork } from '../python/earlier.ts'
-import { replaceStandInsByGeneration } from '../python/launcher.ts'
+import { hasStandIns, replaceStandInsByGeneration } from '../python/launcher.ts'
 import { findRuntimeLicenses } from '../python/licenses.ts'
 import { listUnreachablePackages } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
@@ -48,6 +49,8 @@ export interface PlannedJob {
   readonly packages?: readonly MountedFile[]
   /** The size of the interpreter and its library, without those packages. Absent for other programs. */
   readonly runtimeBytes?: number
+  /** Whether the tasks report the paths that they missed, and whether they read the date. */
+  readonly isObserved?: boolean
   readonly invocation: TaskCommandBuilder
   /** The input and parameter values of each task. */
   readonly definitions: readonly JobDefinition[]
@@ -116,10 +119,13 @@ export async function planJob(
     [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
+  const isObserved = hasStandIns(started.library)
+  const aliases = isObserved ? createAliasFiles(common.files, started.code) : []
   const whole = {
     program,
     source,
-    shared: await common.image(),
+    isObserved,
+    shared: await common.image(undefined, aliases),
     keyedShared: await createKeyedImage(common, started),
     packages: started.packages,
     ...(source.isInterpreter && {
@@ -130,7 +136,7 @@ export async function planJob(
     options,
     context,
   }
-  const job = { ...whole, trimShared: createTrimmer(whole, started) }
+  const job = { ...whole, trimShared: createTrimmer(whole, started, aliases) }
   if (options.results === undefined && options.return === undefined) return job
   const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
   const destinations = new ResultDestinations(
@@ -174,14 +180,18 @@ async function createKeyedImage(
   return keyed && common.imageWithLibrary(keyed)
 }
 
-function createTrimmer(job: PlannedJob, program: ProgramToRun): PlannedJob['trimShared'] {
+function createTrimmer(
+  job: PlannedJob,
+  program: ProgramToRun,
+  aliases: readonly MountedFile[],
+): PlannedJob['trimShared'] {
   const source = program.library[0]?.source
   if (source === undefined) return undefined
   const [omitted, licenses] = [listOmittedPackages(job, program), findRuntimeLicenses(program.library)]
   if (omitted.length + licenses.length === 0) return undefined
   return async () => {
     const trimmed = omitted.length > 0 ? { source, bytes: await omitPackages(source, omitted) } : undefined
-    return job.invocation.common.image(trimmed, licenses)
+    return job.invocation.common.image(trimmed, [...aliases, ...licenses])
   }
 }
 

@@ -1,6 +1,6 @@
 /** How a task starts a Python script, and the stand-ins that it installs first: docs/internals/execution.md, "Stand-ins". */
 import { readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ImageFile } from '../inputs/common-files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
@@ -22,6 +22,10 @@ export const ADDED_MODULES = ['fcntl', 'grp', 'numba', 'pwd', 'readline', 'resou
 const FUNCTION_SCRIPT = '.askee/main.py'
 const FOLDER = '/usr/share/askee'
 const PACKAGE = '_askee_stand_ins'
+/** The modules that observe a script. A task has them in the package of the stand-ins. */
+const OBSERVER_FILES = ['callers.py', 'observation.py', 'replacements.py', 'script.py']
+/** Where `_guest/script.py` looks for the aliases of absolute paths. */
+export const ALIASES_FILE = `${FOLDER}/aliases`
 const INSTALL = `import sys
 sys.path.insert(0, "${FOLDER}")
 __import__("${PACKAGE}").install()
@@ -39,18 +43,26 @@ export function needsStandIns({ args, library }: Runtime, script: string): boole
 }
 
 export function addStandIns({ args, library }: Runtime): Runtime {
-  const folder = fileURLToPath(new URL('../../../python/src/askee/_guest/stand_ins', import.meta.url))
-  const names = readdirSync(folder).filter((name) => name.endsWith('.py'))
-  const files = names.sort().map((name) => {
+  const folder = fileURLToPath(new URL('../../../python/src/askee/_guest', import.meta.url))
+  const names = readdirSync(join(folder, 'stand_ins')).filter((name) => name.endsWith('.py'))
+  const files = [...names.sort().map((name) => `stand_ins/${name}`), ...OBSERVER_FILES].map((name) => {
     const source = join(folder, name)
-    return { path: `${FOLDER}/${PACKAGE}/${name}`, source, size: statSync(source).size }
+    return { path: `${FOLDER}/${PACKAGE}/${basename(name)}`, source, size: statSync(source).size }
   })
   return { args: args.with(-1, INSTALL + LAUNCHER), library: [...library, ...files] }
 }
 
+/** Whether a runtime's tasks report what they did, which the stand-ins arrange. */
+export function hasStandIns(library: readonly MountedFile[]): boolean {
+  return library.some(isStandIn)
+}
+
+function isStandIn({ path }: MountedFile): boolean {
+  return path.startsWith(`${FOLDER}/${PACKAGE}/`)
+}
+
 /** Returns the library as a task's key covers it, or undefined if it has no stand-ins. */
 export function replaceStandInsByGeneration(library: readonly MountedFile[]): ImageFile[] | undefined {
-  const isStandIn = ({ path }: MountedFile): boolean => path.startsWith(`${FOLDER}/${PACKAGE}/`)
   const first = library.findIndex(isStandIn)
   if (first < 0) return undefined
   const generation = Object.entries(describeGeneration()).map(([name, text]) => {

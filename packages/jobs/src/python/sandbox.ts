@@ -1,5 +1,4 @@
 /** Runs Askee's own Python code with a job's runtime in the local sandbox, for a researcher whose Python cannot. */
-import type { ExecutionOutcome, ExecutionRequest } from '@askee/sandbox'
 import { DEFAULT_INVITATION_LIMITS } from '../campaign/defaults.ts'
 import { toExecutionLimits } from '../campaign/limits.ts'
 import { limitToDeclaredMemory } from '../campaign/send.ts'
@@ -7,7 +6,7 @@ import type { Emit, JobContext } from '../events.ts'
 import { CommonFiles } from '../inputs/common-files.ts'
 import { instrumentForThisMachine, readAndPrepareModule } from '../program/prepare.ts'
 import { decodeOutcome } from '../results/outputs.ts'
-import { withExecutor } from '../run/executor.ts'
+import { executeOnce } from '../run/executor.ts'
 import type { InterpreterRuntime } from './runtime.ts'
 import { createProgramError, describeAsTask, MAX_ANSWER_BYTES } from './shipping.ts'
 
@@ -46,21 +45,11 @@ export async function prepareSandboxedAnalysis(
       files,
       seed: new Uint8Array(8),
     })
-    const outcome = await execute({ module, input, limits, ...(shared && { shared }) }, context.signal)
+    const outcome = await executeOnce({ module, input, limits, ...(shared && { shared }) }, context.signal)
     if (outcome.kind !== 'completed')
       throw createProgramError(outcome.kind === 'fault' ? outcome.message : '')
     const { stdout, stderr, exitCode } = (await decodeOutcome(task.kind, outcome.result)).output
     if (exitCode !== 0) throw createProgramError(Buffer.from(stderr).toString())
     return Buffer.from(stdout).toString()
   }
-}
-
-function execute(request: ExecutionRequest, signal: AbortSignal | undefined): Promise<ExecutionOutcome> {
-  return withExecutor('best', async (executor) => {
-    const execution = await executor.execute(request)
-    const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
-    if (signal?.aborted) kill()
-    signal?.addEventListener('abort', kill)
-    return execution.outcome.finally(() => signal?.removeEventListener('abort', kill))
-  })
 }

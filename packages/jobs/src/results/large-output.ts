@@ -58,6 +58,7 @@ async function stageOutcome(
           stderr: sliceOutput(source, 0, 0),
           files: [],
           exitCode: trap === null ? 0 : null,
+          report: undefined,
         }
   const file = openUnnamedFile(directory)
   const contents = new Map<Uint8Array, () => Iterable<Uint8Array>>()
@@ -81,7 +82,8 @@ async function stageOutcome(
       bytes: await stage(one, 0),
     }))
     const staged = { contents, stdoutDigest: hash.digest('hex') as Digest, close: () => closeSync(file) }
-    return { output: { stdout, stderr, files, exitCode: index.exitCode }, trap, staged }
+    const { exitCode, report } = index
+    return { output: { stdout, stderr, files, exitCode, ...(report && { report }) }, trap, staged }
   } catch (error) {
     closeSync(file)
     throw error

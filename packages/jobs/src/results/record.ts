@@ -12,6 +12,7 @@ const LOG = '.askee-run.jsonl'
 /** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
 const LEGACY_FILE = '.askee-run.json'
 
+const pathsSchema = z.array(z.string()).optional()
 const entrySchema = z.object({
   /** The input's path, relative to the output folder. Earlier versions did not record it. */
   source: z.string().optional(),
@@ -33,6 +34,8 @@ const entrySchema = z.object({
   keepsPaths: z.boolean().optional(),
   /** The generation of Askee's Python runtime. Absent for the runtime of 0.5.0 and earlier. */
   runtime: z.number().optional(),
+  /** Whether the task reports what it did. Those of 0.6.0 and earlier do not. */
+  isObserved: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
   /** The key with which the task is being submitted. Set only while it is unknown whether the agent has created the campaign. */
@@ -58,6 +61,15 @@ const entrySchema = z.object({
       files: z.array(z.tuple([z.string(), z.string()])).optional(),
       /** The digest of the standard error, unless it was empty. */
       stderr: z.string().optional(),
+      /** What the task has reported, so that a run which reuses the result repeats the warnings. */
+      report: z
+        .object({
+          readDate: z.enum(['yes', 'possibly']).optional(),
+          missed: pathsSchema,
+          listed: pathsSchema,
+          left: pathsSchema,
+        })
+        .optional(),
     })
     .optional(),
 })

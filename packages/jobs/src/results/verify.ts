@@ -14,7 +14,7 @@ type Written = RunRecordEntry['written']
 const MAX_LISTED = 10
 
 /** Returns the digests that the record stores for an outcome. */
-export function describeWritten({ output: { stdout, stderr, files }, staged }: TaskOutcome): Written {
+export function describeWritten({ output: { stdout, stderr, files, report }, staged }: TaskOutcome): Written {
   const digestOf = (bytes: Uint8Array): string => hashPieces(staged?.contents.get(bytes)?.() ?? [bytes])
   return {
     stdout: staged?.stdoutDigest ?? digestOf(stdout),
@@ -23,6 +23,7 @@ export function describeWritten({ output: { stdout, stderr, files }, staged }: T
       files: files.map(({ path, bytes }): [string, string] => [path, digestOf(bytes)]),
     }),
     ...(stderr.byteLength > 0 && { stderr: digestOf(stderr) }),
+    ...(report && { report }),
   }
 }
 

@@ -1,5 +1,5 @@
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
-import type { Executor, ExecutorPolicy } from '@askee/sandbox'
+import type { ExecutionOutcome, ExecutionRequest, Executor, ExecutorPolicy } from '@askee/sandbox'
 
 export const SYSTEM_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
@@ -20,4 +20,18 @@ export async function withExecutor<T>(
   } finally {
     await executor.stop()
   }
+}
+
+/** Runs one task in a sandbox of its own. Aborting `signal` kills it. */
+export function executeOnce(
+  request: ExecutionRequest,
+  signal: AbortSignal | undefined,
+): Promise<ExecutionOutcome> {
+  return withExecutor('best', async (executor) => {
+    const execution = await executor.execute(request)
+    const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
+    if (signal?.aborted) kill()
+    signal?.addEventListener('abort', kill)
+    return execution.outcome.finally(() => signal?.removeEventListener('abort', kill))
+  })
 }

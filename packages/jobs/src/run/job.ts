@@ -25,8 +25,9 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   await using nativeCheck = new NativeCheck(job)
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
+  const { shared, keyedShared, isObserved } = job
   const exitCode = await runLocally(
-    { ...prepared, nativeCheck, shared: job.shared, keyedShared: job.keyedShared, signal },
+    { ...prepared, nativeCheck, shared, keyedShared, isObserved, signal },
     job.invocation,
     job.definitions,
     job.context,
@@ -61,6 +62,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     trimShared: job.trimShared,
     keyedShared: job.keyedShared,
     libraryBytes: job.runtimeBytes && job.runtimeBytes - job.source.module.byteLength,
+    isObserved: job.isObserved,
     runtime: context.usesEarlierRuntime ? undefined : RUNTIME_GENERATION,
     work,
     checker,

@@ -55,7 +55,10 @@ const STOP_GRACE_MS = 60_000
 const POLL_MS = 250
 
 interface LocalPlan
-  extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck'> {
+  extends Pick<
+    MeshRunPlan,
+    'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck' | 'isObserved'
+  > {
   readonly signal: AbortSignal | undefined
 }
 
@@ -102,7 +105,7 @@ export async function runLocally(
   let failures = 0
   const saveFiles = createFileSaver(context)
   const { nativeCheck } = plan
-  nativeCheck.start(chosen)
+  nativeCheck.start(chosen, plan, ({ number }) => names[number - 1] ?? '')
   await withExecutor(policy, async (executor) => {
     for (const [offset, job] of chosen.entries()) {
       if (failures === maxFailures)
@@ -146,6 +149,11 @@ export async function runLocally(
         const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
         emit(note('written-files', describeFiles(output.files, folder)))
       }
+      if (plan.isObserved)
+        nativeCheck.reports.add(job, name, {
+          report: output.report,
+          created: output.files.map(({ path }) => path),
+        })
       if (isSuccess) nativeCheck.offer(job, name, () => output)
       else {
         if (failure !== OUT_OF_TIME) nativeCheck.offerFailure(job, name, failure ?? '')
@@ -155,7 +163,7 @@ export async function runLocally(
     }
   })
   await record.sync(tasks.slice(first, first + chosen.length).map(({ name }) => name))
-  if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
+  if (!(await nativeCheck.conclude({ isSilent: !nativeCheck.isWanted }))) exitCode ||= 1
   // The table of another command stays with its results.
   if (outputDir === undefined || hasOtherResults || plan.options.isStaging) return exitCode
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))

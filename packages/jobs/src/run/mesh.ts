@@ -46,6 +46,7 @@ export interface MeshRunPlan extends CampaignPlan {
   readonly program: string
   readonly options: RunOptions
   readonly runtime: RunRecordEntry['runtime']
+  readonly isObserved: boolean | undefined
   readonly nativeCheck: NativeCheck
   readonly status: NodeStatusView
   /** Throws if no invitation covers new tasks. Fetching results needs none. */
@@ -89,7 +90,7 @@ export async function runOnMesh(
       outputDir,
     )
   }
-  plan.nativeCheck.start(jobs)
+  plan.nativeCheck.start(jobs, plan, ({ number }) => tasks[number - 1]?.name ?? '')
   for (const task of tasks) run.onResult(task)
   await run.wait()
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
@@ -158,9 +159,13 @@ class MeshRun {
   onResult(task: PlannedTask): void {
     const { job, name } = task
     this.announce(task)
+    const { failure, written, isObserved } = this.entryOf(task) ?? {}
+    if (isObserved && written !== undefined) {
+      const created = written.files?.map(([path]) => path) ?? []
+      this.#plan.nativeCheck.reports.add(job, name, { report: written.report, created })
+    }
     if (this.#isOutdated(task)) return
     const { outputDir = '', okExit } = this.#plan.options
-    const failure = this.entryOf(task)?.failure
     const error = ignoreAcceptedExitCode(failure, okExit)
     if (error === undefined || this.changed.has(name) || this.changedFiles.has(name)) return
     if (error !== null) return void this.#plan.nativeCheck.offerFailure(job, name, error)
@@ -329,7 +334,10 @@ class MeshRun {
     const before = this.#tasks.length - this.#unsent.length
     if (before > 0)
       this.#emit(
-        note('submitted', `${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`),
+        note(
+          'submitted',
+          `${before} of ${formatCount(this.#tasks.length, 'task')} ${before === 1 ? 'was' : 'were'} sent before`,
+        ),
       )
     const kept = this.#tasks.filter((task) => this.#isOutdated(task)).length
     if (kept > 0)
@@ -359,6 +367,7 @@ class MeshRun {
       limits: { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime },
       keepsPaths: true,
       runtime: this.#plan.runtime,
+      ...(this.#plan.isObserved && { isObserved: true }),
       verification: { f: options.f, engines: options.engines, assurance: options.assurance },
     }
     const entries = (

@@ -12,8 +12,8 @@ files were sent. Compiled code that opens a file is not observed, and only SQLit
 Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
 *tick*, so a tick that no replaced function accounts for comes from such code.
 
-This module imports nothing of `askee`, so that a script's launcher can install it too. It is covered by
-tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
+Of `askee`, this module imports only `callers` and `replacements`, so that `script` can install it too. It is
+covered by tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
 """
 
 from __future__ import annotations
@@ -26,19 +26,23 @@ import os
 import sys
 import time
 
+from . import replacements
+from .callers import calling_frames, is_library, is_module_body, settings_searcher
+from .replacements import replace_class_method, replace_function
+
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-    from types import FrameType
+    from collections.abc import Callable
     from typing import Any
 
-    #: A function of the standard library, with whatever arguments it takes.
-    Function = Callable[..., Any]
+    from .replacements import Function
 
 #: The limits of a report, for the missed paths and for the listed folders.
 MAX_PATHS = 100
 MAX_PATH_LENGTH = 1024
+#: Joins a listed folder and the pattern of a glob, as in `data//*.csv`. No normalized path has it inside.
+PATTERN_SEPARATOR = "//"
 
 #: These modules search for source code, settings or system data on their own account.
 _SEARCHERS = {
@@ -50,13 +54,12 @@ _SEARCHERS = {
     "linecache",
     "matplotlib.font_manager",
     "mimetypes",
+    "pkg_resources",
     "pkgutil",
     "platform",
     "tempfile",
     "zoneinfo",
 }
-#: The endings of files of settings, such as `matplotlibrc` and `setup.cfg`.
-_SETTINGS_SUFFIXES = ("rc", ".cfg", ".conf", ".ini", ".toml")
 #: These modules read the date only to measure durations, or for a log.
 _TIMEKEEPERS = {"joblib", "logging", "scipy", "sklearn", "tqdm"}
 #: These functions of `time` read a clock, but not the date.
@@ -65,7 +68,6 @@ _TIMERS = ("monotonic", "perf_counter", "process_time", "thread_time")
 _DATE_READERS = ("time", "time_ns", "asctime", "ctime", "gmtime", "localtime", "strftime")
 #: The sandbox's clock advances only by sleeping, and by this much whenever any code reads it.
 _TICK_NANOSECONDS = 1000
-_STANDARD_LIBRARY = os.path.dirname(getattr(os, "__file__", "/usr/"))
 
 # The originals, for this module's own use after `install` has replaced them.
 _clock = time.monotonic_ns
@@ -98,6 +100,8 @@ class Observer:
         self.aliases: dict[str, str] = {}
         #: The modules whose search for a path is not reported.
         self.searchers = set(_SEARCHERS)
+        #: The modules whose reading of the date is not reported.
+        self.timekeepers = set(_TIMEKEEPERS)
         self._is_installed = False
         self._task_folder = os.curdir
         #: The findings of imports and of the setup, which run only once and so count for every later call.
@@ -114,27 +118,29 @@ class Observer:
             return
         self._is_installed = True
         for name in ("access", "chdir", "listdir", "lstat", "open", "scandir", "stat"):
-            _replace(os, name, self._access_path)
+            replace_function(os, name, self._access_path)
         for name in ("chmod", "mkdir", "remove", "rename", "replace", "rmdir", "unlink", "utime"):
-            _replace(os, name, self._change_paths)
-        _replace(io, "open", self._access_path)
+            replace_function(os, name, self._change_paths)
+        replace_function(io, "open", self._access_path)
         vars(builtins)["open"] = io.open
+        # An audit hook would see the same events, but slow down many common operations.
+        replace_function(sys, "audit", self._audit)
         for name in _DATE_READERS:
-            _replace(time, name, self._convert_time)
+            replace_function(time, name, self._convert_time)
         for name in _TIMERS:
-            _replace(time, name, self._read_timer)
-            _replace(time, f"{name}_ns", self._read_timer)
-        _replace(time, "sleep", self._sleep)
-        _replace_class_method(_datetime.date, "today", self._read_date)
-        _replace_class_method(_datetime.datetime, "now", self._read_date)
-        _replace_class_method(_datetime.datetime, "utcnow", self._read_date)
+            replace_function(time, name, self._read_timer)
+            replace_function(time, f"{name}_ns", self._read_timer)
+        replace_function(time, "sleep", self._sleep)
+        replace_class_method(_datetime.date, "today", self._read_date)
+        replace_class_method(_datetime.datetime, "now", self._read_date)
+        replace_class_method(_datetime.datetime, "utcnow", self._read_date)
         self._collection_nanoseconds = _measure_collection()
 
     def start_setup(self) -> None:
         """Forgets everything so far. What follows counts for every call."""
         self._task_folder = os.getcwd()
         if self.aliases:
-            _replace_sqlite_connect(self._connect)
+            replacements.replace_sqlite_connect(self._connect)
         self._lasting = Findings()
         self._start(self._lasting)
 
@@ -191,16 +197,16 @@ class Observer:
         - A sent module reads the date while it is imported: the lasting findings.
         """
         are_inner_frames_libraries = True
-        for frame in _stack():
+        for frame in calling_frames():
             module = str(frame.f_globals.get("__name__"))
             is_ignored = module in ignored_modules or module.partition(".")[0] in ignored_modules
             # `realpath("a/b")` tests whether `a` and `a/b` are links, and succeeds even if both are missing.
             is_resolving_links = frame.f_code.co_name == "realpath"
             if are_inner_frames_libraries and (is_ignored or is_resolving_links):
                 return None
-            if _is_module_body(frame):
-                return None if _is_library(frame) else self._lasting
-            are_inner_frames_libraries = are_inner_frames_libraries and _is_library(frame)
+            if is_module_body(frame):
+                return None if is_library(frame) else self._lasting
+            are_inner_frames_libraries = are_inner_frames_libraries and is_library(frame)
         return self._current
 
     # Paths. Each handler gets the original function, and then the arguments of its replacement's call.
@@ -224,7 +230,7 @@ class Observer:
             # The code may have just created a path that it missed before. See `_was_created`.
             self._record_use(_absolute_paths([path], options))
         if alias and function.__name__ == "scandir":
-            return _AliasListing(result, os.fspath(given))
+            return replacements.AliasListing(result, os.fspath(given))
         return result
 
     def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
@@ -235,6 +241,25 @@ class Observer:
         result = function(*arguments, **options)
         self._record_use(paths)
         return result
+
+    def _audit(self, function: Function, event: str, *args: Any) -> None:
+        """Raises an audit event. Records the pattern of a glob, which stands for the glob's listings."""
+        function(event, *args)
+        if event == "glob.glob/2":
+            pattern, is_recursive, root, descriptor = args
+            pattern = os.fsdecode(pattern) if is_recursive else os.fsdecode(pattern).replace("**", "*")
+            self._record_glob(os.fsdecode(root or ""), pattern, {"dir_fd": descriptor})
+        elif event == "pathlib.Path.glob":
+            self._record_glob(os.fspath(args[0]), os.fspath(args[1]), {})
+
+    def _record_glob(self, root: str, pattern: str, options: dict[str, object]) -> None:
+        """Records `data/a*/*.csv` as the folder `data` with the pattern `a*/*.csv`."""
+        first_wildcard = min((pattern.index(sign) for sign in "*?[" if sign in pattern), default=None)
+        if first_wildcard is not None:
+            start = pattern.rfind("/", 0, first_wildcard) + 1
+            folder = os.path.join(root, pattern[:start]) or os.curdir
+            rest = os.path.normpath(pattern[start:])
+            self._record(self._alias_of(folder) or folder, options, is_missing=False, pattern=rest)
 
     def _connect(self, function: Function, database: object, *args: Any, **options: Any) -> Any:
         """Calls `sqlite3.connect` with the alias of its path, which may be part of a URI."""
@@ -260,20 +285,21 @@ class Observer:
             return None
         return os.path.join(self._task_folder, self.aliases[prefix] + path[len(prefix) :])
 
-    def _record(self, given: object, options: dict[str, object], is_missing: bool) -> None:
+    def _record(self, given: object, options: dict[str, object], is_missing: bool, pattern: str = "") -> None:
         """Records a missed path, or otherwise a listed folder, unless a library has used it for itself."""
         path = _as_text(given)
         if not path or len(path) > MAX_PATH_LENGTH or options.get("dir_fd") is not None:
             return
-        findings = self._findings_of_caller(self.searchers)
+        is_plain_listing = not is_missing and not pattern
+        findings = self._findings_of_caller(self.searchers | {"glob"} if is_plain_listing else self.searchers)
         if findings is None:
             return
         working_folder = os.path.relpath(os.getcwd(), self._task_folder)
         path = os.path.normpath(os.path.join(working_folder, path))
         if is_missing and len(findings.missed_paths) < MAX_PATHS:
-            findings.missed_paths[path] = _settings_searcher(path)
+            findings.missed_paths[path] = settings_searcher(path)
         elif not is_missing and len(findings.listed_folders) < MAX_PATHS:
-            findings.listed_folders[path] = None
+            findings.listed_folders[f"{path}{PATTERN_SEPARATOR}{pattern}" if pattern else path] = None
 
     def _record_use(self, paths: list[str]) -> None:
         findings = self._findings_of_caller(set())
@@ -308,7 +334,7 @@ class Observer:
         is_recorded_for_all_calls = self._lasting.has_read_date
         is_repeated = self._current.modules_at_date == len(sys.modules)
         if not (is_recorded_for_all_calls or is_repeated):
-            findings = self._findings_of_caller(_TIMEKEEPERS)
+            findings = self._findings_of_caller(self.timekeepers)
             if findings is not None:
                 findings.has_read_date = True
                 findings.modules_at_date = len(sys.modules)
@@ -330,97 +356,6 @@ class Observer:
         self._expected_clock += self._read_clock() - before + _TICK_NANOSECONDS
 
 
-class _Replacement:
-    """Stands for a built-in function. A `def` would wrongly get `self` after `class A: opener = open`."""
-
-    def __init__(self, original: Function, handler: Function) -> None:
-        self.__wrapped__ = original
-        self.__name__ = self.__qualname__ = original.__name__
-        self._handler = handler
-
-    def __call__(self, /, *args: Any, **options: Any) -> Any:
-        return self._handler(self.__wrapped__, *args, **options)
-
-    def __reduce__(self) -> str:
-        return self.__name__
-
-    def __repr__(self) -> str:
-        return repr(self.__wrapped__)
-
-
-class _AliasListing:
-    """The result of `os.scandir` for an alias. Its entries have the path by which the code knows them."""
-
-    def __init__(self, entries: Iterable[os.DirEntry[str]], folder: str) -> None:
-        self._entries = iter([_AliasEntry(entry, folder) for entry in entries])
-
-    def __iter__(self) -> _AliasListing:
-        return self
-
-    def __next__(self) -> _AliasEntry:
-        return next(self._entries)
-
-    def __enter__(self) -> Iterator[_AliasEntry]:
-        return self
-
-    def __exit__(self, *exception: object) -> None:
-        self.close()
-
-    def close(self) -> None:
-        self._entries = iter(())
-
-
-class _AliasEntry:
-    def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
-        self._entry = entry
-        self.path = os.path.join(folder, entry.name)
-
-    def __fspath__(self) -> str:
-        return self.path
-
-    def __getattr__(self, name: str) -> object:
-        return getattr(self._entry, name)
-
-
-def _replace(module: Any, name: str, handler: Function) -> None:
-    """Makes `module.name(...)` call `handler(original, ...)`, if this platform has the function."""
-    original = getattr(module, name, None)
-    if original is None:
-        return
-    replacement = _Replacement(original, handler)
-    # Pickle finds a function by its module and its name.
-    replacement.__module__ = module.__name__
-    setattr(module, name, replacement)
-    # Code such as `shutil` looks a function up in these sets, to see which arguments it takes.
-    for supported in (os.supports_dir_fd, os.supports_fd, os.supports_follow_symlinks):
-        if original in supported:
-            supported.add(replacement)
-
-
-def _replace_sqlite_connect(handler: Function) -> None:
-    import _sqlite3
-
-    # A snapshot may have loaded the two modules that import the function by its name.
-    for module in (_sqlite3, sys.modules.get("sqlite3"), sys.modules.get("sqlite3.dbapi2")):
-        _replace(module, "connect", handler)
-
-
-def _replace_class_method(kind: type, name: str, handler: Function) -> None:
-    """Changes a built-in class in place. A subclass in its stead would fail every test for the exact type."""
-    # A built-in class refuses `setattr`. `vars` gives a read-only view, which refers to its real dictionary.
-    (members,) = gc.get_referents(vars(kind))
-    original = members[name]
-
-    def method(cls: type, /, *args: object, **options: object) -> object:
-        return handler(original, cls, *args, **options)
-
-    method.__name__ = name
-    members[name] = classmethod(method)
-    # Python caches the methods of classes, and misses this change. No public function clears that cache.
-    clear_caches = getattr(sys, "_clear_internal_caches", None) or sys._clear_type_cache
-    clear_caches()
-
-
 def _measure_collection() -> int:
     """Returns the nanoseconds by which a garbage collection advances this runtime's clock."""
     before = _clock()
@@ -439,22 +374,6 @@ def _has_read_date(*findings: Findings) -> bool | None:
     return None if "scipy" in sys.modules else True
 
 
-def _settings_searcher(path: str) -> str | None:
-    """Names the module that seeks a file of settings, such as `.env`. With None, any miss is reported."""
-    name = os.path.basename(path)
-    if not name.startswith(".") and not name.endswith(_SETTINGS_SUFFIXES):
-        return None
-    callers = (frame.f_globals for frame in _stack() if not _is_library(frame))
-    # A script or a notebook has no specification.
-    specification = next(callers, {}).get("__spec__")
-    if specification is None:
-        return None
-    # A file inside the module's own package is its data, which may have been withheld.
-    package = sys.modules.get(specification.name.partition(".")[0])
-    folders = tuple(os.path.join(folder, "") for folder in getattr(package, "__path__", ()))
-    return None if path.startswith(folders) else str(specification.name)
-
-
 def _absolute_paths(arguments: list[object], options: dict[str, object]) -> list[str]:
     """Returns the paths among a function's arguments, unless they start at a folder's descriptor."""
     if any(name.endswith("dir_fd") and value is not None for name, value in options.items()):
@@ -466,29 +385,6 @@ def _as_text(path: object) -> str | None:
     """Returns None for a descriptor, and for bytes."""
     text = os.fspath(path) if isinstance(path, os.PathLike) else path
     return text if isinstance(text, str) else None
-
-
-def _stack() -> Iterator[FrameType]:
-    """Yields the frames of other modules, from the innermost one."""
-    frame: FrameType | None = sys._getframe()
-    while frame is not None:
-        if frame.f_globals is not globals():
-            yield frame
-        frame = frame.f_back
-
-
-def _is_module_body(frame: FrameType) -> bool:
-    """Whether the frame runs an imported module, as opposed to a script or the text of an `exec`."""
-    # importlib runs a module's code through this private function.
-    caller = frame.f_back
-    is_imported = caller is not None and caller.f_code.co_name == "_call_with_frames_removed"
-    return is_imported and frame.f_code.co_name == "<module>"
-
-
-def _is_library(frame: FrameType) -> bool:
-    """Whether the frame's code is part of the runtime, and not sent with the job."""
-    origin = str(getattr(frame.f_globals.get("__spec__"), "origin", ""))
-    return origin.startswith((_STANDARD_LIBRARY, "frozen")) or "site-packages" in origin
 
 
 observer = Observer()

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from types import TracebackType
 from typing import TextIO
 
-from . import codec, observation, rebuild
+from . import callers, codec, rebuild
 from .wire import ExceptionDescription, WarningDescription
 
 #: The number of different warnings that are recorded for one call.
@@ -29,6 +29,7 @@ _RUNNER_MODULES = (
     "askee._guest.main",
     "askee._guest.observation",
     "askee._guest.own_modules",
+    "askee._guest.replacements",
     "askee._guest.report",
     "askee._guest.wire",
 )
@@ -141,19 +142,15 @@ def _drop_observer_frames(frames: TracebackType | None) -> None:
     Removes the frames of the module `observation` from a traceback, in place. The first frame always stays.
 
     `observation` wraps functions such as `open`. The traceback of a failed `open("missing.csv")` should end
-    at the researcher's line, as it does natively, and not in the wrapper.
+    at the researcher's line, and not in the wrapper. Before Python 3.11, a wrapper cannot ensure that.
     """
     kept = frames
     while kept is not None:
         following = kept.tb_next
-        if following is not None and _is_observer_frame(following):
+        if following is not None and callers.is_own_frame(following.tb_frame):
             kept.tb_next = following.tb_next
         else:
             kept = following
-
-
-def _is_observer_frame(entry: TracebackType) -> bool:
-    return entry.tb_frame.f_globals is vars(observation)
 
 
 def _encode_attributes(error: BaseException) -> dict[str, bytes]:

@@ -67,6 +67,9 @@ def install() -> None:
     vars(os).setdefault("sched_getaffinity", lambda pid: {0})
     # The package platformdirs, which Pint uses, imports `getuid` on every system but Windows.
     vars(os).setdefault("getuid", lambda: 1000)
+    if __name__ == "_askee_stand_ins":
+        # The task runs a script, whose launcher calls only this function.
+        _load_function("script.observe")()
 
 
 def install_pools() -> None:

@@ -1,0 +1,142 @@
+import { chmodSync, existsSync, mkdirSync } from 'node:fs'
+import { createControlClient } from '@askee/client'
+import { concat, utf8 } from '@askee/core'
+import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, type RunOptions, runJobOnMesh } from '@askee/jobs'
+import { describe, expect, it, vi } from 'vitest'
+import { compileForWasi } from '../../../packages/wasi/test/programs/compile.ts'
+import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
+import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  writeStdout: vi.fn(),
+}))
+
+const hex = (path: string): string => Buffer.from(path).toString('hex')
+
+/** The output of a task that prints 0 and has these findings. */
+function reporting(findings: readonly string[]): Uint8Array {
+  const records = findings.map((finding) => {
+    const name = utf8(`.askee-report/${finding}`)
+    return encodeOutputRecord(3, concat(new Uint8Array(Uint32Array.of(name.byteLength).buffer), name))
+  })
+  return concat(...records, encodeProgramOutput('0'))
+}
+
+/** A study of five tasks, of which the second reports the findings. No native run samples that task. */
+async function createStudy(files: Record<string, string>, findings: (folder: string) => readonly string[]) {
+  const runtime = { 'runtime/lib/python3.15/os.py': '', native: '#!/bin/sh\necho 0' }
+  const study = await createResearcherFixture({ 'study/s.py': '', ...runtime, ...files })
+  const { at, agent, write } = study
+  write('runtime/python.wasm', ARGUMENT_PRINTER_PROGRAM)
+  chmodSync(at('native'), 0o755)
+  let answers = 0
+  agent.answer = () => ({ output: reporting(++answers === 2 ? findings(at('study')) : []) })
+  const run = async (options: Partial<RunOptions> = {}, program = 's.py', args = ['{n}']) => {
+    const notices: string[] = []
+    const emit = (event: JobEvent) => 'message' in event && notices.push(`${event.type}: ${event.message}`)
+    const settings = {
+      sweep: [{ name: 'n', values: [...'12345'] }],
+      outputDir: 'out',
+      ...(program === 's.py' && { runtime: at('runtime') }),
+    }
+    const context = { emit, root: at('study'), usesStdio: false }
+    const job = await planJob(program, args, { ...DEFAULT_RUN_OPTIONS, ...settings, ...options }, context)
+    const isSuccess = await runJobOnMesh(job, createControlClient(at('control.sock')))
+    return { isSuccess, text: notices.join('\n') }
+  }
+  return { ...study, run }
+}
+
+describe.skipIf(process.platform === 'win32')("the reports of a script's tasks", () => {
+  it('WSM-12 name a file that was not sent without a comparison, also when the result is reused', async () => {
+    const { run, agent, at } = await createStudy({ 'study/data/a.csv': '7' }, () => [
+      `missed-${hex('data/a.csv')}`,
+    ])
+    const expected =
+      'warning: n=2 looked for data/a.csv, which exists on this computer but was not sent. Add --files data/a.csv'
+    expect((await run()).text).toContain(expected)
+    const { text, isSuccess } = await run({ compare: 'error', compareWith: at('native') })
+    expect(text).toContain(expected)
+    expect(text).toContain('3 of 5 tasks compared with a native run: not conclusive')
+    expect([isSuccess, agent.requests.length]).toEqual([false, 1])
+  })
+
+  it.for([
+    ['/data', 'looked for data, which'],
+    ['../other/a.csv', 'Add --files FOLDER/other\n'],
+    ['FOLDER/other/a.csv', 'Add --absolute-files FOLDER/other/a.csv'],
+    ['.env', 'It may hold secrets'],
+    ['data/api_key.txt', 'It may hold secrets'],
+    ['..', 'It may hold secrets'],
+  ])('WSM-12 give a safe remedy for %s', async ([path = '', expected = '']) => {
+    const files = { 'study/data/api_key.txt': '1', 'study/.env': '1', 'other/a.csv': '1' }
+    const { run, at } = await createStudy(files, () => [`missed-${hex(path.replace('FOLDER', at('.')))}`])
+    expect((await run()).text).toContain(expected.replace('FOLDER', at('.')))
+  })
+
+  it('WSM-12 say that a file of a sent folder was withheld', async () => {
+    const { run } = await createStudy({ 'study/data/a.csv': '1', 'study/data/.env': '1' }, () => [
+      `missed-${hex('data/.env')}`,
+    ])
+    expect((await run({ files: ['data'] })).text).toContain('n=2 looked for data/.env, which is withheld')
+  })
+
+  it('WSM-12 name an entry that a glob would have matched', async () => {
+    const files = { 'study/data/a.csv': '1', 'study/data/b.txt': '2', 'study/data/c.csv': '3' }
+    const { run } = await createStudy(files, () => [`listed-${hex('data//*.csv')}`])
+    expect((await run({ files: ['data/a.csv'] })).text).toContain(
+      'n=2 listed data/*.csv, but data/c.csv was not sent',
+    )
+  })
+
+  it('WSM-12 raise no alarm for absent paths, the system, results and folders that were sent whole', async () => {
+    const missed = ['absent', '/etc/passwd', '/tmp', 'out', '\0'].map((path) => `missed-${hex(path)}`)
+    const listed = ['.', 'data', './/**/*.csv', '../other'].map((path) => `listed-${hex(path)}`)
+    const { run, at, write } = await createStudy({ 'study/data/a.csv': '1', 'other/b.csv': '2' }, () => [
+      ...missed,
+      ...listed,
+    ])
+    write('native', '#!/bin/sh\ntest -f ../other/b.csv && echo 0')
+    mkdirSync(at('study/data/empty'))
+    const { text } = await run({ files: ['data', '../other'], compare: 'warn', compareWith: at('native') })
+    expect(text).not.toContain('n=2')
+    expect(text).toMatch(/: no difference$/m)
+  })
+
+  it('WSM-12 do not reveal which files exist to a job from the window', async () => {
+    const { run } = await createStudy({ 'study/a.csv': '7' }, () => [`missed-${hex('a.csv')}`])
+    const { text } = await run({ isStaging: true })
+    expect(text).toContain('n=2 looked in vain for a path such as a.csv')
+    expect(text).not.toContain('exists')
+  })
+
+  it('WSM-12 mention the simulated date and a file that is not returned, and add no file to the result', async () => {
+    const { run, at } = await createStudy({}, () => ['date', `left-${hex('/tmp/a.csv')}`])
+    const { text } = await run()
+    expect(text).toMatch(/warning: n=2 read the date.*1 January 2000/)
+    expect(text).toContain('n=2 created a file that is not returned, such as /tmp/a.csv')
+    expect(existsSync(at('study/out/n=2.files'))).toBe(false)
+  })
+
+  it('WSM-12 are missing with a runtime that has no stand-ins, and the comparison says so', async () => {
+    const { run, at } = await createStudy({}, () => [])
+    const { text } = await run({ runtime: at('p.wasm'), compare: 'warn', compareWith: at('native') })
+    expect(text).toContain(
+      'no difference. Both had only the sent files, and whether they needed others was not checked',
+    )
+  })
+})
+
+const program = compileForWasi('environment.c')
+
+it.runIf(program && process.platform !== 'win32')(
+  'WSM-12 an observed run names the file that a compiled program lacks',
+  async () => {
+    const { run, write } = await createStudy({ 'study/5': '7' }, () => [])
+    write('study/p.wasm', program as Uint8Array)
+    const { text } = await run({ compare: 'warn' }, 'p.wasm', ['cat', './{n}'])
+    expect(text).toContain('warning: n=5 looked for 5, which exists on this computer but was not sent')
+  },
+)

@@ -1,0 +1,158 @@
+/** Turns the reports of a job's tasks into warnings: docs/internals/execution.md, "What a task reports". */
+import { escapeTerminalText, formatCount } from '@askee/core/text'
+import type { TaskReport } from '@askee/wasi'
+import { type JobNotice, note, warning } from '../events.ts'
+import type { JobDefinition } from '../planning/combinations.ts'
+import type { PlannedJob } from '../planning/plan.ts'
+import { UnsentPaths } from './unsent-paths.ts'
+
+/** How many different paths are named. */
+const MAX_LISTED = 5
+/** A task reports no more paths of each kind. */
+const MAX_REPORTED_PATHS = 100
+const SIMULATED_DATE = "a task's clock is simulated, and starts on 1 January 2000"
+
+export interface Observation {
+  readonly report?: TaskReport | undefined
+  /** The paths of the files that the task created. */
+  readonly created: readonly string[]
+  /** Whether only the task's beginning was observed. */
+  readonly isPartial?: boolean
+}
+
+interface Findings extends Pick<TaskReport, 'readDate'> {
+  /** The task's name, escaped. */
+  readonly name: string
+  /** Describes a path that the task lacked although this computer has it. */
+  readonly unsent: string | undefined
+  /** The first path that it missed, and the first file that it left behind. */
+  readonly missed: string | undefined
+  readonly left: string | undefined
+  /** Whether a list of paths has reached its limit. */
+  readonly isTruncated: boolean
+  readonly isPartial: boolean
+}
+
+export class TaskReports {
+  readonly #job: PlannedJob
+  /** Has only the tasks that were observed. */
+  readonly #findings = new Map<JobDefinition, Findings>()
+  readonly #emitted = new Set<string>()
+  #unsentPaths: UnsentPaths | undefined
+
+  constructor(job: PlannedJob) {
+    this.#job = job
+  }
+
+  /** Examines a task's report, and warns at once if the task lacked a path. A later report replaces this one. */
+  add(task: JobDefinition, name: string, { report = {}, created, isPartial = false }: Observation): void {
+    const { readDate, left = [], missed = [], listed = [] } = report
+    // A job from the window must not reveal which files exist on the agent's computer.
+    const mayTest = this.#job.options.isStaging !== true
+    const unsent =
+      mayTest && missed.length + listed.length > 0 ? this.#explain(task, report, created) : undefined
+    const isTruncated = Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS
+    const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
+    this.#findings.set(task, { name: escapeTerminalText(name), ...findings })
+    if (unsent === undefined || this.#emitted.has(unsent) || this.#emitted.size >= MAX_LISTED) return
+    this.#emitted.add(unsent)
+    this.#job.context.emit(warning('missing-file', `${escapeTerminalText(name)} ${unsent}`))
+  }
+
+  /** Whether all paths that the task missed are known. */
+  isChecked(task: JobDefinition): boolean {
+    const findings = this.#findings.get(task)
+    return findings !== undefined && !findings.isTruncated && !findings.isPartial
+  }
+
+  get hasUnsentPaths(): boolean {
+    return this.#findings.values().some(({ unsent }) => unsent !== undefined)
+  }
+
+  /** Returns what the task is known to have done that may explain a difference from its native run. */
+  describe(task: JobDefinition): string[] {
+    const { unsent, readDate } = this.#findings.get(task) ?? {}
+    return [
+      ...(unsent === undefined ? [] : ['the task lacked a path that exists on this computer']),
+      ...(readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []),
+    ]
+  }
+
+  /**
+   * Emits each kind of finding once, with the number of its tasks.
+   * @returns false if a task lacked a path and the options make that an error
+   */
+  conclude(): boolean {
+    const { context, options, source } = this.#job
+    const emitOnce = (
+      isWanted: (findings: Findings) => unknown,
+      describe: (tasks: string, first: Findings) => JobNotice,
+    ): void => {
+      const [first, ...others] = this.#findings.values().filter(isWanted)
+      const more = others.length > 0 ? ` and ${formatCount(others.length, 'other task')}` : ''
+      if (first !== undefined) context.emit(describe(first.name + more, first))
+    }
+    emitOnce(
+      ({ unsent }) => unsent,
+      (tasks) =>
+        warning(
+          'missing-file',
+          `results may be wrong, because ${tasks} lacked a path that exists on this computer`,
+        ),
+    )
+    emitOnce(
+      ({ missed }) => options.isStaging && missed,
+      (tasks, { missed = '' }) =>
+        note(
+          'missed-path',
+          `${tasks} looked in vain for a path such as ${escapeTerminalText(missed)}. If the script needs it, add it to the job's shared files`,
+        ),
+    )
+    emitOnce(
+      ({ isTruncated, unsent }) => isTruncated && unsent === undefined,
+      (tasks) =>
+        note(
+          'missing-file',
+          `${tasks} missed or listed many paths. Only the first ${MAX_REPORTED_PATHS} were checked for files that were not sent`,
+        ),
+    )
+    emitOnce(
+      ({ readDate }) => readDate === 'yes',
+      // In a compiled program, the language's runtime may have read the date for itself.
+      (tasks) =>
+        (source.isInterpreter ? warning : note)(
+          'read-date',
+          `${tasks} read the date, but ${SIMULATED_DATE}. If a result depends on the date, pass it as an argument. Durations mean nothing, and a seed from the time is the same in all tasks`,
+        ),
+    )
+    emitOnce(
+      ({ readDate }) => readDate === 'possibly',
+      (tasks) =>
+        note(
+          'read-date',
+          `compiled code in ${tasks} read a clock, which was either a timer of SciPy or the date, as in np.datetime64("today"). Note that ${SIMULATED_DATE}`,
+        ),
+    )
+    emitOnce(
+      ({ left }) => left,
+      (tasks, { left = '' }) =>
+        note(
+          'unreturned-file',
+          `${tasks} created a file that is not returned, such as ${escapeTerminalText(left)}. To get it, write it to a relative path, not to /tmp or the home folder`,
+        ),
+    )
+    return !this.hasUnsentPaths || options.compare !== 'error'
+  }
+
+  #explain(task: JobDefinition, report: TaskReport, created: readonly string[]): string | undefined {
+    const { context, invocation, program, source } = this.#job
+    this.#unsentPaths ??= new UnsentPaths(
+      context.root,
+      invocation.common,
+      source.isInterpreter ? program : undefined,
+    )
+    const { inputPaths, attached } = invocation.commandOf(task)
+    const own = [...inputPaths, ...attached.keys()]
+    return this.#unsentPaths.explain(report, { input: task.input.path, own, created })
+  }
+}
