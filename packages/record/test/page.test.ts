@@ -2,8 +2,13 @@ import { digestOf, type Fuel } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { afterAll, expect, it } from 'vitest'
 import { findSources, formatAnswers } from '../src/format/python.ts'
+import { TABLE_HEADER } from '../src/format/summary.ts'
+import { GeneratedFiles } from '../src/generated.ts'
 import { verifyRecord } from '../src/index.ts'
-import { Bench, type Files, type Job, recordOf, signBatches, signJob } from './support.ts'
+import { ContentReader } from '../src/verify/content.ts'
+import { RecordFiles } from '../src/verify/files.ts'
+import { readManifest } from '../src/verify/integrity.ts'
+import { Bench, type Files, type Job, linesOf, recordOf, signBatches, signJob } from './support.ts'
 
 const bench = new Bench()
 afterAll(() => bench.stop())
@@ -83,7 +88,8 @@ async function pageOf(name: keyof typeof CASES): Promise<string> {
 it("CMP-24 the page shows a Python function's source and answers as text", async () => {
   const page = await pageOf('function')
   expect(page).toContain('<pre>def work(n):<br>    return n &#60; 2 # &#60;/pre&#62;</pre>')
-  expect(page).toContain('<code>raised ValueError: &#60;b&#62;</code><code>[1.0, NaN]</code>')
+  expect(page).toContain('<code>&#34;ValueError: &#60;b&#62;&#34;</code>')
+  expect(page).toContain('<code>[1.0,{&#34;$float&#34;:&#34;NaN&#34;}]</code>')
   expect(page).toContain('failed: a call raised an exception')
   expect(await pageOf('leftOut')).toContain('No source text was found')
 })
@@ -134,6 +140,27 @@ it('CMP-24 finds definitions whose file name repeats, and no other text', () => 
   expect(findSources(Buffer.from(texts.join(''), 'latin1'))).toEqual(['f = lambda: 1'])
 })
 
+/** Generates the files of a record of one part again, as those of version 1. */
+async function generateFirstVersion(files: Files): Promise<string> {
+  using stored = await RecordFiles.open(await bench.pack(files))
+  const contents = new ContentReader(stored, [])
+  const generated = new GeneratedFiles(1)
+  let table = TABLE_HEADER
+  for (const line of linesOf(files)) {
+    if (line.type === 'part')
+      await generated.addPart(line, readManifest(line), await contents.open('module', line.module))
+    if (line.type !== 'task') continue
+    const output = line.result && (await contents.open('output', line.result.output))
+    table += await generated.addTask(line, await contents.open('input', line.input), output)
+  }
+  const { wording: _, ...about } = {
+    ...JSON.parse(String(files.get('record.json'))),
+    version: 1,
+    created: '',
+  }
+  return [generated.page(about), table, generated.metadata(about)].join()
+}
+
 // Released records contain these bytes. Do not update a digest: see the README for how to change a generated file.
 it.each(
   Object.entries({
@@ -150,11 +177,6 @@ it.each(
     tolerated: 'ccc5bb7ca901d944',
   }),
 )('CMP-24 OPS-7 version 1 generates the same files as ever: %s', async (name, pinned) => {
-  const files: Files = await CASES[name as keyof typeof CASES]()
-  const { version, created } = JSON.parse(String(files.get('record.json')))
-  const generated = ['ro-crate-preview.html', 'results.csv', 'ro-crate-metadata.json'].map((path) =>
-    files.get(path),
-  )
-  const digest = digestOf(Buffer.from(generated.join().replace(created, '')))
-  expect([version, digest.slice(0, 16)]).toEqual([1, pinned])
+  const generated = await generateFirstVersion(await CASES[name as keyof typeof CASES]())
+  expect(digestOf(Buffer.from(generated)).slice(0, 16)).toBe(pinned)
 })

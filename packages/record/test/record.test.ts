@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestOf, type Fuel } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
@@ -160,7 +160,7 @@ describe('a record', () => {
 describe('an untrusted record', () => {
   const refusal = { code: 'record/invalid' }
 
-  it.each(['../up', '/root', 'a\\b', 'C:x', 'a//b', 'record.json', 'RESULTS.csv', 'results.csv/in', 'index'])(
+  it.each(['../up', '/root', 'a\\b', 'C:x', 'a//b', 'record.json'])(
     'CMP-24 is refused with the further entry %s',
     async (path) => {
       await expect(verify(await bench.pack([...files, [path, Buffer.from('x')]]))).rejects.toMatchObject(
@@ -185,12 +185,6 @@ describe('an untrusted record', () => {
     }
   })
 
-  it("CMP-24 may gain the Finder's file only as a folder", async () => {
-    const more = new Map(files).set('results/.DS_Store', Buffer.from('x'))
-    expect((await verify(bench.unpackTo('opened', more), { sample: 0 })).verdict).toBe('verified')
-    expect((await verify(more, { sample: 0 })).verdict).toBe('different')
-  })
-
   it('CMP-24 may have the long task names of a continued Python job', async () => {
     const names = ['x1,3-1,7', `${'10,12,'.repeat(5400)}x2`, '0', 'x3,9', '4-2']
     const record = await recordOf({
@@ -201,18 +195,12 @@ describe('an untrusted record', () => {
     expect(await verify(record, { sample: 0 })).toMatchObject({ verdict: 'verified', tasks: 5 })
   })
 
-  it('CMP-24 is refused as a folder with a link', async () => {
-    const folder = bench.unpackTo('linked', files)
-    symlinkSync(bench.folder, join(folder, 'link'), 'junction')
-    await expect(verify(folder)).rejects.toMatchObject(refusal)
-  })
-
   it('CMP-24 is refused beyond the limits of its schema, and asks for an update if it is newer', async () => {
     const lines = linesOf(files).map((line) =>
       line.type === 'task' ? { ...line, name: 'x'.repeat(40_000) } : line,
     )
     await expect(verify(reseal(withLines(files, lines), RESEARCHER))).rejects.toMatchObject(refusal)
-    await expect(verify(reseal(files, RESEARCHER, { version: 2 }))).rejects.toMatchObject({
+    await expect(verify(reseal(files, RESEARCHER, { version: 3 }))).rejects.toMatchObject({
       code: 'record/newer',
     })
   })

@@ -21,7 +21,7 @@ import { encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { writeJobProgram } from '../../../test/fixtures/job-program.ts'
 import { inMemory } from '../src/bytes.ts'
-import { type Header, type Line, signedBytesOf } from '../src/format/schema.ts'
+import { type Line, type SecondHeader, signedBytesOf } from '../src/format/schema.ts'
 import { type RecordOptions, writeRecord } from '../src/index.ts'
 import { listZipEntries } from '../src/zip/reader.ts'
 import { ZipWriter } from '../src/zip/writer.ts'
@@ -241,7 +241,7 @@ export function withLines(files: Files, lines: readonly unknown[]): Files {
 export function reseal(
   files: Files,
   signer?: Identity,
-  change: Partial<Record<keyof Header, unknown>> = {},
+  change: Partial<Record<keyof SecondHeader, unknown>> = {},
 ): Files {
   const digest = (path: string): Digest => digestOf(files.get(path) as Buffer)
   const header = Buffer.from(
@@ -250,6 +250,7 @@ export function reseal(
       index: [digest(INDEX)],
       generated: {
         table: digest('results.csv'),
+        values: files.has('values.jsonl') ? digest('values.jsonl') : undefined,
         page: digest('ro-crate-preview.html'),
         metadata: digest('ro-crate-metadata.json'),
       },

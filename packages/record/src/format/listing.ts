@@ -34,6 +34,8 @@ export type ContentGroup = z.output<typeof groupSchema>
 export const inventorySchema = z.strictObject({
   /** The tasks that are named only by digests, because their batch also has an item that the job has removed. */
   withheld: count,
+  /** The shared files that are left out, because only removed items used them. */
+  removedFiles: count,
   /** The programs, functions and files of which the results used more than one version. */
   severalVersions: z.array(z.strictObject({ name, count })).max(MAX_ENTRIES),
   contents: z.array(groupSchema).max(CONTENT_KINDS.length),

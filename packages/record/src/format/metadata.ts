@@ -17,13 +17,26 @@ const FOLDERS = {
   'index/': 'Signed manifests, signed receipts and tasks, as JSON Lines',
 }
 
-interface Entity {
+export interface Entity {
   readonly '@id': string
-  readonly [property: string]: unknown
+  [property: string]: unknown
 }
 
+export const link = ({ '@id': id }: Entity): Entity => ({ '@id': id })
+
 export function renderMetadata(about: About, summary: Summary): string {
-  const link = ({ '@id': id }: Entity): Entity => ({ '@id': id })
+  return formatGraph(Object.values(describeCrate(about, summary)).flat())
+}
+
+export function formatGraph(graph: readonly Entity[]): string {
+  return `${JSON.stringify({ '@context': `${SPECIFICATION}/context`, '@graph': graph }, null, 2)}\n`
+}
+
+type Crate = Record<'descriptor' | 'root' | 'run' | 'license', Entity> &
+  Record<'files' | 'folders' | 'programs' | 'authors', Entity[]>
+
+/** The entities of version 1, in their order. `wording/metadata.ts` adds to them. */
+export function describeCrate(about: About, summary: Summary): Crate {
   const files = FILES.map(([id, name, encodingFormat]) => ({
     '@id': id,
     '@type': 'File',
@@ -77,6 +90,5 @@ export function renderMetadata(about: About, summary: Summary): string {
     conformsTo: { '@id': SPECIFICATION },
     about: link(root),
   }
-  const graph = [descriptor, root, run, ...files, ...folders, ...programs, ...authors, license]
-  return `${JSON.stringify({ '@context': `${SPECIFICATION}/context`, '@graph': graph }, null, 2)}\n`
+  return { descriptor, root, run, files, folders, programs, authors, license }
 }

@@ -1,4 +1,4 @@
-/** `ro-crate-preview.html`: a page without scripts, which loads nothing. */
+/** `ro-crate-preview.html` of version 1. The page of later versions, in `wording/`, reuses some of its parts. */
 import { TABLE_PATH, visible } from './paths.ts'
 import { ANSWER_FILE } from './python.ts'
 import type { About } from './schema.ts'
@@ -12,7 +12,7 @@ import {
 } from './summary.ts'
 import { binarySize, counted, dataSize, duration, number, roughly, toUrl } from './text.ts'
 
-const STYLE = `:root{color-scheme:light dark;--soft:#59636e;--line:#d1d9e0;--shade:#f4f6f8;--link:#0b57b8;--bad:#b3261e}
+export const STYLE = `:root{color-scheme:light dark;--soft:#59636e;--line:#d1d9e0;--shade:#f4f6f8;--link:#0b57b8;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--soft:#a3adb8;--line:#3d444d;--shade:#1d2229;--link:#7ab7ff;--bad:#ff9a91}}
 body{font:16px/1.55 system-ui,sans-serif;max-width:62rem;margin:0 auto;padding:2.5rem 1.25rem;overflow-wrap:anywhere}
 h1{font-size:2rem;line-height:1.2;margin:.2rem 0 .5rem}h2{font-size:1.25rem;margin:2.4rem 0 .6rem}
@@ -24,15 +24,15 @@ td,th{border-bottom:1px solid var(--line);padding:.45rem 1rem .45rem 0;vertical-
 td code{display:block;padding-left:1.5em;text-indent:-1.5em}td:first-child{min-width:9rem}td span code{display:inline;padding:0}`
 
 /** Markup that is safe to insert. Everything else that {@link html} receives is text. */
-class Markup {
+export class Markup {
   readonly text: string
   constructor(text: string) {
     this.text = text
   }
 }
-type Insert = Markup | string | false | readonly Insert[]
+export type Insert = Markup | string | false | readonly Insert[]
 
-function html(parts: TemplateStringsArray, ...values: readonly Insert[]): Markup {
+export function html(parts: TemplateStringsArray, ...values: readonly Insert[]): Markup {
   const render = (value: Insert | undefined): string => {
     if (value instanceof Markup) return value.text
     if (typeof value === 'string') return visible(value).replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`)
@@ -41,7 +41,7 @@ function html(parts: TemplateStringsArray, ...values: readonly Insert[]): Markup
   return new Markup(parts.map((part, i) => part + render(values[i])).join(''))
 }
 
-function lines(items: readonly Insert[]): Insert {
+export function lines(items: readonly Insert[]): Insert {
   return items.map((item, i) => (i === 0 ? item : html`<br>${item}`))
 }
 
@@ -68,21 +68,21 @@ export function describeMethod(
     .join(' ')
 }
 
-function fileLink({ name, path, sha256 }: NamedFile): Markup {
+export function fileLink({ name, path, sha256 }: NamedFile): Markup {
   return path === undefined
     ? html`${name} <span class="soft">(left out; SHA-256 <code>${sha256}</code>)</span>`
     : html`<a href="${toUrl(path)}">${name}</a>`
 }
 
-function sizedLink(file: NamedFile): Markup {
+export function sizedLink(file: NamedFile): Markup {
   return html`${fileLink(file)} <span class="soft">${dataSize(file.bytes)}</span>`
 }
 
-function describeLimits({ wallTime, memoryBytes, outputBytes, fuel }: Settings): string {
+export function describeLimits({ wallTime, memoryBytes, outputBytes, fuel }: Settings): string {
   return `${duration(wallTime)} of CPU time, ${binarySize(memoryBytes)} of memory, ${binarySize(outputBytes)} of output, and about ${roughly(fuel)} instructions`
 }
 
-function describeAssurance({ assurance, f }: Settings): string {
+export function describeAssurance({ assurance, f }: Settings): string {
   if (assurance === 'checked') return "The researcher's checker judges each result."
   const setting = `(mode ${assurance}, f = ${f})`
   if (f === 0) return `A single volunteer is trusted ${setting}.`
@@ -96,7 +96,7 @@ function renderCode(text: string): Markup {
   return html`<pre>${lines(rows)}</pre>`
 }
 
-function renderPython({ program }: About, { isFunction, file, sources }: PythonProgram): Markup {
+export function renderPython({ program }: About, { isFunction, file, sources }: PythonProgram): Markup {
   if (!isFunction) return html`<dt>Python script</dt><dd>${file ? sizedLink(file) : program}</dd>`
   const input = file ? fileLink({ ...file, name: "first task's input" }) : "first task's input"
   const place =
@@ -107,7 +107,7 @@ function renderPython({ program }: About, { isFunction, file, sources }: PythonP
 <p class="soft">${place} Imported modules are among the shared files. Do not unpickle an input that you do not trust.</p></dd>`
 }
 
-function renderCommand({ command, python }: Summary): Insert {
+export function renderCommand({ command, python }: Summary): Insert {
   if (python === undefined)
     return command !== '' && html`<dt>First command</dt><dd><code>${command}</code></dd>`
   return html`<dt>First command</dt><dd>${!python.isFunction && html`<code>${python.command}</code>`}<details><summary class="soft">Show the code that starts the ${python.isFunction ? 'function' : 'script'}</summary>${renderCode(command)}</details></dd>`
@@ -147,7 +147,7 @@ ${renderShared(summary)}
 </dl>`
 }
 
-function renderRow(
+export function renderRow(
   { name, status, preview, verification, inputs, outputs }: Row,
   hasInputs: boolean,
 ): Markup {
@@ -179,7 +179,7 @@ ${rows.map((row) => renderRow(row, hasInputs))}</table>
 <p class="soft">${notes}<a href="${TABLE_PATH}">${TABLE_PATH}</a> lists every task with its command. Unpack the record to follow the links.</p>`
 }
 
-function renderVerification({ signer }: About, { verifications, receipts, counts }: Summary): Markup {
+export function renderVerification({ signer }: About, { verifications, receipts, counts }: Summary): Markup {
   const ways = [...verifications].map(
     ([kind, count]) => html`<li>${counted(count, 'task')}: ${VERIFICATIONS[kind]}</li>`,
   )
@@ -191,7 +191,7 @@ function renderVerification({ signer }: About, { verifications, receipts, counts
 <p>Anybody can make a record under a new key. Check that the command prints the key that the authors have published. This record names <code>${signer}</code>.</p>`
 }
 
-function renderThanks({ count, names }: About['volunteers']): Markup {
+export function renderThanks({ count, names }: About['volunteers']): Markup {
   const others = count - names.length
   const thanked = [
     ...names.map((name) => html`<bdi>${name}</bdi>`),

@@ -178,7 +178,7 @@ export class Summary {
     return `${[...cells, seconds, result?.fuel, ...places, command].map(csvCell).join(',')}\n`
   }
 
-  #count({ input, result, failure }: TaskLine, layout: Layout | undefined): string {
+  #count({ input, result, failure, excerpt }: TaskLine, layout: Layout | undefined): string {
     const { counts, receipts } = this
     counts.tasks++
     if (result === undefined) return failure === undefined ? 'no result' : `no result: ${FAILURES[failure]}`
@@ -187,7 +187,7 @@ export class Summary {
     counts.resumed += Number(result.isResumed === true)
     receipts.returned += result.volunteers
     receipts.signed += result.receipts
-    if (layout === undefined) return 'output lost'
+    if (layout === undefined) return excerpt === undefined ? 'output lost' : 'withheld'
     const hasRaised = this.python?.isFunction && layout.exitCode === CALL_RAISED
     const ending = result.trap ?? (hasRaised ? 'a call raised an exception' : `exit code ${layout.exitCode}`)
     // No volunteer signs `okExit`, so it cannot make a task "ok".

@@ -2,7 +2,14 @@ import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import type { Digest } from '@askee/core'
 import { asBuffer, buffered, type Chunks, readChunks, type StoredBytes } from '../bytes.ts'
-import { type ContentKind, type Layout, layoutOf, readFrame, withExitCode } from '../format/layout.ts'
+import {
+  type ContentKind,
+  type LaidOutFile,
+  type Layout,
+  layoutOf,
+  readFrame,
+  withExitCode,
+} from '../format/layout.ts'
 import { dataPath, PathTable } from '../format/paths.ts'
 import type { FileRef } from '../format/schema.ts'
 import type { Described } from '../format/summary.ts'
@@ -44,9 +51,26 @@ export async function split(kind: ContentKind, stored: StoredBytes, mayHaveFrame
   return { size, frame: framed && frame, layout, read }
 }
 
+/** Describes data for reading, without adding it to the archive. */
+export function preview(data: Split | undefined, isReadable = true): Described {
+  const content = { sha256: '' as Digest }
+  if (data === undefined || !isReadable) return { content, layout: data?.layout }
+  return { content, layout: data.layout, readStart: (file, length) => readStart(data.read(file), length) }
+}
+
+interface Placement {
+  /** Gives the files of an output their paths. */
+  readonly resultPathOf?: (file: number, name: string) => string
+  /** The names of further files to leave out. */
+  readonly leftOut?: ReadonlySet<string>
+}
+
 /** Adds files to the archive. Each is read twice, because its header and its path depend on its content. */
 export class ContentWriter {
   readonly zip: ZipWriter
+  /** The path of the entry that is being written. */
+  current = ''
+  readonly #folders = new Set<string>()
   readonly #maxInputBytes: number
   readonly #paths = new PathTable()
 
@@ -55,28 +79,32 @@ export class ContentWriter {
     this.#maxInputBytes = maxInputBytes
   }
 
-  async *file(path: string, content: readonly Uint8Array[]): Writing<Digest> {
-    const { bytes, sha256, crc } = await measure(content)
-    yield* this.zip.entry(path, bytes, crc, content)
+  async *file(path: string, read: () => Chunks): Writing<Digest> {
+    const { bytes, sha256, crc } = await measure(read())
+    yield* this.#entry(path, bytes, crc, read())
     return sha256
   }
 
-  /** @param resultPathOf gives the files of an output their paths */
+  /** Whether a file is too large to be included. */
+  isLeftOut(kind: ContentKind, { name, size }: LaidOutFile): boolean {
+    const isInput = kind === 'input' || (kind === 'shared' && !RUNTIME_FILE.test(name))
+    return isInput && size > this.#maxInputBytes
+  }
+
   async *content(
     kind: ContentKind,
     sha256: Digest,
     data: Split | undefined,
-    resultPathOf?: (file: number, name: string) => string,
+    { resultPathOf, leftOut }: Placement = {},
   ): Writing<Described> {
     if (data === undefined) return { content: { sha256 }, layout: undefined }
     const { layout, frame } = data
     const files: FileRef[] = []
     for (const [i, { name, size }] of layout.files.entries()) {
       const read = (): Chunks => data.read(i)
-      const isInput = kind === 'input' || (kind === 'shared' && !RUNTIME_FILE.test(name))
-      // Empty standard input and standard error get no file.
-      const isNeedless = size === 0 && (kind !== 'output' || i === 1)
-      if (isNeedless || (isInput && size > this.#maxInputBytes)) {
+      // Empty standard input and standard error get no file, and neither do the findings of a task's report.
+      const isNeedless = size === 0 && (kind !== 'output' || i === 1 || name.startsWith('.askee-report/'))
+      if (isNeedless || leftOut?.has(name) || this.isLeftOut(kind, { name, size })) {
         const { bytes, sha256: digest } = await measure(read())
         files.push({ bytes, sha256: digest })
       } else files.push(yield* this.#store(read, name, resultPathOf?.(i, name)))
@@ -85,11 +113,16 @@ export class ContentWriter {
     const stored = isInline
       ? frame && asBuffer(frame).toString('base64')
       : yield* this.#store(() => [frame], 'frame')
-    return {
-      content: { sha256, stored: { bytes: data.size, frame: stored, files } },
-      layout,
-      readStart: (file, length) => readStart(data.read(file), length),
-    }
+    return { ...preview(data), content: { sha256, stored: { bytes: data.size, frame: stored, files } } }
+  }
+
+  /** The metadata names the outermost folders, and RO-Crate's validator expects an entry for each of those. */
+  async *#entry(path: string, bytes: number, crc: number, content: Chunks): Writing<void> {
+    const folder = path.slice(0, path.indexOf('/') + 1)
+    this.current = path
+    if (folder !== '' && !this.#folders.has(folder)) yield* this.zip.entry(folder, 0, 0, [])
+    this.#folders.add(folder)
+    yield* this.zip.entry(path, bytes, crc, content)
   }
 
   async *#store(read: () => Chunks, name: string, wanted?: string): Writing<FileRef & { path: string }> {
@@ -97,7 +130,7 @@ export class ContentWriter {
     const isWanted = wanted !== undefined && this.#paths.add(wanted)
     const path = isWanted ? wanted : dataPath(sha256, name)
     // A path with the digest can collide only with a file of the same content.
-    if (isWanted || this.#paths.add(path)) yield* this.zip.entry(path, bytes, crc, read())
+    if (isWanted || this.#paths.add(path)) yield* this.#entry(path, bytes, crc, read())
     return { bytes, sha256, path }
   }
 }

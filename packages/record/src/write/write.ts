@@ -1,67 +1,68 @@
-import type { CampaignEvidence, CampaignSummary, Requester } from '@askee/compute'
-import { requiresZkProof, type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
+import type { CampaignEvidence } from '@askee/compute'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import {
-  AskeeError,
   BoundedMap,
-  type CampaignId,
   type Clock,
   CooperativeYield,
   type Digest,
+  digestOf,
   type NodeId,
   parse,
   type Timers,
 } from '@askee/core'
 import { KIB, MIB } from '@askee/core/units'
-import type { Identity } from '@askee/keys'
 import { asBuffer, TextBuffer } from '../bytes.ts'
 import type { ContentKind } from '../format/layout.ts'
-import { renderMetadata } from '../format/metadata.ts'
-import { renderPage } from '../format/page.ts'
+import type { RecordListing } from '../format/listing.ts'
 import * as paths from '../format/paths.ts'
+import type { PlainCall } from '../format/plain/calls.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import {
-  type About,
-  headerSchema,
+  FORMAT_VERSION,
   type Line,
   type PartLine,
+  type SecondAbout,
+  type SecondHeader,
+  secondHeaderSchema,
   signedBytesOf,
   type TaskLine,
 } from '../format/schema.ts'
-import { type Described, isSuccess, Summary, TABLE_HEADER } from '../format/summary.ts'
+import { type Described, isSuccess, TABLE_HEADER } from '../format/summary.ts'
+import { GeneratedFiles } from '../generated.ts'
 import { INDEX_PROGRESS } from '../progress.ts'
+import { WORDING } from '../wording/page.ts'
+import { parseAuthor } from './authors.ts'
+import { CallReader, splitText } from './calls.ts'
 import { ContentWriter, type Split, split, type Writing } from './content.ts'
+import { PathFinder, toListing } from './listing.ts'
+import { openParts, openTaskData, type Part, type RecordedJob, type Source } from './parts.ts'
+import { RemovedItems, tasksOf } from './removed.ts'
+import { ValuesFile } from './values-file.ts'
 
 /** The size at which the next file of the index begins. */
 const INDEX_FILE_BYTES = 2 * MIB
 const CHUNK_BYTES = 256 * KIB
 
-interface Components {
-  readonly requester: Pick<Requester, 'evidence' | 'taskNames' | 'attributions'>
-  readonly identity: Identity
+interface Components extends Source {
   readonly clock: Clock
   readonly timers: Timers
   /** The version of Askee. */
   readonly version: string
-  /** The user's folder. The name of a task may begin with its path, if the job's inputs lie far apart. */
-  readonly home: string
 }
-
-export interface RecordedJob {
-  readonly id: string
-  readonly title: string
-  /** Oldest first. */
-  readonly campaigns: readonly { readonly id: string; readonly job?: Labels | undefined }[]
-}
-
-type Labels = Pick<NonNullable<CampaignSummary['job']>, 'program' | 'format' | 'okExit' | 'unsent'>
 
 export interface RecordOptions {
   /** Files of inputs and of shared data above this size are left out, and named by their digests. */
   readonly maxInputBytes?: number | undefined
+  /** Each name may end with an ORCID iD, as in `Name <0000-0002-1825-0097>`. */
   readonly authors?: readonly string[] | undefined
   /** An SPDX identifier. */
   readonly license?: string | undefined
+}
+
+export interface ListOptions extends RecordOptions {
+  /** How many entries of each kind to list. Default: as many as a saved record reports. */
+  readonly maxEntries?: number | undefined
+  readonly signal?: AbortSignal | undefined
 }
 
 /**
@@ -74,125 +75,172 @@ export async function writeRecord(
   job: RecordedJob,
   options: RecordOptions = {},
 ): Promise<AsyncIterable<Uint8Array>> {
-  const { requester, identity } = components
-  const turn = new CooperativeYield(components)
-  const refuse = (why: string): AskeeError =>
-    new AskeeError('record/unavailable', `the job has no record: ${why}`)
-  for (const { id } of job.campaigns) {
-    const evidence = requester.evidence(id as CampaignId)
-    const { manifest } = verifyManifest(evidence.manifest)
-    if (requiresZkProof(manifest)) throw refuse('its results are proofs, which name their volunteers')
-    if (manifest.requester !== identity.id) throw refuse('it was sent under another key')
-    if ((await evidence.open(manifest.inputs)) === undefined)
-      throw refuse('an earlier version of Askee has deleted the list of its inputs. Run the job again')
-    await turn.pause()
-  }
-  // A node that may not sign, such as a standby, fails here.
-  identity.sign(signedBytesOf(new Uint8Array()))
-  return joinSmallChunks(new RecordWriter(components, options).write(job))
+  return joinSmallChunks((await openWriter(components, job, options)).write())
 }
 
-/** One campaign of the job. */
-interface Part {
-  readonly evidence: CampaignEvidence
-  readonly signed: SignedManifest
-  readonly labels: Labels
-  /** Null for a task that was replaced. */
-  nameOf(task: number): string | null
-  inputOf(task: number): Digest
+/**
+ * Lists what the record of a job would publish. It runs the writer and discards the bytes, so that the two cannot differ.
+ * @throws AskeeError `compute/running`, `record/unavailable`
+ */
+export async function listRecord(
+  components: Components,
+  job: RecordedJob,
+  options: ListOptions = {},
+): Promise<RecordListing> {
+  const writer = await openWriter(components, job, options)
+  const finder = new PathFinder(components.home)
+  const chunks = writer.write()
+  let homeFoundIn: string | null = null
+  for (;;) {
+    options.signal?.throwIfAborted()
+    const { done, value } = await chunks.next()
+    if (done) return toListing(value, finder.bytes, components.home, homeFoundIn)
+    finder.add(asBuffer(value))
+    if (finder.first !== undefined) homeFoundIn ??= writer.files.current
+  }
+}
+
+async function openWriter(
+  components: Components,
+  job: RecordedJob,
+  options: ListOptions,
+): Promise<RecordWriter> {
+  const turn = new CooperativeYield(components)
+  const parts = await openParts(components, job, turn)
+  // A node that may not sign, such as a standby, fails here.
+  components.identity.sign(signedBytesOf(new Uint8Array()))
+  return new RecordWriter(components, { job, parts, removed: await RemovedItems.find(parts, turn) }, options)
+}
+
+interface OpenJob {
+  readonly job: RecordedJob
+  readonly parts: readonly Part[]
+  readonly removed: RemovedItems
 }
 
 /** For each task: who returned its result, whose receipt is in the record, and who resumed another's checkpoint. */
 type Tallies = Record<'returned' | 'signed' | 'resumed', VolunteerTally>
 
 class RecordWriter {
+  readonly files: ContentWriter
   readonly #components: Components
-  readonly #options: RecordOptions
+  readonly #job: OpenJob
+  readonly #options: ListOptions
+  readonly #authors: readonly ReturnType<typeof parseAuthor>[]
   readonly #created: Date
   readonly #turn: CooperativeYield
-  readonly #files: ContentWriter
-  readonly #summary = new Summary()
+  readonly #generated: GeneratedFiles
+  readonly #calls: CallReader
+  readonly #values = new ValuesFile()
   readonly #table = new TextBuffer()
   readonly #index: Digest[] = []
   readonly #volunteers = new Set<NodeId>()
+  readonly #removedFiles = new Set<string>()
   /** The parts of a job mostly have the same module and shared data. */
   readonly #common = new BoundedMap<Digest, Described>(8)
   #lines = new TextBuffer()
 
-  constructor(components: Components, options: RecordOptions) {
+  constructor(components: Components, job: OpenJob, options: ListOptions) {
     this.#components = components
+    this.#job = job
     this.#options = options
+    this.#authors = (options.authors ?? []).map(parseAuthor)
     this.#created = new Date(components.clock.now())
     this.#turn = new CooperativeYield(components)
-    this.#files = new ContentWriter(this.#created, options.maxInputBytes)
+    this.files = new ContentWriter(this.#created, options.maxInputBytes)
+    this.#calls = new CallReader(this.files, this.#turn)
+    const onCall = (call: PlainCall): void => this.#values.add(call)
+    this.#generated = new GeneratedFiles(FORMAT_VERSION, { onCall, maxEntries: options.maxEntries })
   }
 
-  async *write(job: RecordedJob): Writing<void> {
-    const files = this.#files
+  /** @returns the header, with as many entries in its inventory as the options ask for */
+  async *write(): Writing<SecondHeader> {
+    const { files } = this
+    const generated = this.#generated
     this.#table.append(TABLE_HEADER)
-    for (const { id, job: labels = {} } of job.campaigns)
-      yield* this.#part(await this.#open(id as CampaignId, labels))
+    for (const part of this.#job.parts) yield* this.#part(part)
     yield* this.#flushIndex()
-    const about = this.#describe(job)
-    const generated = {
-      table: yield* files.file(paths.TABLE_PATH, this.#table.chunks()),
-      page: yield* files.file(paths.PAGE_PATH, [Buffer.from(renderPage(about, this.#summary))]),
-      metadata: yield* files.file(paths.METADATA_PATH, [Buffer.from(renderMetadata(about, this.#summary))]),
+    const about = this.#describe()
+    const text = (path: string, content = ''): Writing<Digest> =>
+      files.file(path, () => [Buffer.from(content)])
+    const hasValues = generated.values.count > 0
+    const digests = {
+      table: yield* files.file(paths.TABLE_PATH, () => this.#table.chunks()),
+      values: hasValues ? yield* files.file(paths.VALUES_PATH, () => this.#values.read()) : undefined,
+      page: yield* text(paths.PAGE_PATH, generated.page(about)),
+      metadata: yield* text(paths.METADATA_PATH, generated.metadata(about)),
     }
-    const header = Buffer.from(`${JSON.stringify(parse({ ...about, generated }, headerSchema), null, 2)}\n`)
-    yield* files.file(paths.HEADER_PATH, [header])
-    yield* files.file(paths.SIGNATURE_PATH, [this.#components.identity.sign(signedBytesOf(header))])
+    const header = parse({ ...about, generated: digests }, secondHeaderSchema)
+    const signed = Buffer.from(`${JSON.stringify(header, null, 2)}\n`)
+    yield* files.file(paths.HEADER_PATH, () => [signed])
+    const signature = this.#components.identity.sign(signedBytesOf(signed))
+    yield* files.file(paths.SIGNATURE_PATH, () => [signature])
     yield* files.zip.end()
+    const contents = generated.contents.list(about.program, this.#options.maxEntries)
+    return { ...header, inventory: { ...header.inventory, contents } }
   }
 
-  #describe({ id, title, campaigns }: RecordedJob): About {
+  #describe(): SecondAbout {
     const { requester, identity, version } = this.#components
-    const { program = 'the program', unsent = 0 } = campaigns.at(-1)?.job ?? {}
-    const names = [...this.#volunteers].flatMap((node) => requester.attributions.of(node).name ?? [])
+    const { id, title, campaigns } = this.#job.job
+    const { summary, contents, withheld } = this.#generated
+    const { program: path = 'the program', unsent = 0 } = campaigns.at(-1)?.job ?? {}
+    const program = path.replace(/^.*[\\/]/s, '').slice(0, 200)
+    // Sorted, because the order of first results would connect names with receipts.
+    const names = [...this.#volunteers].flatMap((node) => requester.attributions.of(node).name ?? []).sort()
+    for (const name of names) contents.addVolunteer(name)
+    const ended = campaigns.reduce((latest, one) => Math.max(latest, one.ended ?? -1), -1)
     return {
       format: 'askee-record',
-      version: 1,
+      version: FORMAT_VERSION,
+      wording: WORDING,
       signer: identity.id,
       created: this.#created.toISOString(),
+      ended: ended < 0 ? undefined : new Date(ended).toISOString(),
       askee: version,
       job: id as Digest,
       title,
-      program: program.replace(/^.*[\\/]/s, '').slice(0, 200),
-      authors: [...(this.#options.authors ?? [])],
+      program,
+      authors: this.#authors.map(({ name }) => name),
+      orcids: this.#authors.map(({ orcid }) => orcid),
       license: this.#options.license,
-      tasks: this.#summary.counts.tasks,
-      lost: this.#summary.counts.lost,
+      tasks: summary.counts.tasks,
+      lost: summary.counts.lost,
       unsent,
-      // Sorted, because the order of first results would connect names with receipts.
-      volunteers: { count: this.#volunteers.size, names: names.sort() },
+      volunteers: { count: this.#volunteers.size, names },
       index: this.#index,
+      inventory: {
+        withheld,
+        removedFiles: this.#removedFiles.size,
+        severalVersions: contents.severalVersions(program),
+        contents: contents.list(program),
+      },
     }
   }
 
-  async #open(id: CampaignId, labels: Labels): Promise<Part> {
-    const { requester, home } = this.#components
-    const evidence = requester.evidence(id)
-    const signed = verifyManifest(evidence.manifest)
-    const list = await evidence.open(signed.manifest.inputs)
-    if (list === undefined) throw new AskeeError('record/unavailable', 'the job was deleted')
-    const inputs = asBuffer(await list.read(0, list.size))
-    const names = requester.taskNames(id)
-    return {
-      evidence,
-      signed,
-      labels,
-      nameOf: (task) => (names === undefined ? String(task) : toPublicName(names[task] ?? null, home)),
-      inputOf: (task) => inputs.toString('hex', 32 * task, 32 * task + 32) as Digest,
-    }
+  /** Whether the record has a task's input and output, and so needs its program and its shared data. */
+  #isPublished(part: Part, task: number): boolean {
+    return (
+      part.nameOf(task) !== null &&
+      part.evidence.task(task).result !== null &&
+      !this.#job.removed.isIn(part, task)
+    )
   }
 
   async *#part(part: Part): Writing<void> {
     const { evidence, signed, labels } = part
     const { manifest } = signed
     const image = sharedImageOf(manifest)
-    const module = yield* this.#commonContent('module', manifest.module, () => evidence.open(manifest.module))
+    const source = tasksOf(part).some((task) => this.#isPublished(part, task)) ? evidence : undefined
+    const module = yield* this.#commonContent(
+      part,
+      'module',
+      manifest.module,
+      source && (() => source.open(manifest.module)),
+    )
     const shared =
-      image && (yield* this.#commonContent('shared', image.digest, () => evidence.openImage(image)))
+      image &&
+      (yield* this.#commonContent(part, 'shared', image.digest, source && (() => source.openImage(image))))
     const line: PartLine = {
       type: 'part',
       manifest: asBuffer(evidence.manifest).toString('base64'),
@@ -202,23 +250,27 @@ class RecordWriter {
       module: module.content,
       shared: shared?.content,
     }
-    this.#summary.addPart(line, signed, module, shared)
+    await this.#generated.addPart(line, signed, module, shared)
     yield* this.#append(line)
     const tallies = yield* this.#receipts(part)
-    for (let index = 0; index < manifest.count; index++)
-      yield* this.#append(yield* this.#task(part, index, tallies))
+    for (const task of tasksOf(part)) yield* this.#append(yield* this.#task(part, task, tallies))
   }
 
+  /** @param open absent if no result needs the content, of which only the digest is then published */
   async *#commonContent(
+    part: Part,
     kind: ContentKind,
     digest: Digest,
-    open: () => ReturnType<CampaignEvidence['open']>,
+    open: (() => ReturnType<CampaignEvidence['open']>) | undefined,
   ): Writing<Described> {
-    const known = this.#common.get(digest)
+    const known = open && this.#common.get(digest)
     if (known !== undefined) return known
-    const stored = await open()
-    const described = yield* this.#files.content(kind, digest, stored && (await split(kind, stored, true)))
-    this.#common.set(digest, described)
+    const stored = await open?.()
+    const data = stored && (await split(kind, stored, true))
+    const leftOut = await this.#job.removed.filesOf(part, data?.layout.files.map(({ name }) => name) ?? [])
+    for (const name of leftOut) this.#removedFiles.add(name)
+    const described = yield* this.files.content(kind, digest, data, { leftOut })
+    if (data !== undefined) this.#common.set(digest, described)
     return described
   }
 
@@ -246,35 +298,32 @@ class RecordWriter {
         if (isPublic) tallies.signed.add(task, node)
         if (v === 2) tallies.resumed.add(task, node)
       }
-      if (isPublic && agreeing.length > 0)
-        yield* this.#append({ type: 'receipts', document: asBuffer(document).toString('base64') })
+      if (!isPublic || agreeing.length === 0) continue
+      this.#generated.contents.addReceipts(receipts.length, document.byteLength)
+      yield* this.#append({ type: 'receipts', document: asBuffer(document).toString('base64') })
     }
     return tallies
   }
 
-  async *#task({ evidence, labels, nameOf, inputOf }: Part, index: number, tallies: Tallies): Writing<Line> {
-    const [name, digest] = [nameOf(index), inputOf(index)]
+  async *#task(part: Part, index: number, tallies: Tallies): Writing<Line> {
+    const [name, digest] = [part.nameOf(index), part.inputOf(index)]
     if (name === null) {
-      this.#summary.counts.replaced++
+      this.#generated.summary.counts.replaced++
       return { type: 'replaced', input: digest }
     }
-    const { result, decidedBy, cpuTimeMs, failure } = evidence.task(index)
-    const open = async (kind: ContentKind, sha256: Digest): Promise<Split | undefined> => {
-      const stored = await evidence.open(sha256)
-      if (stored === undefined) return undefined
-      const data = await split(kind, stored, labels.format !== 'task')
-      // A WASI program exits or traps. So these bytes, of a job that states no format, only resemble a program's output.
-      return data.layout.exitCode === null && result?.trap === null ? split(kind, stored, false) : data
-    }
-    const input = yield* this.#files.content('input', digest, await open('input', digest))
+    const { result, decidedBy, cpuTimeMs, failure } = part.evidence.task(index)
+    const isPublished = this.#isPublished(part, index)
+    const open = async (kind: 'input' | 'output'): Promise<Split | undefined> =>
+      isPublished ? openTaskData(part, index, kind) : undefined
+    const input = yield* this.files.content('input', digest, await open('input'))
     const line: TaskLine = { type: 'task', name, input: input.content, failure: failure ?? undefined }
     let output: Described | undefined
     if (result !== null) {
-      const data = await open('output', result.output)
-      const isOk = isSuccess(result.trap, data?.layout, labels.okExit ?? [])
-      output = yield* this.#files.content('output', result.output, data, (...file) =>
-        paths.resultPath(name, isOk, ...file),
-      )
+      const data = await open('output')
+      const isOk = isSuccess(result.trap, data?.layout, part.labels.okExit ?? [])
+      output = yield* this.files.content('output', result.output, data, {
+        resultPathOf: (...file) => paths.resultPath(name, isOk, ...file),
+      })
       line.result = {
         output: output.content,
         trap: result.trap,
@@ -286,7 +335,11 @@ class RecordWriter {
         isResumed: tallies.resumed.of(index) > 0 || undefined,
       }
     }
-    this.#table.append(await this.#summary.addTask(line, input, output))
+    const text = isPublished ? undefined : await this.#calls.formatExcerpt(part, index)
+    const excerpt = text && (yield* this.files.content('output', digestOf(text), await splitText(text)))
+    line.excerpt = excerpt?.content
+    this.#values.beginTask(this.#calls.derive.bind(this.#calls, part, index, isPublished))
+    this.#table.append(await this.#generated.addTask(line, input, output, excerpt))
     return line
   }
 
@@ -297,18 +350,10 @@ class RecordWriter {
   }
 
   async *#flushIndex(): Writing<void> {
-    this.#index.push(yield* this.#files.file(paths.indexPath(this.#index.length), this.#lines.chunks()))
+    this.#index.push(yield* this.files.file(paths.indexPath(this.#index.length), () => this.#lines.chunks()))
     this.#lines = new TextBuffer()
     INDEX_PROGRESS.publish(undefined)
   }
-}
-
-function toPublicName(name: string | null, home: string): string | null {
-  if (name === null) return null
-  const path = name.replaceAll('\\', '/')
-  const prefix = `${home.replaceAll('\\', '/').replace(/^[^/]*\//, '')}/`
-  // A home such as /root cannot be told from a folder of the job.
-  return /.\/./.test(prefix) && path.startsWith(prefix) ? `~/${path.slice(prefix.length)}` : path
 }
 
 async function* joinSmallChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

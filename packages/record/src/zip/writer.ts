@@ -15,6 +15,8 @@ const VERSION = 45
 const MADE_ON_UNIX = 0x0300 | VERSION
 const UTF8_NAMES = 0x0800
 const FILE_MODE = 0o100644 * 0x10000
+/** With the attribute of MS-DOS for a folder. */
+const FOLDER_MODE = 0o40755 * 0x10000 + 0x10
 const HEADERS_PER_CHUNK = 500
 
 type Field = readonly [bytes: 2 | 4 | 8, value: number]
@@ -49,6 +51,7 @@ export class ZipWriter {
     this.#date = (year << 9) | ((modified.getUTCMonth() + 1) << 5) | modified.getUTCDate()
   }
 
+  /** A path that ends with a slash is a folder. */
   async *entry(path: string, size: number, crc: number, content: Chunks): AsyncGenerator<Uint8Array> {
     const name = Buffer.from(path)
     const size32 = Math.min(size, MAX_U32)
@@ -62,7 +65,7 @@ export class ZipWriter {
     // biome-ignore format: the fields in the order of the specification
     const central: Field[] = [
       [4, SIGNATURES.central], [2, MADE_ON_UNIX], ...common, [2, extra.byteLength],
-      [2, 0], [2, 0], [2, 0], [4, FILE_MODE], [4, Math.min(this.#offset, MAX_U32)],
+      [2, 0], [2, 0], [2, 0], [4, path.endsWith('/') ? FOLDER_MODE : FILE_MODE], [4, Math.min(this.#offset, MAX_U32)],
     ]
     // Small buffers would keep their whole pool from being freed.
     if (this.#headers.push(pack(central, name, extra)) === HEADERS_PER_CHUNK) this.#joinHeaders()

@@ -1,0 +1,180 @@
+/** Sorts a record's files into the kinds of content that its author and its page list. */
+import { CONTENT_KINDS, type ContentGroup, MAX_ENTRIES, MAX_ENTRY_NAME_LENGTH } from '../format/listing.ts'
+import { isFunctionTask, LARGE_VALUE_FILE, readBatch, readFile } from '../format/plain/batch.ts'
+import { findScriptArgs, findSources, PYTHON_READ_BYTES, SUPPORT_FILE } from '../format/python.ts'
+import type { TaskLine } from '../format/schema.ts'
+import type { Described, NamedFile } from '../format/summary.ts'
+import { HashTable } from '../hash-table.ts'
+import { Group } from './group.ts'
+import { importPathOf, SentModules } from './modules.ts'
+import { Versions } from './versions.ts'
+
+type Kind = ContentGroup['kind']
+
+/** The key of the WebAssembly module among the {@link Versions}. No file has this name. */
+const PROGRAM = '/program'
+const DEFAULT_ENTRIES = 100
+const ITEM_FILE = /^\.askee-items\/[^/]+\//
+const DEFINITION = /^[ \t]*(?:async )?(?:def|class) (\w+)/m
+
+export class Contents {
+  /** As the runtime's paths state it, such as `3.15`. */
+  pythonVersion: string | undefined
+  isPython = false
+  readonly modules: SentModules
+  readonly #groups: ReadonlyMap<Kind, Group>
+  readonly #versions = new Versions()
+  readonly #seen = new HashTable()
+  /** The shared data of a part whose first input, which names the script, is yet to come. */
+  #shared: Described | undefined
+  #isFirstTask = false
+  #script: string | undefined
+
+  /** @param maxEntries how many entries of each kind {@link list} can return */
+  constructor(maxEntries = 0) {
+    const kept = Math.max(maxEntries, DEFAULT_ENTRIES)
+    this.modules = new SentModules(kept)
+    this.#groups = new Map(
+      CONTENT_KINDS.map((kind) => [kind, new Group(kind === 'volunteers' ? undefined : kept)]),
+    )
+  }
+
+  async addPart(module: Described, shared: Described | undefined): Promise<void> {
+    await this.#addShared()
+    this.#versions.beginPart()
+    this.#shared = shared
+    this.#isFirstTask = true
+    const { sha256, stored } = module.content
+    if (stored === undefined) return
+    this.#versions.add(PROGRAM, sha256)
+    if (this.#seen.add(sha256) === 0) this.#group('program').add({ name: '', bytes: stored.bytes })
+  }
+
+  async addTask(line: TaskLine, input: Described, output?: Described, excerpt?: Described): Promise<void> {
+    const isFunction = isFunctionTask(input, output)
+    this.isPython ||= isFunction || excerpt !== undefined
+    if (this.#isFirstTask && input.layout !== undefined) await this.#readProgram(input, isFunction)
+    await this.#addShared()
+    for (const [index, file] of filesOf(input)) {
+      if (file.name !== 'stdin') await this.#addFile(input, index, file, line.name)
+      else if (!isFunction || file.path === undefined) this.#add('inputs', { ...file, name: line.name })
+      else this.#add('items', { ...file, name: `calls of task ${line.name}` })
+    }
+    for (const [, file] of [...filesOf(output), ...filesOf(excerpt)])
+      this.#group('results').add({ name: file.path?.replace(/^results\//, '') ?? '', bytes: file.bytes })
+  }
+
+  /** @param program the name of the program, the script or the function */
+  list(program: string, maxEntries?: number): ContentGroup[] {
+    const programName = this.isPython ? 'Python interpreter' : program
+    return CONTENT_KINDS.flatMap((kind) => {
+      const { count, bytes, entries } = this.filesOf(kind)
+      const limit =
+        maxEntries ?? (kind === 'packages' || kind === 'volunteers' ? MAX_ENTRIES : DEFAULT_ENTRIES)
+      const listed = entries.slice(0, limit).map(({ name, version, bytes }) => ({
+        name: cut(kind === 'program' ? programName : name),
+        ...(version !== undefined && { version: cut(version) }),
+        bytes,
+      }))
+      return count === 0 ? [] : { kind, count, bytes, entries: listed }
+    })
+  }
+
+  filesOf(kind: Kind): Group {
+    if (kind === 'packages') return this.modules.packages()
+    return kind === 'code' ? Group.join([this.#group(kind), ...this.modules.own()]) : this.#group(kind)
+  }
+
+  addVolunteer(name: string): void {
+    this.#group('volunteers').add({ name, bytes: Buffer.byteLength(name) })
+  }
+
+  addReceipts(count: number, bytes: number): void {
+    this.#group('receipts').count += count
+    this.#group('receipts').bytes += bytes
+  }
+
+  severalVersions(program: string): { name: string; count: number }[] {
+    const programName = this.isPython ? 'the Python interpreter' : program
+    return this.#versions
+      .list()
+      .slice(0, MAX_ENTRIES)
+      .map(({ name, count }) => ({ name: cut(name === PROGRAM ? programName : name), count }))
+  }
+
+  #group(kind: Kind): Group {
+    return this.#groups.get(kind) as Group
+  }
+
+  async #readProgram(input: Described, isFunction: boolean): Promise<void> {
+    this.#isFirstTask = false
+    this.#script = findScriptArgs(input.layout?.command?.args ?? [])?.[0]?.replace(/^\.?\//, '')
+    this.isPython ||= this.#script !== undefined
+    if (!isFunction) return
+    const [batch, pickled] = [await readBatch(input), await readFile(input, 'stdin')]
+    if (typeof batch === 'string' || typeof pickled === 'string') return
+    this.modules.addOwn(batch.ownModules)
+    for (const source of findSources(pickled.subarray(0, PYTHON_READ_BYTES))) {
+      const defined = DEFINITION.exec(source)?.[1]
+      const name = defined === undefined ? 'lambda' : `${defined}()`
+      // Lambdas have no name by which to recognize another version.
+      if (defined !== undefined) this.#versions.add(name, source)
+      if (this.#seen.add(source) === 0) this.#group('code').add({ name, bytes: Buffer.byteLength(source) })
+    }
+  }
+
+  async #addShared(): Promise<void> {
+    const shared = this.#shared
+    this.#shared = undefined
+    for (const [index, file] of filesOf(shared)) await this.#addFile(shared as Described, index, file)
+  }
+
+  /** @param task the name of the task, unless the file is shared */
+  async #addFile(data: Described, index: number, file: NamedFile, task?: string): Promise<void> {
+    const { name, sha256 } = file
+    const importPath = importPathOf(name)
+    if (importPath !== undefined && file.path !== undefined) {
+      // A package's version is in its name, and its files would only repeat it.
+      if (this.modules.isOwn(importPath)) this.#versions.add(importPath, sha256)
+      if (!this.#isNew(file)) return
+      const dependency = await this.modules.add({ ...file, name: importPath }, data, index)
+      if (dependency !== undefined) this.#versions.add(dependency.name, dependency.version)
+    } else if (SUPPORT_FILE.test(name) || name === '.askee/aliases') {
+      const [, major, minor] = /^usr\/local\/lib\/python(\d)\.?(\d{1,3})\b/.exec(name) ?? []
+      if (major !== undefined) this.pythonVersion ??= `${major}.${minor}`
+      this.#add('runtime', file)
+    } else if (LARGE_VALUE_FILE.test(name)) this.#add('items', file)
+    else if (ITEM_FILE.test(name)) this.#add('inputs', { ...file, name: name.replace(ITEM_FILE, '') })
+    else {
+      const isCode = name === this.#script || (this.isPython && name.endsWith('.py'))
+      const isInput = !isCode && task !== undefined && isNamedBy(name, task)
+      if (!isInput) this.#versions.add(name, sha256)
+      this.#add(isCode ? 'code' : task === undefined ? 'shared' : 'inputs', file)
+    }
+  }
+
+  #isNew({ name, sha256 }: NamedFile): boolean {
+    return this.#seen.add(`${sha256}/${name}`) === 0
+  }
+
+  #add(kind: Kind, file: NamedFile): void {
+    if (this.#isNew(file)) this.#group(file.path === undefined ? 'leftOut' : kind).add(file)
+  }
+}
+
+/** Whether a file is the input after which its task is named, as opposed to a small file that every task gets. */
+function isNamedBy(file: string, task: string): boolean {
+  const words = new Set(task.split(/[/,=]/))
+  return file.split('/').some((segment) => words.has(segment))
+}
+
+/** The files that are not empty, with their indexes. */
+function filesOf(data: Described | undefined): [number, NamedFile][] {
+  return (data?.content.stored?.files ?? []).flatMap((file, i): [number, NamedFile][] =>
+    file.bytes === 0 ? [] : [[i, { ...file, name: data?.layout?.files[i]?.name ?? '' }]],
+  )
+}
+
+function cut(text: string): string {
+  return text.slice(0, MAX_ENTRY_NAME_LENGTH)
+}
