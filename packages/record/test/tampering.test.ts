@@ -1,8 +1,11 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { digestOf, errorCode, type Fuel } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
-import { afterAll, beforeAll, expect, it } from 'vitest'
-import { verifyRecord } from '../src/index.ts'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describeVerification, verifyRecord } from '../src/index.ts'
+import { recordOfFunction } from './function-job.ts'
 import {
   Bench,
   type Files,
@@ -15,10 +18,11 @@ import {
   reseal,
   signJob,
   type Task,
+  unpack,
   withLines,
 } from './support.ts'
 
-const WORDS = ['one', 'fails', 'traps', 'sub/more']
+const WORDS = ['one', 'fails', 'traps', 'more']
 const bench = new Bench()
 let job: Job
 let original: Files
@@ -32,11 +36,11 @@ beforeAll(async () => {
 afterAll(() => bench.stop())
 
 /** The tasks that a full check names, or undefined if it finds nothing. */
-async function findTasks(files: Files): Promise<string[] | undefined> {
+async function findTasks(files: Files, sample: 'all' | 0 = 'all'): Promise<string[] | undefined> {
   try {
     const { verdict, differences } = await verifyRecord(
       await bench.pack(files),
-      { sample: 'all' },
+      { sample },
       { executor: bench.executor },
     )
     return verdict === 'different' ? differences.flatMap(({ task }) => task ?? []) : undefined
@@ -69,6 +73,15 @@ it('CMP-24 catches a changed bit in any file, and a missing file', async () => {
     const without = new Map([...original].filter(([other]) => other !== path))
     for (const changed of [new Map(original).set(path, flip(bytes, 7 * path.length)), without])
       expect(await findTasks(changed), path).toEqual(task ? [task] : expect.any(Array))
+  }
+})
+
+it('CMP-24 OPS-7 catches those in a record of version 1 too', async () => {
+  const released = await unpack([readFileSync(join(import.meta.dirname, 'released/version-1.crate.zip'))])
+  for (const [path, bytes] of released) {
+    const without = new Map([...released].filter(([other]) => other !== path))
+    for (const changed of [new Map(released).set(path, flip(bytes, 7 * path.length)), without])
+      expect(await findTasks(changed, 0), path).toBeDefined()
   }
 })
 
@@ -170,4 +183,89 @@ it('CMP-24 catches an added file, and a key that is not the expected one', async
   const path = await bench.pack(original)
   expect((await verifyRecord(path, { sample: 0, signer: RESEARCHER.id })).verdict).toBe('verified')
   expect((await verifyRecord(path, { sample: 0, signer: OUTSIDER.id })).verdict).toBe('different')
+})
+
+describe("a function's plain values", () => {
+  const VALUES = 'values.jsonl'
+  let record: Files
+  let lines: string[]
+  beforeAll(async () => {
+    record = await recordOfFunction(['2', [9, 10]], ['0', [7, 8]])
+    lines = String(record.get(VALUES)).split(/(?<=\n)/)
+  })
+
+  const check = async (files: Files) => verifyRecord(await bench.pack(files), { sample: 0 })
+  /** Signs the record again, with the digest of its present values. */
+  const resign = (files: Files, change: object = {}): Files => {
+    const { generated } = JSON.parse(String(reseal(files).get('record.json')))
+    const values = files.get(VALUES)
+    return reseal(files, RESEARCHER, {
+      generated: { ...generated, values: values && digestOf(values) },
+      ...change,
+    })
+  }
+  const withValues = (text: readonly string[]): Files =>
+    new Map(record).set(VALUES, Buffer.from(text.join('')))
+
+  it('CMP-24 pass unchanged, also if the record is signed again', async () => {
+    expect(lines[0]).toBe('{"position":0,"item":7,"value":[49,"item 7"]}\n')
+    const found = await check(resign(record))
+    expect(found).toMatchObject({ verdict: 'verified', excerpts: 0, isPageCompared: true })
+    expect(describeVerification(found)).toContain('its page, table and values.jsonl show what it holds')
+  })
+
+  it('CMP-24 cannot be changed, even by their signer, and even under another wording', async () => {
+    const [first = '', second = '', ...rest] = lines
+    const changes = [
+      [first.replace('49', '50'), second, ...rest],
+      [first.replace('"item":7', '"item":6'), second, ...rest],
+      [first.replace('}', ',"unverified":true}'), second, ...rest],
+      [second, first, ...rest],
+      [first, first, ...rest],
+      [second, ...rest],
+      [...lines, '{"position":4,"item":1,"value":1}\n'],
+      [...lines, '{"position":4,"item":1,"value":1}'],
+      [],
+    ]
+    for (const changed of changes.map(withValues)) {
+      expect((await check(changed)).differences).toEqual([{ problem: `${VALUES} was changed` }])
+      for (const wording of [{}, { wording: 1e6 }])
+        expect((await check(resign(changed, wording))).differences).toEqual([
+          { problem: `${VALUES} does not show what the record holds` },
+        ])
+    }
+  })
+
+  it('CMP-24 cannot be dropped, or added to the record of a program', async () => {
+    const without = new Map([...record].filter(([path]) => path !== VALUES))
+    for (const files of [without, resign(without)])
+      expect((await check(files)).differences).toEqual([{ problem: `${VALUES} is missing` }])
+    const added = new Map(original).set(VALUES, Buffer.from(lines.join('')))
+    for (const files of [added, resign(added)]) expect((await check(files)).verdict).toBe('different')
+  })
+
+  it('CMP-24 of a withheld batch are signed, and reported as unverified', async () => {
+    const withheld = await recordOfFunction(['0,x1', [7, 8]])
+    const found = await check(withheld)
+    expect(found).toMatchObject({ verdict: 'verified', excerpts: 1 })
+    expect(describeVerification(found)).toMatch(/does not prove:.*values of 1 task, marked "unverified"/s)
+    for (const [path, bytes] of withheld)
+      if (bytes.includes('"unverified":true}'))
+        expect((await check(new Map(withheld).set(path, flip(bytes, 30)))).verdict, path).toBe('different')
+  })
+})
+
+it('CMP-24 checks a page of another wording by its digest, and says so', async () => {
+  const PAGE = 'ro-crate-preview.html'
+  const reworded = reseal(new Map(original).set(PAGE, Buffer.from('other words')), RESEARCHER, {
+    wording: 1e6,
+  })
+  const found = await verifyRecord(await bench.pack(reworded), { sample: 0 })
+  expect(found).toMatchObject({ verdict: 'verified', isPageCompared: false })
+  expect(describeVerification(found)).toMatch(
+    /its table shows .*does not prove:.*That the page and the metadata agree/s,
+  )
+  expect(await findTasks(new Map(reworded).set(PAGE, Buffer.from('changed')))).toEqual([])
+  const table = flip(original.get('results.csv') as Buffer, 200)
+  expect(await findTasks(reseal(new Map(reworded).set('results.csv', table), RESEARCHER))).toEqual([])
 })

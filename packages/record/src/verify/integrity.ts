@@ -3,14 +3,21 @@ import { createHash, type Hash } from 'node:crypto'
 import { type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { programDigestOf, sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { AskeeError, BoundedMap, type Digest, digestOf, type NodeId, orUndefined, utf8 } from '@askee/core'
-import { digestOfChunks, invalidRecord, readChunks } from '../bytes.ts'
+import { digestOfChunks, invalidRecord, readChunks, type StoredBytes } from '../bytes.ts'
 import type { ContentKind } from '../format/layout.ts'
-import { renderMetadata } from '../format/metadata.ts'
-import { renderPage } from '../format/page.ts'
-import { HEADER_PATH, METADATA_PATH, PAGE_PATH, resultPath, TABLE_PATH } from '../format/paths.ts'
+import {
+  HEADER_PATH,
+  METADATA_PATH,
+  PAGE_PATH,
+  resultPath,
+  TABLE_PATH,
+  VALUES_PATH,
+} from '../format/paths.ts'
+import { readExcerpt } from '../format/plain/calls.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import type { Content, Header, Line, PartLine, TaskLine } from '../format/schema.ts'
-import { type Described, isSuccess, Summary, TABLE_HEADER } from '../format/summary.ts'
+import { type Described, isSuccess, type Summary, TABLE_HEADER } from '../format/summary.ts'
+import { GeneratedFiles } from '../generated.ts'
 import { HashTable } from '../hash-table.ts'
 import { type ContentReader, Difference, type OpenContent } from './content.ts'
 import type { RecordFiles } from './files.ts'
@@ -42,14 +49,16 @@ export function readManifest({ manifest }: PartLine): SignedManifest {
 }
 
 export class IntegrityCheck {
-  readonly summary = new Summary()
+  readonly summary: Summary
   /** The keys that signed the verified receipts. */
   readonly signers = new Set<NodeId>()
   /** How many tasks have an input, a result, a program or shared data that is absent, and so was not verified. */
   incomplete = 0
   /** How many tasks have plain values without the output that they come from. */
   excerpts = 0
+  /** False if another release has worded the page and the metadata. */
   isPageCompared = true
+  readonly #generated: GeneratedFiles
   readonly #header: Header
   readonly #files: RecordFiles
   readonly #contents: ContentReader
@@ -61,6 +70,8 @@ export class IntegrityCheck {
   #isPartComplete = true
 
   constructor(header: Header, files: RecordFiles, contents: ContentReader, findings: Findings) {
+    this.#generated = new GeneratedFiles(header.version)
+    this.summary = this.#generated.summary
     this.#header = header
     this.#files = files
     this.#contents = contents
@@ -88,19 +99,37 @@ export class IntegrityCheck {
     const { tasks, lost } = this.summary.counts
     if (this.#header.tasks !== tasks || this.#header.lost !== lost)
       findings.add(undefined, `${HEADER_PATH} miscounts the tasks`)
-    const expected = [
-      [TABLE_PATH, generated.table, this.#table.digest('hex')],
-      [PAGE_PATH, generated.page, digestOf(utf8(renderPage(this.#header, this.summary)))],
-      [METADATA_PATH, generated.metadata, digestOf(utf8(renderMetadata(this.#header, this.summary)))],
+    const table = this.#table.digest('hex')
+    await this.#checkGenerated(TABLE_PATH, generated.table, () => generated.table === table)
+    const worded = [
+      [PAGE_PATH, generated.page, this.#generated.page(this.#header)],
+      [METADATA_PATH, generated.metadata, this.#generated.metadata(this.#header)],
     ] as const
-    for (const [path, signed, regenerated] of expected) {
-      const file = this.#files.use(path)
-      if (file === undefined) findings.add(undefined, `${path} is missing`)
-      else if ((await digestOfChunks(readChunks(file))) !== signed)
-        findings.add(undefined, `${path} was changed`)
-      else if (signed !== regenerated) findings.add(undefined, `${path} does not show what the record holds`)
+    for (const [path, signed, text] of worded) {
+      this.isPageCompared &&= text !== undefined
+      await this.#checkGenerated(path, signed, () => text === undefined || signed === digestOf(utf8(text)))
     }
+    const { values } = this.#generated
+    const signedValues = this.#header.version === 1 ? undefined : this.#header.generated.values
+    if (signedValues !== undefined)
+      await this.#checkGenerated(VALUES_PATH, signedValues, (file) => values.matches(readChunks(file)))
+    else if (values.count > 0) findings.add(undefined, `${VALUES_PATH} is missing`)
+    if (findings.count > 0) return
     for await (const file of this.#files.unlisted()) findings.addUnlisted(file)
+  }
+
+  /** @param isDerived whether the file, which has its signed digest, is what the index gives */
+  async #checkGenerated(
+    path: string,
+    signed: Digest,
+    isDerived: (file: StoredBytes) => boolean | Promise<boolean>,
+  ): Promise<void> {
+    const findings = this.#findings
+    const file = this.#files.use(path)
+    if (file === undefined) findings.add(undefined, `${path} is missing`)
+    else if ((await digestOfChunks(readChunks(file))) !== signed)
+      findings.add(undefined, `${path} was changed`)
+    else if (!(await isDerived(file))) findings.add(undefined, `${path} does not show what the record holds`)
   }
 
   async #beginPart(line: PartLine): Promise<void> {
@@ -121,7 +150,7 @@ export class IntegrityCheck {
       const module = await this.#verifyCommon('module', line.module)
       const shared = line.shared && (await this.#verifyCommon('shared', line.shared))
       this.#isPartComplete = [module, shared ?? module].every(({ sources }) => sources)
-      this.summary.addPart(line, signed, module, shared)
+      await this.#generated.addPart(line, signed, module, shared)
     })
   }
 
@@ -185,6 +214,14 @@ export class IntegrityCheck {
       if (!(this.#isPartComplete && input.sources && opened.sources)) this.incomplete++
       output = opened
     }
-    this.#table.update(await this.summary.addTask(line, input, output))
+    const excerpt = line.excerpt && (await this.#contents.open('output', line.excerpt))
+    if (excerpt !== undefined) {
+      await this.#contents.verify('output', excerpt)
+      // The excerpt of a task without a result should have only its items.
+      const hasValues =
+        result !== undefined || (await readExcerpt(excerpt)).some(({ json }) => 'value' in JSON.parse(json))
+      if (hasValues) this.excerpts++
+    }
+    this.#table.update(await this.#generated.addTask(line, input, output, excerpt))
   }
 }
