@@ -25,7 +25,7 @@ const UNICODE_PATH = 0x7075
 const MAX_DESCRIPTOR_BYTES = 24
 
 /** Matches a path that could lead out of its folder on some system, or that programs read in different ways. */
-const UNSAFE_PATH = /(?:^|\/)\.{0,2} *(?:\/|$)|^[a-z]:|[\\\0]/i
+const UNSAFE_PATH = /(?:^|\/)[. ]*(?:\/|$)|^[a-z]:|[\\\0]/i
 
 /** @param folder the folder in the archive that holds the record */
 export function compressedArchive(folder = ''): AskeeError {

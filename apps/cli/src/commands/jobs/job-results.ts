@@ -23,7 +23,7 @@ export const MAX_ROWS = 1000
 /** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
 
-interface TaskEnding {
+export interface TaskEnding {
   /** Why the program failed, or null. */
   readonly error: string | null
   readonly preview: string
@@ -41,26 +41,35 @@ export function formatPreview(output: Uint8Array): string {
   return formatOutputCell(text.includes('\ufffd') ? output.subarray(0, HEAD_BYTES) : Buffer.from(text))
 }
 
+/** Decodes a task's output for the table. */
+export async function readEnding(
+  part: Pick<JobPart, 'format'>,
+  okExit: readonly number[] | undefined,
+  pieces: AsyncIterable<Uint8Array>,
+  trap: string | null,
+): Promise<TaskEnding> {
+  try {
+    return await withOutcome(part, pieces, trap, (outcome, read) => {
+      const error = ignoreAcceptedExitCode(describeFailure(outcome), okExit)
+      const [stdout = new Uint8Array()] = read('stdout')
+      const { stderr } = outcome.output
+      const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
+      return { error, preview: formatPreview(error === null ? stdout : lastLine) }
+    })
+  } catch (error) {
+    if (errorCode(error) !== 'wasi/output') throw error
+    return { error: errorText(error), preview: '' }
+  }
+}
+
 export async function waitForPart(client: ControlClient, part: JobPart): Promise<EndedPart> {
   const { id, job } = part.campaign
   const endings = new Map<number, TaskEnding>()
   await collectCampaignResults(
     client,
     id,
-    async ({ index, trap }, pieces) => {
-      try {
-        await withOutcome(part, pieces, trap, (outcome, read) => {
-          const error = ignoreAcceptedExitCode(describeFailure(outcome), job?.okExit)
-          const [stdout = new Uint8Array()] = read('stdout')
-          const { stderr } = outcome.output
-          const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
-          endings.set(index, { error, preview: formatPreview(error === null ? stdout : lastLine) })
-        })
-      } catch (error) {
-        if (errorCode(error) !== 'wasi/output') throw error
-        endings.set(index, { error: errorText(error), preview: '' })
-      }
-    },
+    async ({ index, trap }, pieces) =>
+      void endings.set(index, await readEnding(part, job?.okExit, pieces, trap)),
     { withdraw: (index) => void endings.delete(index) },
   )
   return { ...part, endings, view: await client.overview(id) }
@@ -83,33 +92,74 @@ export async function readFetchedPart(
   return { ...part, endings, view: await client.overview(id) }
 }
 
-/** Lists a job's tasks, with the failed ones first. */
-export function listTasks(
-  parts: readonly EndedPart[],
-): { name: string; status: 'failed' | 'no result' | 'ok'; error: string; preview: string }[] {
-  return parts
-    .flatMap(({ names, endings, view }) =>
-      [...names].map(([index, name]) => {
-        const { error = view.tasks[index]?.failure?.message, preview = '' } = endings.get(index) ?? {}
-        const status = error === null ? 'ok' : error === undefined ? 'no result' : 'failed'
-        return { name, status, error: error ?? '', preview } as const
-      }),
-    )
-    .sort((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed'))
+/** A task or an item in the table of results. */
+export interface ResultRow {
+  readonly name: string
+  readonly status: 'failed' | 'no result' | 'ok'
+  readonly error: string
+  readonly preview: string
+  /** A function's item. Only a record has it. */
+  readonly input?: string
 }
 
-/** @param items the results of a Python function, which are listed instead of its tasks */
-export function printJobTable(id: string, parts: readonly EndedPart[], items?: readonly ItemResult[]): void {
-  const noun = items === undefined ? 'task' : 'item'
-  const tasks =
-    items
-      ?.map((item) => ({ ...item, preview: formatPreview(Buffer.from(item.value)) }))
-      .sort((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed')) ?? listTasks(parts)
-  const rows = tasks
+/** @param error undefined if the task has no result and did not fail */
+export function toRow(name: string, error: string | null | undefined, preview = ''): ResultRow {
+  const status = error === null ? 'ok' : error === undefined ? 'no result' : 'failed'
+  return { name, status, error: error ?? '', preview }
+}
+
+export function listTasks(parts: readonly EndedPart[]): ResultRow[] {
+  return parts.flatMap(({ names, endings, view }) =>
+    [...names].map(([index, name]) => {
+      const { error = view.tasks[index]?.failure?.message, preview } = endings.get(index) ?? {}
+      return toRow(name, error, preview)
+    }),
+  )
+}
+
+export function toItemRow(item: ItemResult): ResultRow {
+  return { ...item, preview: formatPreview(Buffer.from(item.value)) }
+}
+
+/** Prints the failed rows first. */
+export function printRows(noun: 'task' | 'item', rows: readonly ResultRow[]): void {
+  const hasInputs = rows.some(({ input }) => input !== undefined)
+  const cells = rows
+    .toSorted((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed'))
     .slice(0, MAX_ROWS)
-    .map(({ name, status, error, preview }) => [name, status, error, preview].map(escapeTerminalText))
-  printToStdout(formatTable([noun, 'status', 'error', 'output'], rows))
-  if (tasks.length > MAX_ROWS) printToStdout(`… ${tasks.length - MAX_ROWS} more`)
+    .map(({ name, input = '', status, error, preview }) =>
+      [name, ...(hasInputs ? [input] : []), status, error, preview].map(escapeTerminalText),
+    )
+  printToStdout(formatTable([noun, ...(hasInputs ? ['input'] : []), 'status', 'error', 'output'], cells))
+  if (rows.length > MAX_ROWS) printToStdout(`… ${rows.length - MAX_ROWS} more`)
+}
+
+/** @param word what selects the job in a command */
+export function printTotals(
+  id: string,
+  word: string,
+  noun: 'task' | 'item',
+  rows: readonly ResultRow[],
+): void {
+  const { ok = [], failed = [] } = Object.groupBy(rows, ({ status }) => status)
+  printNote(
+    `${shortId(id)}: ${ok.length} of ${formatCount(rows.length, noun)} succeeded, ${failed.length} failed`,
+  )
+  if (failed[0] !== undefined && noun === 'task')
+    printNpxHint(
+      escapeTerminalText(
+        `To see a task's error output: askee results ${shellQuote(word)} --stderr ${shellQuote(failed[0].name)}`,
+      ) + extractAgentOptions(process.argv),
+    )
+}
+
+export function printJobTable(
+  id: string,
+  parts: readonly EndedPart[],
+  noun: 'task' | 'item',
+  rows: readonly ResultRow[],
+): void {
+  printRows(noun, rows)
   for (const { view, names } of parts) {
     const own = view.tasks.filter(({ index }) => names.has(index))
     for (const line of formatUndecidedReasons(own, {}, (index) => escapeTerminalText(names.get(index) ?? '')))
@@ -117,14 +167,7 @@ export function printJobTable(id: string, parts: readonly EndedPart[], items?: r
     for (const { node, offence, task } of view.accused)
       printToStdout(`accused: ${node} (${offence}, ${task})`)
   }
-  const { ok = [], failed = [] } = Object.groupBy(tasks, ({ status }) => status)
-  printNote(
-    `${shortId(id)}: ${ok.length} of ${formatCount(tasks.length, noun)} succeeded, ${failed.length} failed`,
-  )
-  if (failed[0] !== undefined && items === undefined)
-    printNpxHint(
-      `To see a task's error output: askee results ${shortId(id)} --stderr ${escapeTerminalText(shellQuote(failed[0].name))}${extractAgentOptions(process.argv)}`,
-    )
+  printTotals(id, shortId(id), noun, rows)
 }
 
 /** Prints one stream of one task, without waiting for the job. @throws AskeeError `cli/no-data` if the task has no result */
@@ -137,14 +180,10 @@ export async function printTaskStream(
   for (const part of parts) {
     const [index] = part.names.entries().find(([, one]) => one === name) ?? []
     if (index === undefined) continue
-    if (stream === 'stderr' && part.format === 'task')
-      throw usageError('only WASI programs that askee run or Python sends return their error output')
+    assertHasStream(part, stream)
     const { id } = part.campaign
     const { result, failure, reason } = (await client.overview(id)).tasks[index] ?? {}
-    if (result)
-      return withOutcome(part, await client.output(id, result.output), result.trap, (_, read) => {
-        for (const piece of read(stream)) writeStdout(piece)
-      })
+    if (result) return printStream(part, await client.output(id, result.output), result.trap, stream)
     const why = failure
       ? `${failure.message}. To see what it writes until then, repeat its askee run with: --local --task ${shellQuote(name)}`
       : (reason ?? 'it has not finished')
@@ -154,4 +193,20 @@ export async function printTaskStream(
     'cli/no-data',
     `the job has no task ${name}. One is named ${parts.at(-1)?.names.values().next().value}`,
   )
+}
+
+export function assertHasStream({ format }: Pick<JobPart, 'format'>, stream: 'stdout' | 'stderr'): void {
+  if (stream === 'stderr' && format === 'task')
+    throw usageError('only WASI programs that askee run or Python sends return their error output')
+}
+
+export function printStream(
+  part: Pick<JobPart, 'format'>,
+  pieces: AsyncIterable<Uint8Array>,
+  trap: string | null,
+  stream: 'stdout' | 'stderr',
+): Promise<void> {
+  return withOutcome(part, pieces, trap, (_, read) => {
+    for (const piece of read(stream)) writeStdout(piece)
+  })
 }

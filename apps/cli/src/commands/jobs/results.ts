@@ -36,17 +36,18 @@ import { createTerminalContext } from './job-events.ts'
 import {
   type EndedPart,
   formatPreview,
-  listTasks,
   MAX_ROWS,
   printJobTable,
   printTaskStream,
   readFetchedPart,
+  toItemRow,
   waitForPart,
 } from './job-results.ts'
 import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
 import { OutputFolder } from './output-folder.ts'
+import { findRecords } from './record-selection.ts'
 import { type AwaitedCampaigns, formatUnsentTasks, reportWhileWaiting, shortId } from './waiting.ts'
-import { isContinuedPythonJob, mergeJobConfidence, mergeParts } from './whole-job.ts'
+import { isContinuedPythonJob, listTasksInOrder, mergeJobConfidence, mergeParts } from './whole-job.ts'
 
 type TaskView = CampaignOverviewView['tasks'][number]
 
@@ -55,11 +56,12 @@ interface ResultsOptions extends ClientOptions {
   readonly replaced?: boolean
   readonly stdout?: string
   readonly stderr?: string
+  readonly forPython?: boolean
 }
 
 export function createResultsCommand(): Command {
   return new Command('results')
-    .argument('<job...>', JOBS_HELP)
+    .argument('<job...>', `${JOBS_HELP}; or the paths of records, which need no agent`)
     .description('wait for jobs and show their results')
     .option(
       '--output-dir <directory>',
@@ -76,14 +78,18 @@ export function createResultsCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createDetailsOption())
     .option('--json', 'print one object for each part of a job, or one for a whole job from Python')
+    .addOption(new Option('--for-python', 'read a record for the Python package').hideHelp())
     .action(async (words: string[], options: ResultsOptions) => {
+      const records = await findRecords(words, options)
+      const names = words.filter((word) => !records.includes(word))
       const client = createClient(options)
-      const jobs = selectJobs(await client.campaigns(), words, 'none')
-      for (const job of jobs) {
-        const outputDir =
-          options.outputDir && jobs.length > 1 ? join(options.outputDir, shortId(job.id)) : options.outputDir
-        await showJob(client, job, { ...options, outputDir })
-      }
+      const jobs = names.length === 0 ? [] : selectJobs(await client.campaigns(), names, 'none')
+      const { outputDir } = options
+      const outputDirOf = (id: string): string | undefined =>
+        outputDir && jobs.length + records.length > 1 ? join(outputDir, shortId(id)) : outputDir
+      for (const job of jobs) await showJob(client, job, { ...options, outputDir: outputDirOf(job.id) })
+      for (const path of records)
+        await (await import('./record-results.ts')).showRecord(path, { ...options, outputDirOf })
     })
 }
 
@@ -121,16 +127,16 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
     ),
   )
   notice.onEvent({ type: 'step-ended' })
+  const rows = items?.map(toItemRow) ?? listTasksInOrder(ended)
   if (options.json === true) await printJobJson(client, job, ended)
-  else printJobTable(job.id, ended, items)
+  else printJobTable(job.id, ended, items ? 'item' : 'task', rows)
   for (const { view } of ended)
     for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
   for (const line of formatConfidence(mergeJobConfidence(ended))) printNote(line)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))
-  if (isPartial || (items ?? listTasks(ended)).some(({ status }) => status !== 'ok'))
-    process.exitCode = EXIT_CODES.failure
+  if (isPartial || rows.some(({ status }) => status !== 'ok')) process.exitCode = EXIT_CODES.failure
 }
 
 async function printJobJson(

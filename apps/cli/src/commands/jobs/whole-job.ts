@@ -5,12 +5,17 @@ import {
   type ConfidenceView,
   mergeConfidenceReports,
 } from '@askee/client'
-import type { EndedPart } from './job-results.ts'
+import { type EndedPart, listTasks, type ResultRow } from './job-results.ts'
 
 type TaskView = CampaignOverviewView['tasks'][number]
 
 /** A name of `askee.map`'s tasks, such as `4` or `x3,0-2`. The group is the position of the task's first item in use. */
 const POSITIONS = /^(?:x\d+,)*(\d+)[\dx,-]*$/
+
+/** The position of the first item that a task of `askee.map` still uses. */
+export function positionOf(name: string): number {
+  return Number(POSITIONS.exec(name)?.[1])
+}
 
 /** Whether `askee.map` or an executor sent the job, and a later run or round has added or replaced tasks. */
 export function isContinuedPythonJob(parts: readonly EndedPart[]): boolean {
@@ -21,6 +26,12 @@ export function isContinuedPythonJob(parts: readonly EndedPart[]): boolean {
       names.values().every((name) => POSITIONS.test(name)),
   )
   return isFromPython && parts.some(({ names, view }, i) => i > 0 || names.size < view.tasks.length)
+}
+
+/** Lists a job's tasks. Those of a continued Python job are in the order of their items, whichever part has them. */
+export function listTasksInOrder(parts: readonly EndedPart[]): ResultRow[] {
+  const rows = listTasks(parts)
+  return isContinuedPythonJob(parts) ? rows.sort((a, b) => positionOf(a.name) - positionOf(b.name)) : rows
 }
 
 /**
@@ -39,7 +50,6 @@ export function mergeParts(
   for (const [node, amount] of views.flatMap((view) => Object.entries(view.credit)))
     credit[node] = String(BigInt(credit[node] ?? 0) + BigInt(amount))
   const confidence = mergeJobConfidence(parts)
-  const positionOf = (name: string): number => Number(POSITIONS.exec(name)?.[1])
   const names = parts
     .flatMap(({ names }) => [...names.values()])
     .sort((a, b) => positionOf(a) - positionOf(b))

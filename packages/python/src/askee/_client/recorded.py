@@ -7,6 +7,7 @@ job, so nothing is unpickled and none of the record's code runs.
 
 from __future__ import annotations
 
+import base64
 import json
 import logging
 import os
@@ -34,7 +35,7 @@ def read_record(path: str | os.PathLike[str], job_error: AskeeError | None) -> R
     :raises AskeeError: `record/different` if the record was changed
     """
     if job_error is not None and not os.path.exists(path):
-        raise job_error
+        raise _explain(job_error, path)
     try:
         printed = _run_command(os.fspath(path))
     except AskeeError as error:
@@ -42,7 +43,7 @@ def read_record(path: str | os.PathLike[str], job_error: AskeeError | None) -> R
         # Without the command, a job's output folder is far more likely than a record.
         is_other_folder = error.code == "askee/command" and _is_folder_without_header(path)
         if job_error is not None and (is_other_file or is_other_folder):
-            raise job_error from None
+            raise _explain(job_error, path) from None
         raise
     for note in printed["record"]["notes"]:
         logging.getLogger("askee").warning("%s", note)
@@ -55,6 +56,13 @@ def read_record(path: str | os.PathLike[str], job_error: AskeeError | None) -> R
     )
 
 
+def _explain(job_error: AskeeError, path: str | os.PathLike[str]) -> AskeeError:
+    """A reviewer who has mistyped a record's name would otherwise be told only to start an agent."""
+    if not os.fspath(path).endswith(".zip"):
+        return job_error
+    return AskeeError(job_error.code, f"there is no record at {os.path.abspath(path)}, and {job_error}")
+
+
 def _is_folder_without_header(path: str | os.PathLike[str]) -> bool:
     return os.path.isdir(path) and not os.path.exists(os.path.join(path, "record.json"))
 
@@ -64,7 +72,7 @@ def _run_command(path: str) -> RecordedResults:
     if "unknown option" in ended.stderr:
         raise AskeeError("askee/command", f"{ended.args[0]} is too old to read records: update Askee")
     try:
-        printed = json.loads(ended.stdout, object_hook=_restore_float)
+        printed = json.loads(ended.stdout, object_hook=_restore)
     except (ValueError, RecursionError):
         raise AskeeError("askee/command", ended.stderr.strip()[-2000:]) from None
     if "error" in printed:
@@ -74,10 +82,11 @@ def _run_command(path: str) -> RecordedResults:
     return results
 
 
-def _restore_float(fields: dict[str, Any]) -> object:
-    """JSON has no NaN and no infinity, so the plain form spells them as `{"$float": "NaN"}`."""
-    is_float = len(fields) == 1 and fields.get("$float") in ("NaN", "Infinity", "-Infinity")
-    return float(fields["$float"]) if is_float else fields
+def _restore(fields: dict[str, Any]) -> object:
+    """Restores NaN, the infinities and bytes, which the plain form spells as in `{"$float": "NaN"}`."""
+    if fields.get("$float") in ("NaN", "Infinity", "-Infinity"):
+        return float(fields["$float"])
+    return base64.b64decode(fields["$base64"]) if isinstance(fields.get("$base64"), str) else fields
 
 
 def _item_of(call: dict[str, Any]) -> object:
