@@ -4,7 +4,7 @@ The child process that `native_run` starts or forks. It runs a batch in the rese
 The results are compared with those of the volunteers. No sandbox protects this computer here, so audit hooks
 stop a function that changes files outside of its folder, or loads a pickle.
 
-It reports through the scratch folder, which is the parent of its working folder:
+It reports through the scratch folder, which `SCRATCH_VARIABLE` names, and which holds its working folder:
 
 - `input`: the pickled batch, from the parent process
 - `INDEX.running`: exists while a call runs, and so remains if the call ends the process
@@ -29,6 +29,7 @@ from ..._guest.isolation import SharedState
 from ..._guest.report import describe_exception
 from ..._guest.state import copy_call
 
+SCRATCH_VARIABLE = "ASKEE_SCRATCH"
 #: The functions that may unpickle, because they load only what this computer has pickled: the batch, and
 #: copies of its calls. Each must call the unpickler directly, for `_refuse_pickles` to recognize it.
 _TRUSTED_LOADERS = (wire.load_body.__code__, copy_call.__code__)
@@ -42,7 +43,7 @@ def main(seed_offset: int, seconds: float) -> None:
     :param seconds: the time limit
     """
     _exit_after(seconds)
-    scratch = _ScratchFolder(os.path.realpath(".."))
+    scratch = _ScratchFolder(os.path.realpath(os.environ.pop(SCRATCH_VARIABLE)))
     pickled = scratch.read("input")
     # joblib and the pools must work in this process, because others would lack the audit hooks below.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"

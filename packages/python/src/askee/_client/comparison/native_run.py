@@ -2,7 +2,7 @@
 Runs a few of a job's calls in the researcher's own Python, for a comparison with the volunteers' results.
 
 A thread copies the task's files into a temporary folder, and starts a child process there: a new Python, or a
-`Fork` that was made earlier. The child runs `native_main`, and writes these files beside that folder, which
+`Fork` that was made earlier. The child runs `native_main`, and writes these files above that folder, which
 the thread polls until the child ends or the time is up:
 
 - `INDEX.answer`: a call's answer, which is complete once `INDEX.answer.done` exists
@@ -15,6 +15,7 @@ from __future__ import annotations
 import atexit
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -27,6 +28,7 @@ from typing import Union
 from ..._shipping.files import Files
 from ..runtime import CODE_FOLDER, staged
 from .fork import Fork
+from .native_main import SCRATCH_VARIABLE
 from .verdict import NotComparable, Outcome
 
 _Process = Union["subprocess.Popen[bytes]", Fork]
@@ -34,6 +36,7 @@ _Process = Union["subprocess.Popen[bytes]", Fork]
 #: The child gets copies of the files, to protect the originals. Above this total size, no child is started.
 _MAX_COPIED_BYTES = 2**30
 _POLL_SECONDS = 0.02
+_NESTED_FOLDER = ".askee-folder"
 #: The program of a new process. Its arguments are the seed offset, the time limit and all of `sys.path`.
 _CHILD_PROGRAM = (
     "import sys; sys.path[:] = sys.argv[3:]; from askee._client.comparison.native_main import main; "
@@ -52,6 +55,7 @@ class NativeRun:
         self,
         pickled: bytes,
         files: Files,
+        neighbors: Mapping[Path, str],
         seconds: float,
         seed_offset: int = 0,
         env: Mapping[str, str] | None = None,
@@ -62,6 +66,7 @@ class NativeRun:
 
         :param pickled: the calls, as a task gets them
         :param files: the files of that task
+        :param neighbors: the result of `find_neighbors`
         :param seconds: the time limit
         :param seed_offset: added to the seed of the calls' random numbers. 0 gives those of the task
         :param env: additional environment variables
@@ -76,6 +81,7 @@ class NativeRun:
         self.crashes: dict[int, Outcome] = {}
         self._pickled = pickled
         self._files = files
+        self._neighbors = neighbors
         self._max_seconds = seconds
         self._seed_offset = seed_offset
         self._env = env or {}
@@ -130,9 +136,9 @@ class NativeRun:
         if size > _MAX_COPIED_BYTES:
             raise NotComparable("its files are too large to copy")
         with staged({**self._files, **_CHILD_FILES}, may_link=False) as (folder, _):
-            process = self._start(folder)
+            scratch = folder.parent
+            process = self._start(_add_neighbors(folder, self._neighbors), scratch)
             try:
-                scratch = folder.parent
                 exit_code = self._collect_answers(process, scratch, deadline)
                 if exit_code is None:
                     self.is_cut_short = True
@@ -141,12 +147,13 @@ class NativeRun:
             finally:
                 _kill(process)
 
-    def _start(self, folder: Path) -> _Process:
-        """Starts the child in the task's folder. Its input and its answers lie beside that folder."""
-        temporary = folder.with_name("tmp")
+    def _start(self, folder: Path, scratch: Path) -> _Process:
+        """Starts the child in the task's folder. Its input and its answers lie in `scratch`."""
+        temporary = scratch / "tmp"
         temporary.mkdir()
-        folder.with_name("input").write_bytes(self._pickled)
+        (scratch / "input").write_bytes(self._pickled)
         env = {"TMPDIR": str(temporary), "MPLCONFIGDIR": str(temporary), "MPLBACKEND": "agg", **self._env}
+        env[SCRATCH_VARIABLE] = str(scratch)
         path = [os.path.abspath(folder / CODE_FOLDER), os.path.abspath(folder)]
         if self._fork:
             self._fork.start(folder, path, env, self._max_seconds)
@@ -200,6 +207,42 @@ class NativeRun:
             index = int(file.stem)
             if index not in self._answers:
                 self._answers[index] = file.read_bytes()
+
+
+def find_neighbors(sent: Mapping[str, Path]) -> dict[Path, str]:
+    """
+    Returns a task's names for the sent paths such as `../data` or `../../data`, by those paths.
+
+    A task finds them at these paths too, because it works in the root folder, which is its own parent.
+
+    :param sent: the files and folders of the option `files`, by their names in a task
+    """
+    here = Path.cwd()
+    return {
+        Path(os.path.relpath(path)): name
+        for name, path in sent.items()
+        if path.parent in here.parents and not here.is_relative_to(path)
+    }
+
+
+def _add_neighbors(folder: Path, neighbors: Mapping[Path, str]) -> Path:
+    """Moves a task's folder deep enough into its parent to give it these neighbors. Returns its new path."""
+    if not neighbors:
+        return folder
+    depth = max(len(path.parts) for path in neighbors)
+    moved = folder.parent.joinpath(*[_NESTED_FOLDER] * depth)
+    os.renames(folder, moved)
+    for path, name in neighbors.items():
+        source, neighbor = moved / name, moved / path
+        # An empty folder is not sent.
+        if not source.exists():
+            continue
+        try:
+            neighbor.symlink_to(source, target_is_directory=source.is_dir())
+        except OSError:
+            # On Windows, a link needs a privilege.
+            (shutil.copytree if source.is_dir() else shutil.copy)(source, neighbor)
+    return moved
 
 
 def _interpreter_flags() -> list[str]:

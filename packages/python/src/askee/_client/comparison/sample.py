@@ -25,13 +25,13 @@ from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
-from ..._shipping.files import Files
+from ..._shipping.files import Files, named_paths
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
 from .causes import likely_cause, suggest_checks
 from .difference import Difference, judge
 from .fork import Fork
-from .native_run import NativeRun
+from .native_run import NativeRun, find_neighbors
 from .sampling import Comparison
 from .verdict import NotComparable, Outcome, Verdict
 
@@ -85,7 +85,10 @@ class Sample:
         self._files = files
         self._classes = classes
         self._has_fork = fork is not None
-        self._first_run = NativeRun(parcel.pickled, files, comparison.seconds_left, fork=fork)
+        self._neighbors = find_neighbors(named_paths(comparison.options.files))
+        self._first_run = NativeRun(
+            parcel.pickled, files, self._neighbors, comparison.seconds_left, fork=fork
+        )
         self._new_processes: dict[_Variant, NativeRun] = {} if fork else {"plain": self._first_run}
 
     def check(self, result: Result) -> Result:
@@ -241,6 +244,7 @@ class Sample:
             self._new_processes[variant] = NativeRun(
                 self._parcel.pickled,
                 self._files,
+                self._neighbors,
                 self._comparison.options.compare_seconds,
                 seed_offset=1 if variant == "reseeded" else 0,
                 env=env,

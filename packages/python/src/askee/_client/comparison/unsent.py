@@ -14,16 +14,17 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import itertools
 import os
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 
 from ..._campaign import Result
+from ..._guest.observation import PATTERN_SEPARATOR
 from ..._shipping.files import ITEMS_FOLDER, File, item_path
 from ..._shipping.packages.private_files import may_be_private
 from ..runtime import CODE_FOLDER
+from .listing import FolderContent, MovedPaths
 
 #: These folders hold the system and its settings, or lead to other computers.
 _FOREIGN_FOLDERS = (
@@ -34,9 +35,10 @@ _FOREIGN_FOLDERS = (
 _NETWORK_TYPES = ("9p", "afs", "autofs", "beegfs", "ceph", "cifs", "fuse.", "gpfs", "lustre", "nfs", "smb")
 #: The home folder of a task.
 _TASK_HOME = "/tmp"
-#: How many entries of a listed folder are examined.
-_MAX_ENTRIES = 10_000
-_CODE_SUFFIXES = (".py", ".pyc", ".ipynb")
+_WITHHELD = "is withheld because it may hold secrets. If volunteers may read it, add this path to files="
+_ABSOLUTE_WORKING_FOLDER = (
+    "the function looked for the folder '.' by its absolute path, which a task lacks. Use the relative path"
+)
 _CAUTION = "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
 
 
@@ -47,14 +49,18 @@ class UnsentPaths:
         """:param sent: the files and folders of the option `files`, by their names in a task"""
         self._sent = sent
         self._names_by_path = {path: name for name, path in sent.items()}
-        self._folders_above_sent = {folder for path in sent.values() for folder in path.parents}
         self._working_folder = Path.cwd()
         self._home = Path(os.path.expanduser("~"))
         self._script_folder = Path(os.path.abspath(sys.path[0]))
-        #: For each folder that was examined, an entry that was not sent, or None if it has none.
-        self._unsent_entries: dict[Path, Path | None] = {}
+        self._moved = MovedPaths(sent, self._working_folder)
+        self._folders_in_task = {folder for name in sent for folder in PurePosixPath(name).parents}
+        #: What is here of each partly sent folder that a task has listed, by its path in the task.
+        self._contents: dict[PurePosixPath, FolderContent] = {}
         #: The package of each withheld file, or subfolder with such a file, by its path below `CODE_FOLDER`.
         self._withheld: dict[str, str] = {}
+        #: The hidden and key-like entries that are left out of the sent folders.
+        self._withheld_entries: set[Path] = set()
+        self._folders_with_withheld: set[Path] = set()
 
     def add_withheld(self, paths: Iterable[str]) -> None:
         """Records the files of sent packages that stay here, because they may hold a secret."""
@@ -65,6 +71,11 @@ class UnsentPaths:
             for file_or_folder in (path, *path.parents):
                 if len(file_or_folder.parts) > 1:
                     self._withheld[str(file_or_folder)] = package
+
+    def add_withheld_entries(self, entries: Collection[Path]) -> None:
+        """Records the files and subfolders of sent folders that stay here, because they may hold a secret."""
+        self._withheld_entries.update(entries)
+        self._folders_with_withheld.update(folder for entry in entries for folder in entry.parents)
 
     def explain(self, result: Result) -> str | None:
         """
@@ -90,8 +101,11 @@ class UnsentPaths:
         for missed in result._missed_paths:
             for path in self._local_paths(missed):
                 # `lexists` does not follow a link, which may lead anywhere.
-                if os.path.lexists(path):
-                    return self._describe_missed(path)
+                if not os.path.lexists(path):
+                    continue
+                if Path(missed) == self._working_folder:
+                    return _ABSOLUTE_WORKING_FOLDER
+                return self._describe_missed(path)
             for path in _paths_beside_item(missed, result.input):
                 if os.path.lexists(path):
                     start = f"the function looked for {self._quote(path)}, which was not sent"
@@ -99,22 +113,42 @@ class UnsentPaths:
         return None
 
     def _explain_listed(self, result: Result) -> str | None:
-        if result.files:
-            # The call may have looked for the files that it has created.
+        if not result._listed_folders:
             return None
+        # An earlier native run may have left the files here that the call has created.
+        created = {path for name in map(PurePosixPath, result.files) for path in (name, *name.parents)}
         for listed in result._listed_folders:
-            for folder in self._local_paths(listed):
-                if folder not in self._unsent_entries:
-                    self._unsent_entries[folder] = self._find_unsent_entry(folder)
-                entry = self._unsent_entries[folder]
-                if entry is not None:
-                    start = f"the function listed {self._quote(folder)}, but {self._quote(entry)}"
-                    advice = self._advise(entry, "Add what it should find there to files=")
-                    return f"{start} was not sent. {advice}"
+            reported, separator, pattern = listed.rpartition(PATTERN_SEPARATOR)
+            if not separator:
+                reported, pattern = listed, "*"
+            # A task works in the root folder, so `/data` is `data` there.
+            name = PurePosixPath(reported.lstrip("/"))
+            folder = self._find_partly_sent(name)
+            if folder is None:
+                continue
+            for entry in self._content_of(name, folder).find_lacking(pattern):
+                if name / entry.relative_to(folder).as_posix() not in created:
+                    return f"the function listed {self._quote(folder)}, but {self._describe_entry(entry)}"
+            if not name.parts and (moved := self._moved.find_intruder(pattern)):
+                return (
+                    f"the function listed '.', where a task also has {moved.name!r}, which is sent from "
+                    f"{self._quote(moved)}. Move it below the current folder, or narrow the search"
+                )
         return None
+
+    def _describe_entry(self, entry: Path) -> str:
+        name = self._name_in_task(entry)
+        if self._is_withheld(entry):
+            return f"{self._quote(entry)} {_WITHHELD}"
+        if name is not None:
+            return f"{self._quote(entry)} is not there in a task. Use the relative path {name!r}"
+        advice = self._advise(entry, "Add what it should find there to files=")
+        return f"{self._quote(entry)} was not sent. {advice}"
 
     def _describe_missed(self, path: Path) -> str:
         start = f"the function looked for {self._quote(path)}, which exists on this computer but"
+        if self._is_withheld(path):
+            return f"a task reported that it looked for {self._quote(path)}, which {_WITHHELD}"
         name = self._name_in_task(path)
         if name is None:
             problem, remedy = "was not sent", f"Pass files=[{self._quote(path)}]"
@@ -163,8 +197,12 @@ class UnsentPaths:
             # With `files=["/home/ann/data"]`, a task's `data/a.csv` is `/home/ann/data/a.csv` here.
             return [literal, self._sent[first] / rest]
         if reported.startswith("/"):
-            # A task works in the root folder, so `Path("data").resolve()` is `/data` there.
-            return [literal, self._working_folder / relative]
+            # A task works in the root folder, so `Path("data").resolve()` is `/data` there. So are
+            # `Path("../data").resolve()`, and a module's `Path(__file__).parent.parent / "data"`.
+            folders = [self._working_folder]
+            if self._may_test(Path(os.path.normpath(literal))):
+                folders += [self._script_folder.parent, self._working_folder.parent]
+            return [literal, *(folder / relative for folder in folders)]
         return [literal]
 
     def _may_test(self, path: Path) -> bool:
@@ -180,43 +218,46 @@ class UnsentPaths:
         lowered = path.as_posix().lower()
         return not f"{lowered}/".startswith(_avoided_folders(self._working_folder))
 
-    def _find_unsent_entry(self, folder: Path) -> Path | None:
+    def _find_partly_sent(self, name: PurePosixPath) -> Path | None:
         """
-        Returns the first entry that a task's listing of the folder lacks, and that the function may need.
-
-        Returns None if there is no such entry, or if the folder is not partly sent.
-        """
-        if not self._is_partly_sent(folder):
-            return None
-        entries: list[Path] = []
-        with contextlib.suppress(OSError), os.scandir(folder) as listing:
-            entries = sorted(folder / entry.name for entry in itertools.islice(listing, _MAX_ENTRIES))
-        sent = {entry for entry in entries if self._is_or_holds_sent_path(entry)}
-        unsent = (entry for entry in entries if _looks_like_data(entry) and entry not in sent)
-        if not sent:
-            return next(unsent, None)
-        # A report does not show the pattern of a `glob`, so the sent entries stand for the pattern: if
-        # `a.csv` was sent, `b.csv` counts, but `b.txt` does not.
-        suffixes = {entry.suffix for entry in sent if entry.suffix}
-        if not suffixes:
-            # Only names without a suffix were sent, which are mostly folders: with `run1`, `run2` counts.
-            suffixes = {""}
-        return next((entry for entry in unsent if entry.suffix in suffixes), None)
-
-    def _is_or_holds_sent_path(self, path: Path) -> bool:
-        return path in self._names_by_path or path in self._folders_above_sent
-
-    def _is_partly_sent(self, folder: Path) -> bool:
-        """
-        Whether a task has the folder, as the working folder or a subfolder, without getting all its entries.
+        Returns the folder here that a task's folder stands for, if a task may lack some of its entries.
 
         With `files=["data/a.csv"]`, that is true of the working folder and of `data`.
         """
-        is_in_task = folder == self._working_folder or folder in self._folders_above_sent
-        if not is_in_task or not folder.is_relative_to(self._working_folder):
-            return False
-        is_sent_whole = self._name_in_task(folder) is not None
-        return not is_sent_whole
+        if any(part == ".." or Path(part).name != part for part in name.parts):
+            # The path leads elsewhere. On Windows, a part could also hold a drive or further folders.
+            return None
+        if name == PurePosixPath(CODE_FOLDER):
+            # A module that was sent has listed its own folder.
+            return self._script_folder
+        sent = self._find_sent_name(name)
+        if sent is not None:
+            folder = self._sent[sent] / name.relative_to(sent)
+            return folder if folder in self._folders_with_withheld else None
+        return self._working_folder / name if name in self._folders_in_task or not name.parts else None
+
+    def _content_of(self, name: PurePosixPath, folder: Path) -> FolderContent:
+        def to_task(entry: Path) -> PurePosixPath:
+            return name / entry.relative_to(folder).as_posix()
+
+        def is_in_task(entry: Path) -> bool:
+            is_sent = self._find_sent_name(to_task(entry)) is not None and not self._is_withheld(entry)
+            return is_sent or to_task(entry) in self._folders_in_task
+
+        def may_enter(entry: Path) -> bool:
+            is_sent = self._find_sent_name(to_task(entry)) is not None
+            return self._may_test(entry) and (not is_sent or entry in self._folders_with_withheld)
+
+        if name not in self._contents:
+            self._contents[name] = FolderContent(folder, is_in_task, may_enter)
+        return self._contents[name]
+
+    def _is_withheld(self, path: Path) -> bool:
+        return not self._withheld_entries.isdisjoint((path, *path.parents))
+
+    def _find_sent_name(self, name: PurePosixPath) -> str | None:
+        """Returns the name of the sent file or folder that is, or that holds, a path in a task."""
+        return next((str(one) for one in (name, *name.parents) if str(one) in self._sent), None)
 
     def _name_in_task(self, path: Path) -> str | None:
         """Returns a task's name for a path that the option `files` covers, and otherwise None."""
@@ -233,11 +274,6 @@ class UnsentPaths:
 def _ignoring_case(path: Path) -> Path:
     """Returns the normalized path in lowercase, because some file systems ignore case."""
     return Path(os.path.normpath(path).lower())
-
-
-def _looks_like_data(entry: Path) -> bool:
-    """Whether a folder's entry is neither hidden, nor Python's own like `__pycache__`, nor code."""
-    return not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
 
 
 def _paths_beside_item(reported: str, item: object) -> Iterator[Path]:
