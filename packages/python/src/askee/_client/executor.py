@@ -212,6 +212,8 @@ class Executor(concurrent.futures.Executor):
         if wait:
             with reporting_interrupts(), self._changed:
                 self._changed.wait_for(lambda: self._thread_count == 0)
+            with self._job.submitting:
+                self._job.continuation.conclude()
             self._conclude()
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
