@@ -1,6 +1,7 @@
 /** `@askee/core` without the logger, which needs threads. */
 import { performance } from 'node:perf_hooks'
 
+export * from '../../../../packages/core/src/adapters/disk-space.ts'
 export * from '../../../../packages/core/src/adapters/lock-host.ts'
 export * from '../../../../packages/core/src/adapters/rename.ts'
 export * from '../../../../packages/core/src/adapters/system.ts'
