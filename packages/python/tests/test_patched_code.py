@@ -86,12 +86,15 @@ class NestedClasses(Cases):
         )
 
     def test_an_unchanged_one_adds_nothing_to_the_call(self):
-        script = f"""{NESTED}
-from askee._shipping import class_patches, class_source
+        script = f"""import dataclasses
+{NESTED} @dataclasses.dataclass
+ class D: n: int = 1; items: list = dataclasses.field(default_factory=list)
+from askee._shipping import changed_names, class_patches, class_source
 statement = class_source.class_source(A, globals()).statement
-print(class_patches.PatchFinder([], [], bool).find(A, statement))
+print(class_patches.PatchFinder([], changed_names.ChangedNames(), bool).find(A, statement))
+print(class_patches.deleted_paths(A, statement))
 """
-        self.assertEqual(run_with_prelude(script), ["{}"])
+        self.assertEqual(run_with_prelude(script), ["{}", "[]"])
 
 
 class ScriptClasses(Cases):
@@ -101,6 +104,8 @@ class ScriptClasses(Cases):
             ("class A:\n @staticmethod\n def f(n=[]): return n\nA.f().append(1)", "A.f()"),
             ("class A:\n def f(self): pass\nA.f.n = 2", "A.f.n"),
             ("class A: __version__ = 1; _is_on = 0\nA.__version__ = A._is_on = 2", "A.__version__, A._is_on"),
+            ("class A: pass\nA.__doc__ = 'new'", "A.__doc__"),
+            ("@functools.cache\ndef x(): pass\nx.scale = 2", "x.scale"),
             ("class A: _pick = max\nA._pick = min", "A._pick(1, 2)"),
             ("class A(enum.Enum): LOW = 1\nA.LOW.weight = A.n = 2", "A.LOW.weight, A.n"),
             ("class A(typing.NamedTuple):\n n: int\n items = []\nA.items.append(1)", "A.items"),
@@ -166,6 +171,10 @@ class OwnModules(Cases):
     def test_a_wrapper_with_the_name_of_the_module_s_function_arrives(self):
         statements = "import m\nx = m.other\nm.other = functools.wraps(x)(lambda: 2 * x())"
         self.assert_native((statements, "m.other()"), m=MODULE)
+
+    def test_an_attribute_may_be_named_by_a_string(self):
+        statements = "import m\nfor x in ('IS_FAST', 'LIMIT'): setattr(m, x, 2)"
+        self.assert_native((statements, "m.IS_FAST, getattr(m, 'LIMIT')"), m=MODULE)
 
     def test_an_edit_without_a_reload_does_not_replace_a_nested_value(self):
         edit = "x = pathlib.Path('m.py')\nx.write_text(x.read_text().replace('width = 1', 'width = 2'))"

@@ -11,14 +11,15 @@ from __future__ import annotations
 import ast
 import dataclasses
 import enum
-from collections.abc import Callable, Collection, Container, Iterator
+from collections.abc import Callable, Collection, Iterator
 from types import FunctionType
 
 from .._guest.wire import Namespace
+from .changed_names import ChangedNames
 from .class_fit import Statement, compare_class, is_named_tuple, nested_classes
 from .class_fit.values import UNKNOWN, Match, callee_name, look_up
 from .class_state import data_attributes, defaults_of
-from .members import changed_members, deleted_members, mangled, member_nodes
+from .members import DESCRIPTORS, changed_members, deleted_members, mangled, member_nodes
 from .session import is_portable
 from .syntax import last_name
 
@@ -32,14 +33,14 @@ _PLAIN_DECORATORS = ("staticmethod", "classmethod")
 class PatchFinder:
     #: The top-level names of the researcher's modules.
     own: Collection[str]
-    #: The names of the attributes that the researcher's code may have changed since their objects were made.
-    changed_names: Container[str]
+    changed_names: ChangedNames
     can_send: Callable[[object], bool]
 
     def find(self, kind: type, statement: Statement) -> Namespace:
         """Returns the values to assign after the statement has run, by their paths."""
         patches = dict(_method_patches(kind, statement))
         patches.update(_special_attributes(kind, statement))
+        patches.update(self._assigned_members(kind))
         patches.update(tuple_defaults(kind))
         patches.update(self._enum_attributes(kind))
         for name, nested, inner in nested_classes(kind, statement):
@@ -78,6 +79,16 @@ class PatchFinder:
         is_same = statement.match(written, value) is Match.SAME or look_up(written, statement.scope) is value
         return not is_same and self.can_send(value)
 
+    def _assigned_members(self, kind: type) -> Iterator[_Patch]:
+        """Yields the descriptors and special attributes that a line such as `Model.__doc__ = text` sets."""
+        ordinary = data_attributes(kind)
+        for name, value in vars(kind).items():
+            is_assigned = (kind.__name__, name) in self.changed_names.assigned
+            is_fixed = issubclass(kind, (enum.Enum, tuple))
+            is_covered = name in ordinary or callable(value) or isinstance(value, DESCRIPTORS)
+            if is_assigned and not is_fixed and not is_covered and self.can_send(value):
+                yield name, value
+
     def _enum_attributes(self, kind: type) -> Iterator[_Patch]:
         """Yields the attributes of an enum's members, as after `Color.RED.weight = 2`."""
         if issubclass(kind, enum.Enum):
@@ -91,7 +102,11 @@ def deleted_paths(kind: type, statement: Statement) -> list[str]:
     """Returns the paths of the members that the statement defines, at any depth, and that no longer exist."""
     paths = deleted_members(kind, statement.node)
     for name, nested, inner in nested_classes(kind, statement):
-        paths += [f"{name}.{path}" for path in deleted_paths(nested, inner)]
+        for path in deleted_paths(nested, inner):
+            # A decorator such as `dataclass` removes `items = field(...)`, and does so again in a task.
+            is_field = inner.node.decorator_list and isinstance(inner.assigned.get(path), ast.Call)
+            if not is_field:
+                paths.append(f"{name}.{path}")
     return paths
 
 

@@ -18,15 +18,15 @@ import os
 import re
 import sys
 import types
-from collections.abc import Container, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Literal, NamedTuple
 
 from .._guest.settings import ItemStep, Step, Variable, follow
 from .bytecode import codes_in
+from .changed_names import MUTATORS, ChangedNames
 from .packages.installed import is_in_standard_library, is_installed
 from .private_values import words_in
-from .syntax import called_name
 
 #: What code does with an object: it replaces it, changes it in place, calls it, or deletes it.
 Action = Literal["assign", "mutate", "call", "delete"]
@@ -34,16 +34,12 @@ Action = Literal["assign", "mutate", "call", "delete"]
 #: The containers whose changes in place can be sent.
 MUTABLE_CONTAINERS = (dict, list, set)
 
-#: The methods that change a container in place.
-_MUTATORS = {"add", "append", "clear", "discard", "extend", "insert", "pop", "remove", "setdefault", "update"}
 #: The name of a function that probably changes a setting: `seterr` or `use_style`, but not `setup`.
 _SETTER = re.compile(r"^set(?!up)|(^|_)(set|use|enable|disable|config|configure)(_|$)")
 #: A setter often leaves the work to a private function, so the functions that it uses are searched too.
 _SETTER_DEPTH = 2
 #: A string of this length or more is not taken for the name of a parameter.
 _MAX_WORD_LENGTH = 100
-_CONSTRUCTORS = ("__init__", "__new__", "__post_init__")
-_ANY_NAME = "*"
 
 
 class Reference(NamedTuple):
@@ -80,15 +76,7 @@ class Script(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case. They help to judge whether a variable's value may be private.
     written: frozenset[str]
-    #: The attributes of any object that it assigns or mutates, other than in a constructor.
-    changed_names: Container[str]
-
-
-class _AnyName:
-    """The attributes that `setattr(config, name, value)` may change."""
-
-    def __contains__(self, _name: object) -> bool:
-        return True
+    changed_names: ChangedNames
 
 
 class _Scan(NamedTuple):
@@ -101,8 +89,7 @@ class _Scan(NamedTuple):
     words: frozenset[str]
     #: All words of its text, in lower case.
     written: frozenset[str]
-    #: As in `Script`, with `_ANY_NAME` if it computes an attribute's name.
-    changed_names: frozenset[str]
+    changed_names: ChangedNames
 
 
 def scan_script() -> Script:
@@ -110,16 +97,14 @@ def scan_script() -> Script:
     sites: dict[str, list[Site]] = {}
     words: set[str] = set()
     written: set[str] = set()
-    changed: set[str] = set()
+    changed = ChangedNames()
     for name, scans in _scan_own_modules():
         sites[name] = _sites_in_imports(scans)
         for scan in scans:
             words.update(scan.words)
             written.update(scan.written)
             changed.update(scan.changed_names)
-    return Script(
-        sites, frozenset(words), frozenset(written), _AnyName() if _ANY_NAME in changed else changed
-    )
+    return Script(sites, frozenset(words), frozenset(written), changed)
 
 
 def _sites_in_imports(scans: list[_Scan]) -> list[Site]:
@@ -197,11 +182,10 @@ def _scan(source: str | bytes) -> _Scan:
     imports: dict[str, Reference] = {}
     sites: list[Site] = []
     words: set[str] = set()
-    changed_names: set[str] = set()
+    changed_names = ChangedNames()
     for node, function in _walk(source):
         is_in_function = function is not None
-        if function not in _CONSTRUCTORS:
-            changed_names.update(_attributes_changed_by(node))
+        changed_names.record(node, function)
         if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Del):
             deletion = _change_to(node, "delete")
             sites += [Site(*deletion, is_in_function)] if deletion else []
@@ -215,21 +199,7 @@ def _scan(source: str | bytes) -> _Scan:
                 words.add(node.value.rpartition("__")[2])
         elif change := _change_made_by(node):
             sites.append(Site(change.action, change.target, is_in_function))
-    return _Scan(imports, sites, frozenset(words), words_in(source), frozenset(changed_names))
-
-
-def _attributes_changed_by(node: ast.AST) -> list[str]:
-    """Returns `b` for `a.b = 1`, `a.b[0] = 1` and `a.b.append(1)`, whatever `a` is."""
-    if isinstance(node, ast.Call) and called_name(node) == "setattr" and len(node.args) == 3:
-        name = node.args[1]
-        return [str(name.value) if isinstance(name, ast.Constant) else _ANY_NAME]
-    if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr in _MUTATORS:
-        node = node.func.value
-    elif not isinstance(getattr(node, "ctx", None), (ast.Store, ast.Del)):
-        return []
-    while isinstance(node, ast.Subscript):
-        node = node.value
-    return [node.attr] if isinstance(node, ast.Attribute) else []
+    return _Scan(imports, sites, frozenset(words), words_in(source), changed_names)
 
 
 def _walk(source: str | bytes) -> Iterator[tuple[ast.AST, str | None]]:
@@ -281,7 +251,7 @@ def _change_made_by(node: ast.AST) -> Change | None:
         if isinstance(name, ast.Constant) and isinstance(name.value, str):
             return _change_to(ast.Attribute(owner, name.value), "assign")
         return None
-    if isinstance(function, ast.Attribute) and function.attr in _MUTATORS:
+    if isinstance(function, ast.Attribute) and function.attr in MUTATORS:
         return _change_to(function.value, "mutate")
     return _change_to(function, "call")
 

@@ -21,7 +21,7 @@ from .texts import texts_of
 #: A `def` or `class` statement in the body of a class.
 _MemberNode = Union[ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef]
 
-_DESCRIPTORS = (staticmethod, classmethod, property, functools.cached_property, functools.partialmethod)
+DESCRIPTORS = (staticmethod, classmethod, property, functools.cached_property, functools.partialmethod)
 #: Where descriptors and other wrappers hold their functions.
 _WRAPPER_ATTRIBUTES = ("__func__", "func", "fget", "fset", "fdel", "fn")
 #: The names under which the researcher's script or notebook runs.
@@ -42,7 +42,7 @@ def changed_members(
         nodes_by_name.setdefault(mangled(node.name, statement), []).append(node)
     changed = {}
     for name, member in vars(kind).items():
-        if not (callable(member) or isinstance(member, _DESCRIPTORS)):
+        if not (callable(member) or isinstance(member, DESCRIPTORS)):
             continue
         origin = _origin_of(name, member, kind, statement, nodes_by_name.get(name, []), own)
         if origin is _Origin.ASSIGNED or (origin is _Origin.UNCERTAIN and can_send(member)):
@@ -135,7 +135,7 @@ def patched_members(kind: type) -> dict[str, object]:
     """Returns the members of an imported class that have code from the researcher's script or notebook."""
     patched: dict[str, object] = {}
     for name, member in vars(kind).items():
-        if not isinstance(member, (FunctionType, *_DESCRIPTORS)):
+        if not isinstance(member, (FunctionType, *DESCRIPTORS)):
             continue
         if any(_module_of(function) in _MAIN_MODULES for function in _functions_of(member)):
             patched[name] = member
@@ -146,7 +146,7 @@ def own_methods(kind: type) -> list[tuple[str, FunctionType]]:
     """Returns the functions that a statement of this class has defined, with the names of their members."""
     methods = []
     for name, member in list(vars(kind).items()):
-        if callable(member) or isinstance(member, _DESCRIPTORS):
+        if callable(member) or isinstance(member, DESCRIPTORS):
             methods += [
                 (name, function) for function in _functions_of(member) if _is_method_of(function, kind)
             ]

@@ -13,7 +13,7 @@ import enum
 import functools
 import inspect
 import itertools
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from types import FunctionType, ModuleType
 from typing import cast
 
@@ -63,10 +63,12 @@ def patches(
                 "the value from the import. Make the change in an initializer"
             )
     for module, owner in by_name.items():
-        # An edit without a reload may have changed any value that a task's import makes.
-        changed_names = names if was_rewritten(owner) else script.changed_names
-        for path, value in _plain_parts(owner, names, set(by_name), changed_names):
-            if is_new(module, path):
+        # An edit without a reload, or `setattr(config, name, value)`, may have changed any value.
+        is_open = was_rewritten(owner) or module.rpartition(".")[2] in script.changed_names.open_owners
+        for path, value in _plain_parts(owner, names, set(by_name)):
+            may_have_changed = is_open or (len(path) > 1 and path[-1] in script.changed_names)
+            is_initial = len(path) == 1 and has_initial_value(sources[module], path[0], value)
+            if may_have_changed and not is_initial and is_new(module, path):
                 yield module, path, value
 
 
@@ -108,10 +110,8 @@ def _target_of(site: Site, modules: Mapping[str, ModuleType]) -> Assignment | No
     return module, path, value
 
 
-def _plain_parts(
-    module: ModuleType, names: set[str], own: set[str], changed_names: Container[str]
-) -> Iterator[tuple[_Path, object]]:
-    """Yields the plain attributes below a module's variables that the code uses and that may have changed."""
+def _plain_parts(module: ModuleType, names: set[str], own: set[str]) -> Iterator[tuple[_Path, object]]:
+    """Yields the plain values that the code uses among a module's variables, and their attributes."""
     pending: list[tuple[_Path, object]] = [((), module)]
     seen: set[int] = set()
     # The loop appends to this queue.
@@ -120,9 +120,7 @@ def _plain_parts(
             if name not in names or name.startswith("__"):
                 continue
             if is_portable(value) or isinstance(value, enum.Enum):
-                is_fixed = isinstance(owner, enum.EnumMeta)
-                if path and name in changed_names and not is_fixed:
-                    yield (*path, name), value
+                yield (*path, name), value
             elif len(path) < _MAX_DEPTH and id(value) not in seen and _has_own_attributes(value, own):
                 seen.add(id(value))
                 pending.append(((*path, name), value))

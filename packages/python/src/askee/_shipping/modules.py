@@ -21,7 +21,7 @@ import contextlib
 import functools
 import sys
 import warnings
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple, Protocol
@@ -44,7 +44,7 @@ from .local_packages import (
 from .packages.imports import imports_of
 from .packages.installed import is_installed, is_module, top_of, top_of_path
 from .packages.selection import Packages, Unavailable
-from .syntax import called_name, list_calls, list_imports
+from .syntax import list_imports, list_literal_arguments
 
 #: Every task has these modules.
 _BUILT_IN = ("askee", "__main__")
@@ -95,6 +95,8 @@ class Modules:
         self.reads_clock = False
         #: Whether an estimator of another version of scikit-learn is sent by its parameters.
         self.remakes_estimators = False
+        #: The attributes that the code reads by a literal name, as in `getattr(config, "N")`.
+        self.looked_up: set[str] = set()
         self.limits = Limits(runtime.limits)
         self._runtime = runtime
         #: The provided modules that no code has imported yet.
@@ -174,6 +176,7 @@ class Modules:
                 warnings.warn(advice, stacklevel=2)
         self._require_statements(tree, user, is_optional)
         self._require_imported_by_name(tree, user)
+        self.looked_up.update(list_literal_arguments(tree, ("getattr", "hasattr"), position=1))
         if not is_optional:
             self._check_code(tree, user)
 
@@ -257,7 +260,7 @@ class Modules:
 
     def _require_imported_by_name(self, tree: ast.AST, user: str) -> None:
         """Requires, as optional, the installed packages in calls such as `import_module("a")`."""
-        for name in _imported_by_name(tree):
+        for name in list_literal_arguments(tree, ("import_module", "__import__"), position=0):
             top = top_of(name)
             if not self._runtime.has(top) and any(map(is_installed, roots_of(top))):
                 self.require(name, user, is_optional=True)
@@ -425,15 +428,6 @@ class Modules:
 def _can_replace_runtime_module(roots: list[Path]) -> bool:
     """Whether a local module is sent although the runtime has one of that name. A mere folder is not."""
     return not has_extensions(roots) and any(map(is_module, roots))
-
-
-def _imported_by_name(tree: ast.AST) -> Iterator[str]:
-    """Yields the literal arguments of `import_module` and `__import__`."""
-    for call in list_calls(tree):
-        if called_name(call) in ("import_module", "__import__") and call.args:
-            argument = call.args[0]
-            if isinstance(argument, ast.Constant) and isinstance(argument.value, str):
-                yield argument.value
 
 
 def _missing(name: str, user: str, reason: Unavailable) -> AskeeError:

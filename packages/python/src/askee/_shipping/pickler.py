@@ -48,6 +48,7 @@ from .reducers import (
     is_row_class,
     is_single_dispatch,
     needs_codec,
+    reduce_cached,
     reduce_descriptor,
     reduce_global_generator,
     reduce_named_tuple,
@@ -175,7 +176,7 @@ class CallPickler(pickle.Pickler):
                 set_state=rebuild.fill_dispatcher,
             )
         if isinstance(definition, CACHED_FUNCTION):
-            return rebuild.make_cached, (definition.__wrapped__, definition.cache_parameters())
+            return reduce_cached(definition)
         return self._reduce_function(definition)
 
     def _is_script_wrapper(self, definition: Definition) -> bool:

@@ -13,6 +13,7 @@ from .class_patches import tuple_defaults
 from .class_state import added_tuple_members
 from .members import patched_members
 from .reduction import Reduction, reduce_to
+from .session import is_portable
 
 #: Arrays and frames from this size on become files, so that a volunteer gets one copy for all of its tasks.
 LARGE_BYTES = 256 * 1024
@@ -45,6 +46,17 @@ def reduce_patched_class(kind: type, module: str) -> Reduction | None:
     return reduce_to(
         rebuild.module_value, (module, kind.__qualname__), state=patches, set_state=rebuild.patch_classes
     )
+
+
+def reduce_cached(function: Definition) -> Reduction:
+    """Serializes a wrapper from `functools.cache`, with the plain attributes that were assigned to it."""
+    original = function.__wrapped__
+    added = {
+        name: value
+        for name, value in vars(function).items()
+        if not name.startswith("__") and is_portable(value) and getattr(original, name, ...) is not value
+    }
+    return reduce_to(rebuild.make_cached, (original, function.cache_parameters()), state=added or None)
 
 
 def is_row_class(kind: type) -> bool:

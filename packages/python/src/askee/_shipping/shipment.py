@@ -187,6 +187,8 @@ class Shipment:
         """
         names = pickler.mentioned
         loaded = list(self.modules.loaded)
+        if loaded and not names.isdisjoint(("getattr", "hasattr")):
+            names |= self.modules.looked_up
         key = frozenset(names), len(loaded)
         if key not in self._module_values:
             # `assignments` adds the reached names to `names`.

@@ -51,6 +51,15 @@ def list_calls(tree: ast.AST) -> list[ast.Call]:
     return [node for node in ast.walk(tree) if isinstance(node, ast.Call)]
 
 
+def list_literal_arguments(tree: ast.AST, functions: tuple[str, ...], position: int) -> Iterator[str]:
+    """Yields the strings that calls of these functions have as their argument at `position`."""
+    for call in list_calls(tree):
+        if called_name(call) in functions and len(call.args) > position:
+            argument = call.args[position]
+            if isinstance(argument, ast.Constant) and isinstance(argument.value, str):
+                yield argument.value
+
+
 def called_name(call: ast.Call) -> str:
     """Returns `f` for both `f()` and `a.f()`, and an empty string if the callee has no name."""
     return last_name(call.func)
