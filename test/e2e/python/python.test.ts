@@ -105,6 +105,32 @@ print(*(result.error for result in waiting))
     expect(tasks.map(({ index, name }) => `${index} ${name}`).sort()).toEqual(['0 0', '1 1', '2 2'])
   })
 
+  it('CMP-24 a list without an item reuses the other results in a job of its own, which outlives the first', async () => {
+    const run = (inputs: string) =>
+      python(
+        `import askee\nresults = askee.map("my-task/task.wasm", ${inputs}, name="shorter")\nlist(results)\nprint(results.id, end="")`,
+      )
+    const first = await run('["11", "987654321", "13"]')
+    const second = await run('["13", "14", "11"]')
+    expect(second.stderr).toContain(`Reusing 2 results of job ${first.stdout.slice(0, 12)}`)
+    const read = (job: string) =>
+      python(`import askee\nprint(*(one.text.split()[3][:2] for one in askee.results("${job}")))`)
+    expect((await read(first.stdout)).stdout).toBe('11 98 13\n')
+    const byName = await askee(['results', 'shorter', '--json', '--data', at('requester')])
+    expect(JSON.parse(byName.stdout)).toMatchObject({ id: second.stdout, confidence: { results: 3 } })
+
+    await askee(['jobs', 'delete', first.stdout, '--data', at('requester')])
+    expect((await read('shorter')).stdout).toBe('13 14 11\n')
+    const { stdout } = await python(`
+import askee, zipfile
+path = askee.record("shorter", "shorter.zip")
+with zipfile.ZipFile(path) as record:
+    has_removed_item = any(b"987654321" in record.read(name) for name in record.namelist())
+print(askee.verify(path, sample="all")["replays"]["equal"], has_removed_item)
+`)
+    expect(stdout).toBe('3 False\n')
+  })
+
   it('CMP-24 the Python API saves and verifies a record, and raises if it differs', async () => {
     const { stdout } = await python(`
 import askee, os
