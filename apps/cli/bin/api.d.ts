@@ -38,8 +38,10 @@ export interface Agent {
    * Leaving the loop early cancels it. A failed task is a result, not an exception.
    */
   run(program: string, options?: JobOptions): AsyncGenerator<JobEvent, void, undefined>
+  /** Lists every name that the job's record would publish, and writes no file. */
+  record(job: string, options: RecordOptions & { readonly dryRun: true }): Promise<RecordListing>
   /** Saves the ended job with this name or id as one file that anybody can verify, as `askee record` does. */
-  record(job: string, options?: RecordOptions): Promise<SavedRecord>
+  record(job: string, options?: RecordOptions & { readonly dryRun?: false }): Promise<SavedRecord>
   /** Whether the agent's own machine works as a volunteer, and why or why not, as in `askee why`. */
   status(options?: CallOptions): Promise<VolunteerStatus>
   /** The agent's volunteers, as in `askee volunteers`. */
@@ -167,21 +169,58 @@ export interface Volunteer {
 export interface RecordOptions extends CallOptions {
   /** The file to write. Default: a name with the job's id, in the working directory. */
   readonly output?: string
+  /** Each is a name, optionally with an ORCID: `Name <https://orcid.org/0000-0002-1825-0097>`. */
   readonly authors?: readonly string[]
-  /** An SPDX identifier, such as `CC-BY-4.0`. */
+  /** The SPDX identifier of the license of your code, inputs and results, such as `CC-BY-4.0`. */
   readonly license?: string
   /** Larger input files are left out, and named by their SHA-256. */
   readonly maxInputMb?: number
 }
 
-export interface SavedRecord {
-  readonly path: string
+/** What a record publishes. */
+export interface RecordListing {
+  /** The size of the file. */
   readonly bytes: number
   readonly tasks: number
   /** The key to publish with the record. */
   readonly signer: string
+  /** Empty if the agent runs Askee 0.6.0. */
+  readonly contents: readonly RecordContent[]
+  /** The programs, functions and files of which the results used more than one version. */
+  readonly severalVersions: readonly { readonly name: string; readonly count: number }[]
+  /** The contents as text, with the first names of each kind. */
+  readonly report: string
   /** What you should know before you publish it. */
   readonly warnings: readonly string[]
+}
+
+/** One kind of content (docs/researchers/records.md). */
+export interface RecordContent {
+  /** `leftOut` has the files that `maxInputMb` has left out. */
+  readonly kind:
+    | 'program'
+    | 'code'
+    | 'packages'
+    | 'shared'
+    | 'inputs'
+    | 'items'
+    | 'results'
+    | 'volunteers'
+    | 'receipts'
+    | 'runtime'
+    | 'leftOut'
+  readonly count: number
+  readonly bytes: number
+  /** A dry run lists all `count` names, and a saved record only the first. Receipts have no names. */
+  readonly entries: readonly {
+    readonly name: string
+    readonly version?: string | undefined
+    readonly bytes: number
+  }[]
+}
+
+export interface SavedRecord extends RecordListing {
+  readonly path: string
 }
 
 export interface VerifyOptions extends CallOptions {
@@ -196,7 +235,7 @@ export interface VerifyOptions extends CallOptions {
 }
 
 export interface Verification {
-  /** `incomplete`: nothing differs, but a chosen task could not be replayed. */
+  /** `incomplete`: nothing differs, but a chosen task could not be replayed. `verified` covers the results only as far as `replays` says. */
   readonly verdict: 'verified' | 'different' | 'incomplete'
   /** What was found, and what that proves and does not prove, in plain words. */
   readonly report: string
@@ -207,4 +246,8 @@ export interface Verification {
   readonly replays: { readonly chosen: number; readonly equal: number }
   /** The first 100 differences. One without a task concerns the whole record. */
   readonly differences: readonly { readonly task?: string; readonly problem: string }[]
+  /** The files that the record does not list, with the first 100 paths. A `misleading` one could be taken for a result, and is a difference too. */
+  readonly unlisted: Readonly<
+    Record<'ignored' | 'misleading', { readonly count: number; readonly paths: readonly string[] }>
+  >
 }

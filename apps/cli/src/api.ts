@@ -4,7 +4,7 @@ import { type ControlClient, createControlClient, MAX_VOLUNTEER_PAGE } from '@as
 import type * as api from '../bin/api.js'
 import { runJob } from './api/job.ts'
 import { parseCallOptions, parseConnectOptions } from './api/options.ts'
-import { saveJobRecord, verifyRecordFile } from './api/records.ts'
+import { exportJobRecord, verifyRecordFile } from './api/records.ts'
 import { defaultDataDirectory } from './commands/options.ts'
 
 /** The longest path of a socket that every system accepts, in bytes. */
@@ -24,8 +24,9 @@ export const connect: typeof api.connect = async (options = {}) => {
   return {
     node: (await call({ signal }, (client) => client.status(undefined, 0))).node,
     run: (program, given = {}) => runJob(program, given, startFolder(given), socket),
-    record: (job, given = {}) =>
-      call({ signal: given.signal }, (client) => saveJobRecord(client, job, given)),
+    // The result has a `path` unless `dryRun` is set, which only the overloads express.
+    record: ((job: string, given: api.RecordOptions = {}) =>
+      call({ signal: given.signal }, (client) => exportJobRecord(client, job, given))) as api.Agent['record'],
     status: (given = {}) => call(given, (client) => client.state()),
     volunteers: async (given = {}) =>
       (await call(given, (client) => client.volunteers({ limit: MAX_VOLUNTEER_PAGE }))).volunteers,

@@ -38,6 +38,8 @@ export const AGENT_FEATURES = [
   'problems',
   /** `POST /v1/campaigns/:id/record`. */
   'records',
+  /** `POST /v1/campaigns/:id/record/listing`. Records have version 2 of the format. */
+  'record-listing',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -12,6 +12,7 @@ const recordSchema = z.strictObject({
   authors: z.array(z.string()).optional(),
   license: z.string().optional(),
   maxInputMb: z.number().min(0).max(1e6).optional(),
+  dryRun: z.boolean().optional(),
 })
 const verifySchema = z.strictObject({
   signal,
@@ -25,13 +26,14 @@ const verifySchema = z.strictObject({
     .optional(),
 })
 
-export async function saveJobRecord(
+export async function exportJobRecord(
   client: ControlClient,
   job: string,
   given: api.RecordOptions,
-): Promise<api.SavedRecord> {
+): Promise<api.RecordListing> {
   const options = parse(recordSchema, given)
-  return (await import('../commands/jobs/export-record.ts')).exportRecord(client, String(job), options)
+  const { exportRecord } = await import('../commands/jobs/export-record.ts')
+  return exportRecord(client, String(job), { ...options, all: options.dryRun })
 }
 
 export async function verifyRecordFile(path: string, given: api.VerifyOptions): Promise<api.Verification> {

@@ -1,5 +1,5 @@
 /** The window's English texts for the agent's codes, which the command prints too. They need no message formatter. */
-import type { ReasonCode, StateReasonView } from '@askee/client'
+import type { ContentGroupView, ReasonCode, StateReasonView } from '@askee/client'
 import researcher from './en/researcher.json' with { type: 'json' }
 import status from './en/status.json' with { type: 'json' }
 import volunteer from './en/volunteer.json' with { type: 'json' }
@@ -35,6 +35,11 @@ export function explainMeasurement({ code, measured, threshold }: StateReasonVie
 
 export function explainRuleWarning(code: string): string {
   return explain(volunteer.rules.contradictions, code)
+}
+
+/** Names a kind of content that a record publishes. */
+export function nameRecordContent(kind: ContentGroupView['kind']): string {
+  return researcher.record.kinds[kind][0] ?? kind
 }
 
 /** Says why a volunteer entered its zone. */

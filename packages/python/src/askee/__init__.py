@@ -3,6 +3,7 @@
 from ._campaign import Campaign, Result
 from ._client.executor import Executor
 from ._client.record import record, verify
+from ._client.record_listing import RecordListing
 from ._client.results import Results
 from ._client.stored import StoredResults, results
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
@@ -16,6 +17,7 @@ __all__ = [
     "Executor",
     "File",
     "Model",
+    "RecordListing",
     "RemoteError",
     "Result",
     "ResultDiffers",

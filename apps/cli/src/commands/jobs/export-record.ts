@@ -1,28 +1,57 @@
-import type { ControlClient } from '@askee/client'
+import type { ControlClient, RecordListingView } from '@askee/client'
 import { MIB } from '@askee/core/units'
-import type { RecordOptions, SavedRecord } from '@askee/record'
 import { type SelectedJob, selectJobs } from './job-selection.ts'
+import { describeContents } from './record-listing.ts'
 
-export interface ExportOptions extends Omit<RecordOptions, 'maxInputBytes'> {
+export interface ExportOptions {
   /** Default: a name with the job's id, in the working directory. */
   readonly output?: string | undefined
+  readonly authors?: readonly string[] | undefined
+  readonly license?: string | undefined
   readonly maxInputMb?: number | undefined
+  /** Whether to list the contents without writing the file. */
+  readonly dryRun?: boolean | undefined
+  /** Whether to list every name, instead of the first of each kind. */
+  readonly all?: boolean | undefined
 }
 
-/** Saves the record of the job with this name or id. */
+export interface ExportedRecord extends RecordListingView {
+  /** Absent after a dry run. */
+  readonly path?: string
+  /** The contents as text, with the first names of each kind. */
+  readonly report: string
+}
+
+const OLDER_AGENT =
+  'the agent runs an older version, which cannot list what this record publishes, and includes programs and files that you have replaced. Update Askee there, restart the agent, and save the record again'
+
+/** Saves or lists the record of the job with this name or id. */
 export async function exportRecord(
   client: ControlClient,
   word: string,
-  { output, maxInputMb, authors, license }: ExportOptions,
+  { output, maxInputMb, authors, license, dryRun, all }: ExportOptions,
   onProgress?: (bytes: number) => void,
-): Promise<SavedRecord> {
-  const { saveRecord } = await import('@askee/record')
-  const [{ id, campaigns }] = selectJobs(await client.campaigns(), [word], 'none') as [SelectedJob]
+): Promise<ExportedRecord> {
+  const notes: string[] = []
+  const jobs = selectJobs(await client.campaigns(), [word], 'none', (note) => notes.push(note))
+  const [{ id, campaigns }] = jobs as [SelectedJob]
+  const campaign = campaigns[0]?.id ?? id
   const maxInputBytes = maxInputMb === undefined ? undefined : Math.floor(maxInputMb * MIB)
-  const stream = await client.jobRecord(campaigns[0]?.id ?? id, {
-    maxInputBytes,
-    authors: authors?.slice(),
-    license,
-  })
-  return saveRecord(stream, output ?? `askee-${id.slice(0, 8)}.crate.zip`, { onProgress })
+  const options = { maxInputBytes, authors: authors?.slice(), license }
+  const list = (): Promise<RecordListingView> =>
+    client.jobRecordListing(campaign, { ...options, maxEntries: all ? Number.MAX_SAFE_INTEGER : undefined })
+  if (dryRun) return describeRecord(await list(), notes)
+
+  // The file itself has only the first names.
+  const whole = all ? await list() : undefined
+  const { saveRecord } = await import('@askee/record')
+  const path = output ?? `askee-${id.slice(0, 8)}.crate.zip`
+  const saved = await saveRecord(await client.jobRecord(campaign, options), path, { onProgress })
+  // Only a record of version 1 lists nothing.
+  if (saved.contents.length === 0) notes.push(OLDER_AGENT)
+  return describeRecord({ ...saved, contents: whole?.contents ?? saved.contents }, notes)
+}
+
+function describeRecord(record: Omit<ExportedRecord, 'report'>, notes: readonly string[]): ExportedRecord {
+  return { ...record, warnings: [...notes, ...record.warnings], report: describeContents(record.contents) }
 }

@@ -119,4 +119,16 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     faultyHosts: (values: { count: number; hosts: string | number }) => string
   }
   formErrors: Record<string, string>
+  record: {
+    say: (values: { name: string | number; size: string | number }) => string
+    amount: (values: { count: number; size: string | number }) => string
+    more: (count: number) => string
+    warnings: {
+      home: (file: string | number) => string
+      versions: (values: { more: number; names: string | number }) => string
+      lost: (count: number) => string
+      withheld: (count: number) => string
+      removedFiles: (count: number) => string
+    }
+  }
 }>

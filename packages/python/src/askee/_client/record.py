@@ -3,20 +3,54 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 import warnings
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, overload
 
 from .._errors import AskeeError
 from .._inputs import listed
 from .api import Problem
 from .command import run_askee
+from .record_listing import RecordListing, read_listing
 from .remote import select_socket
+
+_LOG = logging.getLogger("askee")
 
 #: What the command prints with `--json`. `verify` hands it to the user as it is.
 _Report = dict[str, Any]
+
+
+@overload
+def record(
+    job: object,
+    output: str | os.PathLike[str] | None = None,
+    *,
+    authors: Sequence[str] = (),
+    license: str | None = None,
+    max_input_mb: float | None = None,
+    dry_run: Literal[False] = False,
+    data: str | os.PathLike[str] | None = None,
+    control: str | os.PathLike[str] | None = None,
+    host: str | None = None,
+) -> Path: ...
+
+
+@overload
+def record(
+    job: object,
+    output: str | os.PathLike[str] | None = None,
+    *,
+    authors: Sequence[str] = (),
+    license: str | None = None,
+    max_input_mb: float | None = None,
+    dry_run: Literal[True],
+    data: str | os.PathLike[str] | None = None,
+    control: str | os.PathLike[str] | None = None,
+    host: str | None = None,
+) -> RecordListing: ...
 
 
 def record(
@@ -26,16 +60,21 @@ def record(
     authors: Sequence[str] = (),
     license: str | None = None,
     max_input_mb: float | None = None,
+    dry_run: bool = False,
     data: str | os.PathLike[str] | None = None,
     control: str | os.PathLike[str] | None = None,
     host: str | None = None,
-) -> Path:
+) -> Path | RecordListing:
     """
     Saves an ended job as one file that anybody can verify, as `askee record` does, and returns its path.
 
+    It logs what the record publishes.
+
     :param job: its name, its id, or what `map` returned
-    :param license: an SPDX identifier, such as "CC-BY-4.0"
+    :param authors: each is a name, optionally with an ORCID: "Name <https://orcid.org/0000-0002-1825-0097>"
+    :param license: the SPDX identifier of the license of your code, inputs and results, such as "CC-BY-4.0"
     :param max_input_mb: larger input files are left out, and named by their SHA-256
+    :param dry_run: whether to return the listing of what the record would publish, and write no file
     :param data: with `control` and `host`, selects the agent as in `map`. Default: the one to which `map`
         sent the job
     """
@@ -50,10 +89,13 @@ def record(
     socket = select_socket(host, data, control) if job_agent is None else job_agent.control
     options = _format({"control": socket, "output": output, "license": license, "max-input-mb": max_input_mb})
     options += [f"--author={author}" for author in listed("authors", authors)]
-    saved = _run("record", options, name)
-    for warning in saved["warnings"]:
+    printed = _run("record", [*options, "--dry-run", "--all"] if dry_run else options, name)
+    # A command or an agent of 0.6.0 lists nothing.
+    if not dry_run and printed.get("report"):
+        _LOG.warning("The record %s publishes:\n%s", printed["path"], printed["report"])
+    for warning in printed["warnings"]:
         warnings.warn(warning, stacklevel=2)
-    return Path(saved["path"])
+    return read_listing(printed) if dry_run else Path(printed["path"])
 
 
 def verify(
@@ -97,6 +139,8 @@ def _run(subcommand: str, options: Sequence[str], argument: str) -> _Report:
     ended = run_askee([subcommand, "--json", *options, "--", argument], folder=None)
     if "unknown command" in ended.stderr:
         raise AskeeError("askee/command", f"{ended.args[0]} is too old for records: update Askee")
+    if "unknown option '--dry-run'" in ended.stderr:
+        raise AskeeError("askee/command", f"{ended.args[0]} is too old to list a record: update Askee")
     try:
         report: _Report = json.loads(ended.stdout)
     except ValueError:
