@@ -19,7 +19,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   pairing: ['pairing/*', 'screens/pair.tsx'],
   consent: ['consent/*', 'screens/rules.tsx', 'components/translation-note.tsx'],
   asking: ['volunteers/*', 'invitation/*', 'components/qr-code.tsx'],
-  jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job}.tsx', 'project/helped.tsx'],
+  jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job,record}.tsx', 'project/helped.tsx'],
   history: ['campaign/{story,timeline}.tsx'],
   volunteers: ['volunteers/*', 'screens/volunteers.tsx'],
   mesh: ['simulation/*', 'screens/{network,simulation}.tsx', 'components/mesh-picture.tsx'],

@@ -26,6 +26,7 @@ import { NewJobScreen } from './screens/new-job.tsx'
 import { PairScreen } from './screens/pair.tsx'
 import { PracticeScreen } from './screens/practice.tsx'
 import { ProjectScreen } from './screens/project.tsx'
+import { RecordScreen } from './screens/record.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
 import { SimulationScreen } from './screens/simulation.tsx'
@@ -51,6 +52,7 @@ const SCREENS: Readonly<Record<ScreenName, (props: { id: string }) => JSX.Elemen
   campaign: CampaignScreen,
   'new-job': NewJobScreen,
   job: JobScreen,
+  record: RecordScreen,
   volunteers: VolunteersScreen,
   invite: InviteScreen,
   project: ProjectScreen,

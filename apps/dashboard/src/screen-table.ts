@@ -10,6 +10,7 @@ export const MENU_ENTRY_OF = {
   campaigns: 'campaigns',
   campaign: 'campaigns',
   job: 'campaigns',
+  record: 'campaigns',
   volunteers: 'volunteers',
   volunteer: 'volunteers',
   invite: 'invite',

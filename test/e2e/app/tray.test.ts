@@ -354,6 +354,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     it('DSH-1 shows content on every screen, with every fold open', async () => {
       const ids: Record<string, string> = {
         ...ownJob,
+        record: ownJob.campaign,
         consent: await agree(client(), (await invite('Bird Count')).link),
         volunteer: requester.node,
       }

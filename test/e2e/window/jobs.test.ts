@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { extract } from '@electron-internal/extract-zip'
 import type { Browser, Page } from 'playwright-core'
@@ -128,16 +129,6 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'job')
 
-    const [record] = await Promise.all([
-      page.waitForEvent('download'),
-      page.click('button:text-is("Save a verifiable record")'),
-    ])
-    expect(await verifyRecord(await record.path(), { sample: 0 })).toMatchObject({
-      verdict: 'verified',
-      // The exit with code 3 is a result too.
-      results: 4,
-    })
-
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.click('button:text-is("Save 3 results")'),
@@ -160,6 +151,39 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     })
     await page.click('nav >> text=New job')
     expect(await page.textContent('.job-form')).not.toMatch(/north|survey name/)
+    expect(complaints).toEqual([])
+  })
+
+  it('CMP-25 shows what a record would publish, and only then saves it, by keyboard alone', async () => {
+    const orcid = 'https://orcid.org/0000-0002-1825-0097'
+    const inputs = { '<b>north.txt': `${homedir()}/reefs`, 'torn.txt': '!the photograph is torn' }
+    const id = await draftOf(inputs)
+    await requester.client.startJob(id, { ...SETTINGS, args: ['head.txt'], name: 'Survey' })
+    const page = await openDashboardPage(requester, browser, `job/${id}`)
+    const complaints = collectPageErrors(page)
+    await page.getByRole('link', { name: 'Save a verifiable record' }).press('Enter')
+    await page.waitForSelector('h1:focus:has-text("The record of “Survey” would publish")')
+    expect(await page.textContent('.record-warning')).toContain('the path of your home folder')
+    const group = (title: string) => page.locator('details', { hasText: title })
+    expect(await group('Shared files').locator('li').allTextContents()).toEqual(['head.txt2 B'])
+    expect(await group('Results').locator('li').allTextContents()).toContainEqual(
+      expect.stringContaining('north.txt'),
+    )
+    await group('Receipts').locator('summary').press('Enter')
+    await page.waitForSelector('text=the ID of a volunteer')
+    expect(await findProblemsInAllLooks(page, 'record')).toEqual([])
+
+    await page.keyboard.press('Tab')
+    await page.keyboard.type(`A. Name <${orcid}>\n\n`)
+    await page.keyboard.press('Tab')
+    await page.keyboard.press('ArrowDown')
+    await page.keyboard.press('Tab')
+    const [record] = await Promise.all([page.waitForEvent('download'), page.keyboard.press('Enter')])
+    const path = await record.path()
+    // The exit with code 3 is a result too.
+    expect(await verifyRecord(path, { sample: 0 })).toMatchObject({ differences: [], results: 2 })
+    expect(readFileSync(path, 'latin1')).toContain(`"@id": "${orcid}"`)
+    expect(readFileSync(path, 'latin1')).toContain('CC-BY-4.0')
     expect(complaints).toEqual([])
   })
 

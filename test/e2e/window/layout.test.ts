@@ -87,7 +87,14 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
       [
         'project',
         project,
-        ['now', ...ofProject, `job/${job}`, `campaign/${campaign}`, `volunteer/${volunteer.node}`],
+        [
+          'now',
+          ...ofProject,
+          `job/${job}`,
+          `campaign/${campaign}`,
+          `record/${campaign}`,
+          `volunteer/${volunteer.node}`,
+        ],
       ],
     ]
   })

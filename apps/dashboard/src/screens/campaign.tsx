@@ -57,7 +57,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
             act={save}
           />
         )}
-        <RecordButton work={work} actions={act} />
+        <RecordButton work={work} />
         <QueueControls work={work} actions={act} reload={reload} />
         {running.length > 0 ? (
           <ActionButton text={messages.jobs.end} key="end" actions={act} act={end} />

@@ -80,7 +80,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
             act={(agent) => agent.startJob(id, settings).then(reload)}
           />
         )}
-        <RecordButton work={work} actions={act} />
+        <RecordButton work={work} />
         <QueueControls work={work} actions={act} reload={reload} />
         {isRunning ? (
           <ActionButton
