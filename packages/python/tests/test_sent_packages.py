@@ -9,6 +9,7 @@ import contextlib
 import importlib.util
 import io
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -206,6 +207,15 @@ class UpgradedPackages(Projects):
         self.write({"upgraded.py": "FACTOR = 3"})
         self.send("import upgraded")
         self.assertRegex(self.warnings[0], "upgraded have changed since it was imported")
+
+    def test_a_hard_link_to_a_file_of_an_old_package_is_no_change(self):
+        self.install("old", {"old.py": ""})
+        os.utime(self.site / "old.py", (1, 1))
+        self.addCleanup(sys.modules.pop, "old")
+        with mock.patch("askee._shipping.load_record._predates_process", return_value=True):
+            importlib.import_module("old")
+        os.link(self.site / "old.py", self.root / "link")
+        self.assertEqual((self.send("import old"), self.warnings), (["old.py"], []))
 
 
 class DryRun(Projects):

@@ -48,9 +48,9 @@ def was_rewritten(module: ModuleType) -> bool:
         imported_source = _recorded_source(spec)
         if imported_source is not None:
             return imported_source != Path(spec.origin).read_bytes()
-        # The hook would have a record if the import had come after this change.
-        status = os.stat(spec.origin)
-        return _HOOK_START < max(status.st_mtime, status.st_ctime) <= time.time()
+        # The hook would have a record if the import had come after this change. `st_ctime` proves nothing,
+        # since the hard link that a job makes of a sent file changes it.
+        return _HOOK_START < os.path.getmtime(spec.origin) <= time.time()
     return False
 
 

@@ -70,7 +70,7 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
     Finds the source text of a function, given its code and its globals.
 
     :raises AskeeError: `askee/no-source`, as in "volunteers need the source text of the function fit, but
-        model.py has changed since it was loaded. Load it again"
+        model.py has changed since it was loaded. Load it again, and then create its objects again"
     """
     filename = code.co_filename
     has_text = False
@@ -84,7 +84,8 @@ def function_source(code: CodeType, scope: Scope) -> FunctionSource:
     # of `python -c`, while the code comes from `exec`.
     is_file = not filename.startswith("<")
     if has_text and is_file:
-        reason = f"{describe_mismatch(filename)}. Load it again"
+        # After a reload, an older object still has the methods of its older class.
+        reason = f"{describe_mismatch(filename)}. Load it again, and then create its objects again"
     else:
         reason = (
             "Python keeps none for code from a pipe, the basic prompt or exec. "
