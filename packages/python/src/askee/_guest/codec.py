@@ -136,7 +136,7 @@ def loads(message: bytes, classes: Mapping[str, type] | None = None) -> object:
 
 
 def classes_of(module: ModuleType) -> dict[str, type]:
-    """Returns the classes that a module defines, by their keys in `CLASS_KEYS`."""
+    """Returns the classes that a module defines, also nested ones, by their keys in `CLASS_KEYS`."""
     classes: dict[str, type] = {}
     for name, member in vars(module).items():
         if isinstance(member, type) and member.__module__ == module.__name__:
@@ -146,6 +146,14 @@ def classes_of(module: ModuleType) -> dict[str, type]:
             is_under_own_name = name == member.__qualname__
             if is_under_own_name or key not in classes:
                 classes[key] = member
+    # The list grows while the loop runs, so that it reaches every depth.
+    outer_classes = list(classes.values())
+    for outer in outer_classes:
+        for name, member in vars(outer).items():
+            is_class = isinstance(member, type) and member.__module__ == module.__name__
+            if is_class and member.__qualname__ == f"{outer.__qualname__}.{name}":
+                classes.setdefault(f"{module.__name__}:{member.__qualname__}", member)
+                outer_classes.append(member)
     return classes
 
 
