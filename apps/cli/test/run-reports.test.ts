@@ -65,6 +65,7 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
 
   it.for([
     ['/data', 'looked for data, which'],
+    ['/other/a.csv', 'Add --files FOLDER/other\n'],
     ['../other/a.csv', 'Add --files FOLDER/other\n'],
     ['FOLDER/other/a.csv', 'Add --absolute-files FOLDER/other/a.csv'],
     ['.env', 'It may hold secrets'],
@@ -89,6 +90,14 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     expect((await run({ files: ['data/a.csv'] })).text).toContain(
       'n=2 listed data/*.csv, but data/c.csv was not sent',
     )
+  })
+
+  it('WSM-12 name a file that a task has under its base name, if that changes what it finds', async () => {
+    const files = { 'study/data/a.csv': '1', 'study/b.csv': '2', 'study/data/c.txt': '3', 'study/c.txt': '4' }
+    const { run } = await createStudy(files, () => [`listed-${hex('.//*.csv')}`])
+    const { text } = await run({ files: ['data/a.csv', 'b.csv', 'data/c.txt'] })
+    expect(text).toContain('where a task also has a.csv, which is sent from data/a.csv')
+    expect(text).toContain('a task that opens c.txt gets the file that is sent from data/c.txt')
   })
 
   it('WSM-12 raise no alarm for absent paths, the system, results and folders that were sent whole', async () => {

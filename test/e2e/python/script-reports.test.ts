@@ -58,7 +58,7 @@ afterAll(() => rmSync(root, { recursive: true }))
 it('WSM-12 a script reports an unsent folder, the date and a lost file, and nothing else', () => {
   expect(notices).toEqual([
     expect.stringMatching(/^case=glob looked for unsent, .* Add --files unsent$/),
-    expect.stringContaining('because case=glob lacked'),
+    expect.stringContaining('because case=glob found other files'),
     expect.stringMatching(/^case=error and 1 other task read the date/),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])

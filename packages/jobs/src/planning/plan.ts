@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
-import { extname, resolve } from 'node:path'
+import { extname, relative, resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import { type Emit, type JobContext, note } from '../events.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { fromRoot, tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -22,6 +22,7 @@ import { isDefaultRuntime } from '../python/runtime.ts'
 import { CopyRecord } from '../results/copy-record.ts'
 import { ResultDestinations } from '../results/destinations.ts'
 import { isPlainResultsTable } from '../results/table.ts'
+import { listMovedFiles } from '../results/unsent-paths.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
 
@@ -114,6 +115,7 @@ export async function planJob(
     context,
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
+  warnAboutShadowedFile(common, context)
   const isPlain =
     args.length + started.code.length === 0 &&
     [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
@@ -154,6 +156,18 @@ export async function planJob(
       context.emit(event)
   }
   return { ...job, destinations, context: { ...context, emit } }
+}
+
+/** Warns if a task finds a sent file under a name that another file has in the working directory. */
+function warnAboutShadowedFile(common: CommonFiles, { root, emit }: JobContext): void {
+  const moved = listMovedFiles(common, root).find(({ path, source }) => {
+    const local = resolve(root, path)
+    return tryStat(local)?.isFile() === true && tryRealPath(local) !== tryRealPath(source)
+  })
+  if (moved === undefined) return
+  const { path, source } = moved
+  const text = `a task that opens ${path} gets the file that is sent from ${relative(root, source)}, and not this folder's ${path}, which was not sent`
+  emit(warning('ambiguous-path', escapeTerminalText(text)))
 }
 
 function withRuntimeOfFolder(context: JobContext, program: string, options: RunOptions): JobContext {

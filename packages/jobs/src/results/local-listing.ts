@@ -49,6 +49,12 @@ export class LocalListings {
   }
 }
 
+/** Whether a pattern of Python's `glob` matches a name in the folder at which it starts. */
+export function matchesName(pattern: string, name: string): boolean {
+  const [segment = '', ...deeper] = pattern.replace(/^(?:\*\*\/)+/, '').split('/')
+  return deeper.length === 0 && matches(segment.match(ELEMENT) ?? [], [...name])
+}
+
 /** Unlike a regular expression, this never takes exponential time, because it returns only to the last `*`. */
 function matches(elements: readonly string[], name: readonly string[]): boolean {
   let [element, character, star, afterStar] = [0, 0, -1, 0]

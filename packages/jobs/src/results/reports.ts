@@ -45,7 +45,12 @@ export class TaskReports {
   }
 
   /** Examines a task's report, and warns at once if the task lacked a path. A later report replaces this one. */
-  add(task: JobDefinition, name: string, { report = {}, created, isPartial = false }: Observation): void {
+  add(
+    task: JobDefinition,
+    resultName: string,
+    { report = {}, created, isPartial = false }: Observation,
+  ): void {
+    const name = this.#job.definitions.length === 1 ? 'the task' : escapeTerminalText(resultName)
     const { readDate, left = [], missed = [], listed = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
@@ -53,10 +58,10 @@ export class TaskReports {
       mayTest && missed.length + listed.length > 0 ? this.#explain(task, report, created) : undefined
     const isTruncated = Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS
     const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
-    this.#findings.set(task, { name: escapeTerminalText(name), ...findings })
+    this.#findings.set(task, { name, ...findings })
     if (unsent === undefined || this.#emitted.has(unsent) || this.#emitted.size >= MAX_LISTED) return
     this.#emitted.add(unsent)
-    this.#job.context.emit(warning('missing-file', `${escapeTerminalText(name)} ${unsent}`))
+    this.#job.context.emit(warning('missing-file', `${name} ${unsent}`))
   }
 
   /** Whether all paths that the task missed are known. */
@@ -73,7 +78,7 @@ export class TaskReports {
   describe(task: JobDefinition): string[] {
     const { unsent, readDate } = this.#findings.get(task) ?? {}
     return [
-      ...(unsent === undefined ? [] : ['the task lacked a path that exists on this computer']),
+      ...(unsent === undefined ? [] : ['the task found other files than this computer has']),
       ...(readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []),
     ]
   }
@@ -97,7 +102,7 @@ export class TaskReports {
       (tasks) =>
         warning(
           'missing-file',
-          `results may be wrong, because ${tasks} lacked a path that exists on this computer`,
+          `results may be wrong, because ${tasks} found other files than this computer has`,
         ),
     )
     emitOnce(

@@ -11,8 +11,9 @@ import { orUndefined, shellQuote } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { TaskReport } from '@askee/wasi'
 import type { CommonFiles } from '../inputs/common-files.ts'
+import type { MountedFile } from '../inputs/task-paths.ts'
 import { findSourceRoot } from '../python/aliases.ts'
-import { LocalListings } from './local-listing.ts'
+import { LocalListings, matchesName } from './local-listing.ts'
 
 /** These folders hold the system and its settings, or lead to other computers. */
 const FOREIGN_FOLDERS =
@@ -44,6 +45,9 @@ export class UnsentPaths {
   readonly #root: string
   readonly #common: CommonFiles
   readonly #listings = new LocalListings((path) => this.#mayTest(path) && !this.#common.skips(path))
+  readonly #isScript: boolean
+  /** The files that a task has in its own folder, but this computer has elsewhere. */
+  readonly #moved: readonly MountedFile[]
   readonly #avoided: readonly string[]
   /** For each folder that every task has, the local folders that its files come from. */
   readonly #folders = new Map<string, Set<string>>()
@@ -55,6 +59,8 @@ export class UnsentPaths {
   constructor(root: string, common: CommonFiles, script: string | undefined) {
     this.#root = resolve(root)
     this.#common = common
+    this.#isScript = script !== undefined
+    this.#moved = listMovedFiles(common, this.#root)
     this.#avoided = listAvoidedFolders(this.#root)
     this.#scriptFolder =
       script && !isWithin(resolve(script), this.#root) ? dirname(resolve(script)) : undefined
@@ -66,7 +72,7 @@ export class UnsentPaths {
     }
   }
 
-  /** Describes the first path that a task lacked although it exists here, as in "looked for a.csv, which …". */
+  /** Describes the first path that a task saw otherwise than this computer has it, as in "looked for a.csv, which …". */
   explain({ missed = [], listed = [] }: TaskReport, files: TaskFiles): string | undefined {
     // A program may test for a path before it creates it.
     const isCreated = (path: string): boolean =>
@@ -88,9 +94,14 @@ export class UnsentPaths {
     const isBesideInput = input !== null && !name.includes('/') && name.startsWith(`${parse(input).name}.`)
     const literals = reported.startsWith('/') ? [resolve(reported)] : []
     if (reported.startsWith(`${TASK_HOME}/`)) literals.push(join(homedir(), reported.slice(TASK_HOME.length)))
+    // In a script's task, `Path(__file__).resolve().parent.parent` is the root folder too.
+    const above =
+      this.#isScript && reported.startsWith('/') && name !== '.'
+        ? [resolve(this.#scriptFolder ?? this.#root, '..', name)]
+        : []
     const translated = [...this.#translate(name), ...(isBesideInput ? [join(dirname(input), name)] : [])]
     // `lstat` does not follow a link, which may lead anywhere.
-    const path = [...translated, ...literals].find(
+    const path = [...translated, ...literals, ...above].find(
       (one) =>
         this.#mayTest(one) &&
         orUndefined(() => lstatSync(one)) &&
@@ -132,7 +143,15 @@ export class UnsentPaths {
       const advice = this.#advise(path, 'Add what it should find there to --files')
       return `listed ${what === '.' ? 'its folder' : what}, but ${this.#show(path)} was not sent. ${advice}`
     }
-    return undefined
+    return name === '.' ? this.#explainMoved(pattern ?? '*') : undefined
+  }
+
+  /** Describes a file that a listing of the task's folder shows, but one of the working directory does not. */
+  #explainMoved(pattern: string): string | undefined {
+    const moved = this.#moved.find(({ path }) => matchesName(pattern, path))
+    // A pattern that matches nothing here was written for the task's folder.
+    if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
+    return `listed its folder, where a task also has ${moved.path}, which is sent from ${this.#show(moved.source)}. Name that file's folder in --files instead`
   }
 
   /** Returns the first few paths in a local folder that match, but are not common files. Without a pattern, code does not count. */
@@ -188,6 +207,13 @@ export class UnsentPaths {
   #show(path: string): string {
     return isWithin(path, this.#root) ? relative(this.#root, path) || '.' : path
   }
+}
+
+/** Lists the data files that tasks see under their base names, although those are not their paths in the working directory. */
+export function listMovedFiles({ mounted }: CommonFiles, root: string): MountedFile[] {
+  return mounted.filter(
+    ({ path, source }) => !path.includes('/') && !CODE.test(path) && source !== resolve(root, path),
+  )
 }
 
 /** A task works in the root folder, so `/data` and `data` are the same path there. */

@@ -102,6 +102,8 @@ class Observer:
         self.searchers = set(_SEARCHERS)
         #: The modules whose reading of the date is not reported.
         self.timekeepers = set(_TIMEKEEPERS)
+        #: Whether the task's folder has Askee's own files, which listings must not show.
+        self.has_own_entries = True
         self._is_installed = False
         self._task_folder = os.curdir
         #: The findings of imports and of the setup, which run only once and so count for every later call.
@@ -226,6 +228,9 @@ class Observer:
             self._record(path, options, is_missing=True)
         elif function.__name__ in ("listdir", "scandir"):
             self._record(path, options, is_missing=False)
+            text = _as_text(path)
+            if self.has_own_entries and text and os.path.abspath(text) == self._task_folder:
+                return replacements.without_own_entries(result, os.fspath(given))
         elif function.__name__ == "open" and self._current.missed_paths:
             # The code may have just created a path that it missed before. See `_was_created`.
             self._record_use(_absolute_paths([path], options))

@@ -79,6 +79,13 @@ class _AliasEntry:
         return getattr(self._entry, name)
 
 
+def without_own_entries(listing: Any, folder: str) -> Any:
+    """Hides Askee's own files and folders from a result of `os.listdir` or `os.scandir`."""
+    if isinstance(listing, list):
+        return [name for name in listing if not name.startswith(".askee")]
+    return AliasListing([entry for entry in listing if not entry.name.startswith(".askee")], folder)
+
+
 def replace_function(module: Any, name: str, handler: Function) -> None:
     """Makes `module.name(...)` call `handler(original, ...)`, if this platform has the function."""
     original = getattr(module, name, None)

@@ -43,6 +43,7 @@ def observe() -> None:
             paths = file.read().decode().split("\0")
         observer.aliases = dict(zip(paths[::2], paths[1::2]))
     observer.timekeepers |= _FILE_WRITERS
+    observer.has_own_entries = False
     observer.install()
     observer.start_setup()
     # The handler that is registered first runs last.
@@ -63,8 +64,8 @@ def _write_report() -> None:
             _mkdir(_REPORT_FOLDER)
         for name in names:
             os.close(_open(f"{_REPORT_FOLDER}/{name}", os.O_CREAT | os.O_WRONLY))
-    except (OSError, MemoryError):
-        pass
+    except Exception:
+        return
 
 
 def _list_findings() -> list[str]:
