@@ -10,6 +10,7 @@ import {
   type RunningAgent,
   TEST_CONSENT_PURPOSE,
 } from '../../fixtures/mesh.ts'
+import { verifyOffline } from '../../fixtures/records.ts'
 import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const FILES = {
@@ -25,6 +26,9 @@ class Model:
         return helper.square(n) + self.offset, random.random()
 results = askee.map(Model(1).run, range(int(sys.argv[1])), f=0, batch_size=2, data="../requester")
 print(json.dumps({"id": results.id, "values": results.values()}))`,
+  'review.py': `import json, askee
+results = askee.results("job.zip")
+print(json.dumps([[one.input for one in results], results.values(), type(results[0].value).__name__]))`,
   'a.txt': '3',
   'b.txt': '4',
 }
@@ -75,6 +79,17 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     await released.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
     await runScript(main)
     firstRun = await runFunction(main, 4)
+    await run(
+      main,
+      process.execPath,
+      main,
+      'record',
+      firstRun.id,
+      '--output',
+      'job.zip',
+      '--data',
+      '../requester',
+    )
     // Only the researcher updates.
     await released.stop()
     requester = await mesh.start('requester', volunteer.addresses)
@@ -87,6 +102,14 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(await countSentTasks(() => runScript(ASKEE_BIN_PATH))).toBe(1)
     const outputs = ['a', 'b', 'c'].map((name) => readFileSync(join(project, `out/${name}.txt.out`), 'utf8'))
     expect(outputs).toEqual(['5\n', '14\n', '30\n'])
+  })
+
+  it("OPS-7 CMP-24 the record of a function's job verifies, and gives its items and values", async () => {
+    const verified = await verifyOffline(join(project, 'job.zip'), '--sample', '1')
+    expect(verified.stdout, verified.stderr).toContain('Verified: nothing differs.')
+    const { stdout, stderr } = await run(ASKEE_BIN_PATH, 'python3', 'review.py')
+    expect(JSON.parse(stdout)).toEqual([[0, 1, 2, 3], firstRun.values, 'tuple'])
+    expect(stderr).toContain('Nothing was replayed')
   })
 
   it('OPS-7 a local run recognizes the results in that folder as its own', async () => {
