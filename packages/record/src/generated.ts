@@ -17,7 +17,7 @@ type Part = Parameters<Summary['addPart']>
 
 interface Options {
   /** Receives each line of `values.jsonl`, in the order of the tasks. */
-  readonly onCall?: (call: PlainCall) => void
+  readonly onCall?: (call: PlainCall) => Promise<void>
   /** How many entries of each kind of content to keep, if more than the header has. */
   readonly maxEntries?: number | undefined
 }
@@ -30,7 +30,7 @@ export class GeneratedFiles implements Facts {
   /** How many results have only an excerpt. */
   withheld = 0
   readonly #version: Header['version']
-  readonly #onCall: ((call: PlainCall) => void) | undefined
+  readonly #onCall: ((call: PlainCall) => Promise<void>) | undefined
   readonly #guardLimits = new BoundedMap<Digest, number>(8)
   /** The present part, until it has a result. One without results appears nowhere. */
   #pending: Part | undefined
@@ -79,7 +79,7 @@ export class GeneratedFiles implements Facts {
     for (const call of await (isExcerpt ? readExcerpt(excerpt) : readPlainCalls(line, input, output))) {
       this.values.add(call)
       this.items.add(call)
-      this.#onCall?.(call)
+      await this.#onCall?.(call)
     }
     return this.summary.addTask(line, input, output)
   }

@@ -8,6 +8,7 @@ import { verifyRecord } from '../src/index.ts'
 import { ContentReader } from '../src/verify/content.ts'
 import { RecordFiles } from '../src/verify/files.ts'
 import { readManifest } from '../src/verify/integrity.ts'
+import { WORDING } from '../src/wording/page.ts'
 import { Bench, type Files, type Job, linesOf, recordOf, signBatches, signJob } from './support.ts'
 
 const bench = new Bench()
@@ -160,6 +161,18 @@ async function generateFirstVersion(files: Files): Promise<string> {
   }
   return [generated.page(about), table, generated.metadata(about)].join()
 }
+
+// The verifier compares a page that states this release's wording. After a change, raise WORDING, and update both values.
+it('CMP-24 OPS-7 the page and the metadata change only together with their wording', async () => {
+  const records = await Array.fromAsync(Object.values(CASES), (create) => create())
+  const texts = records.map((files) =>
+    ['ro-crate-preview.html', 'ro-crate-metadata.json']
+      .map((path) => files.get(path))
+      .join()
+      .replace(JSON.parse(String(files.get('record.json'))).created, ''),
+  )
+  expect([WORDING, digestOf(Buffer.from(texts.join())).slice(0, 16)]).toEqual([1, '2cb084232f92f141'])
+})
 
 // Released records contain these bytes. Do not update a digest: see the README for how to change a generated file.
 it.each(

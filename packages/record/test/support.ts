@@ -22,7 +22,7 @@ import { instrument } from '@askee/wasm'
 import { writeJobProgram } from '../../../test/fixtures/job-program.ts'
 import { inMemory } from '../src/bytes.ts'
 import { type Line, type SecondHeader, signedBytesOf } from '../src/format/schema.ts'
-import { type RecordOptions, writeRecord } from '../src/index.ts'
+import { type RecordedJob, type RecordOptions, writeRecord } from '../src/index.ts'
 import { listZipEntries } from '../src/zip/reader.ts'
 import { ZipWriter } from '../src/zip/writer.ts'
 
@@ -163,24 +163,33 @@ export class Bench {
   }
 }
 
+interface JobSettings {
+  title?: string
+  thanked?: string | null
+  labels?: Labels
+  /** Null for a task that was replaced. */
+  names?: (string | null)[]
+  decidedBy?: TaskEvidence['decidedBy']
+  assurance?: CampaignEvidence['assurance']
+}
+
 /** Writes a job's record with the product's writer, whether or not the job's parts fit together. */
-export async function recordOf(
+export async function recordOf(job: Job, options: RecordOptions & JobSettings = {}): Promise<Files> {
+  return unpack(await writeRecord(...storeJob(job, options), options))
+}
+
+/** Returns the writer's first two arguments. */
+export function storeJob(
   { module, tasks, signed, receipts }: Job,
   {
     title = 'a job',
     thanked = null,
     labels,
+    names,
     decidedBy = 'volunteers',
     assurance = 'audited',
-    ...options
-  }: RecordOptions & {
-    title?: string
-    thanked?: string | null
-    labels?: Labels
-    decidedBy?: TaskEvidence['decidedBy']
-    assurance?: CampaignEvidence['assurance']
-  } = {},
-): Promise<Files> {
+  }: JobSettings = {},
+): [Parameters<typeof writeRecord>[0], RecordedJob] {
   const blocks = new Map(
     tasks.flatMap(({ input, result }) => [input, result.output]).map((bytes) => [digestOf(bytes), bytes]),
   )
@@ -205,17 +214,11 @@ export async function recordOf(
   }
   const requester = {
     evidence: () => evidence,
-    taskNames: () => tasks.map(({ name }) => name),
+    taskNames: () => names ?? tasks.map(({ name }) => name),
     attributions: { of: () => ({ name: thanked, mayShowId: true }), setName: () => 0 },
   }
   const components = { ...PORTS, requester, identity: RESEARCHER, version: '1.0.0', home: '/home/ada' }
-  return unpack(
-    await writeRecord(
-      components,
-      { id: signed.id, title, campaigns: [{ id: signed.id, job: labels }] },
-      options,
-    ),
-  )
+  return [components, { id: signed.id, title, campaigns: [{ id: signed.id, job: labels }] }]
 }
 
 export async function unpack(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Files> {

@@ -29,6 +29,8 @@ export class Contents {
   #shared: Described | undefined
   #isFirstTask = false
   #script: string | undefined
+  /** The files of a part's first task that may be small shared ones, which travel in every input. */
+  readonly #undecided = new Map<string, NamedFile>()
 
   /** @param maxEntries how many entries of each kind {@link list} can return */
   constructor(maxEntries = 0) {
@@ -40,7 +42,7 @@ export class Contents {
   }
 
   async addPart(module: Described, shared: Described | undefined): Promise<void> {
-    await this.#addShared()
+    this.#decide()
     this.#versions.beginPart()
     this.#shared = shared
     this.#isFirstTask = true
@@ -53,10 +55,12 @@ export class Contents {
   async addTask(line: TaskLine, input: Described, output?: Described, excerpt?: Described): Promise<void> {
     const isFunction = isFunctionTask(input, output)
     this.isPython ||= isFunction || excerpt !== undefined
-    if (this.#isFirstTask && input.layout !== undefined) await this.#readProgram(input, isFunction)
+    const isFirst = this.#isFirstTask && input.layout !== undefined
+    if (isFirst) await this.#readProgram(input, isFunction)
+    else if (input.layout !== undefined) this.#decide(filesOf(input).map(([, file]) => file))
     await this.#addShared()
     for (const [index, file] of filesOf(input)) {
-      if (file.name !== 'stdin') await this.#addFile(input, index, file, line.name)
+      if (file.name !== 'stdin') await this.#addFile(input, index, file, { name: line.name, isFirst })
       else if (!isFunction || file.path === undefined) this.#add('inputs', { ...file, name: line.name })
       else this.#add('items', { ...file, name: `calls of task ${line.name}` })
     }
@@ -80,7 +84,9 @@ export class Contents {
     })
   }
 
+  /** Call it after the last task. */
   filesOf(kind: Kind): Group {
+    this.#decide()
     if (kind === 'packages') return this.modules.packages()
     return kind === 'code' ? Group.join([this.#group(kind), ...this.modules.own()]) : this.#group(kind)
   }
@@ -129,8 +135,13 @@ export class Contents {
     for (const [index, file] of filesOf(shared)) await this.#addFile(shared as Described, index, file)
   }
 
-  /** @param task the name of the task, unless the file is shared */
-  async #addFile(data: Described, index: number, file: NamedFile, task?: string): Promise<void> {
+  /** @param task absent for a file of the shared data */
+  async #addFile(
+    data: Described,
+    index: number,
+    file: NamedFile,
+    task?: { name: string; isFirst: boolean },
+  ): Promise<void> {
     const { name, sha256 } = file
     const importPath = importPathOf(name)
     if (importPath !== undefined && file.path !== undefined) {
@@ -147,10 +158,20 @@ export class Contents {
     else if (ITEM_FILE.test(name)) this.#add('inputs', { ...file, name: name.replace(ITEM_FILE, '') })
     else {
       const isCode = name === this.#script || (this.isPython && name.endsWith('.py'))
-      const isInput = !isCode && task !== undefined && isNamedBy(name, task)
+      const isInput = !isCode && task !== undefined && isNamedBy(name, task.name)
       if (!isInput) this.#versions.add(name, sha256)
-      this.#add(isCode ? 'code' : task === undefined ? 'shared' : 'inputs', file)
+      if (task?.isFirst && !isCode && !isInput) this.#undecided.set(name, file)
+      else this.#add(isCode ? 'code' : task === undefined ? 'shared' : 'inputs', file)
     }
+  }
+
+  /** @param second the files of the part's second task, if it has one. A file that it lacks is an input */
+  #decide(second?: readonly NamedFile[]): void {
+    if (this.#undecided.size === 0) return
+    const digests = second && new Map(second.map(({ name, sha256 }) => [name, sha256]))
+    for (const [name, file] of this.#undecided)
+      this.#add(digests === undefined || digests.get(name) === file.sha256 ? 'shared' : 'inputs', file)
+    this.#undecided.clear()
   }
 
   #isNew({ name, sha256 }: NamedFile): boolean {

@@ -149,7 +149,10 @@ class RecordWriter {
     this.#turn = new CooperativeYield(components)
     this.files = new ContentWriter(this.#created, options.maxInputBytes)
     this.#calls = new CallReader(this.files, this.#turn)
-    const onCall = (call: PlainCall): void => this.#values.add(call)
+    const onCall = async (call: PlainCall): Promise<void> => {
+      this.#values.add(call)
+      await this.#turn.pause()
+    }
     this.#generated = new GeneratedFiles(FORMAT_VERSION, { onCall, maxEntries: options.maxEntries })
   }
 

@@ -23,8 +23,6 @@ export interface Call {
 
 export interface Batch {
   readonly calls: readonly Call[]
-  /** The index with which the first call was sent. */
-  readonly firstIndex: number
   /** The top-level names of the researcher's own modules. */
   readonly ownModules: readonly string[]
   readonly largeValues: LargeValues
@@ -70,10 +68,8 @@ export async function readBatch(input: Described): Promise<Batch | Gap> {
 }
 
 function parseEnvelope(pickled: Buffer): Omit<Batch, 'largeValues' | 'bytes'> {
-  const envelope = fieldsOf(readPickles(pickled)[0], 'tuple') ?? []
-  const [indexes, body] = envelope.slice(-2)
-  const [firstIndex] = fieldsOf(indexes, 'list') ?? []
-  check(Buffer.isBuffer(body) && typeof firstIndex === 'bigint')
+  const body = fieldsOf(readPickles(pickled)[0], 'tuple')?.at(-1)
+  check(Buffer.isBuffer(body))
   const pickles = readPickles(body)
   const listed = fieldsOf(fieldsOf(pickles[0], 'tuple')?.[1], 'list') ?? []
   check(listed.length > 0 && listed.length <= MAX_CALLS)
@@ -86,7 +82,6 @@ function parseEnvelope(pickled: Buffer): Omit<Batch, 'largeValues' | 'bytes'> {
   const modules = fieldsOf(fieldsOf(pickles.at(-1), 'list')?.[0], 'list') ?? []
   return {
     calls,
-    firstIndex: Number(firstIndex),
     ownModules: modules.filter((one) => typeof one === 'string'),
   }
 }
