@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestOf } from '@askee/core'
@@ -19,6 +19,8 @@ afterAll(() => bench.stop())
 const job = await bench.run(['one', 'fails', 'more', 'sub/one'])
 const program = await recordOf(job)
 const RELEASED = join(import.meta.dirname, '../../../packages/record/test/released/version-1.crate.zip')
+
+const hasPython = spawnSync('python3', ['-V']).status === 0
 
 const at = (...names: string[]): string => join(bench.folder, ...names)
 const read = (...names: string[]): string => readFileSync(at(...names), 'utf8')
@@ -105,6 +107,25 @@ describe("the record of a function's job", () => {
       { name: '3-2', index: 2 },
     ])
   })
+
+  it.skipIf(!hasPython)(
+    'CMP-24 gives Python the real values, and the plain ones of a withheld batch',
+    async () => {
+      const record = await bench.pack(await recordOfFunction(['x1,1', [5, 8]], ['0', [7]]))
+      const script =
+        'import askee, sys; print([(r.input, r.value) for r in askee.results(sys.argv[1], data=".")])'
+      const env = {
+        ...process.env,
+        ASKEE_COMMAND: ASKEE_BIN_PATH,
+        PYTHONPATH: join(import.meta.dirname, '../../../packages/python/src'),
+        PYTHONDONTWRITEBYTECODE: '1',
+      }
+      const ended = await waitForCommandExit(
+        spawn('python3', ['-c', script, record], { cwd: bench.folder, env }),
+      )
+      expect(ended.stdout.trim(), ended.stderr).toBe("[(7, (49, 'item 7')), (8, [64, 'item 8'])]")
+    },
+  )
 
   it('CMP-24 is refused if its names stand for far more items than it has', async () => {
     expect(await results(await recordOfFunction(['99999999', [1]]))).toMatchObject({

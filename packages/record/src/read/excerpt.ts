@@ -58,7 +58,8 @@ function encode(value: unknown): string {
 }
 
 function toExceptionNode(summary: string): string {
-  return encode({ bases: [], summary, traceback: `${summary}\n`, attributes: {} })
+  const fields = ['summary', summary, 'traceback', `${summary}\n`, 'attributes', {}].map(encode)
+  return toNode('dict', [encode('bases'), toNode('tuple', []), ...fields])
 }
 
 function toNode(tag: string, fields: readonly string[]): string {
