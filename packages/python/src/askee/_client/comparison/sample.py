@@ -19,15 +19,18 @@ import contextlib
 import dataclasses
 import reprlib
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Literal, NamedTuple
 
 from ..._campaign import Result
 from ..._errors import ResultDiffers, ResultDiffersWarning
 from ..._guest.model import Model
 from ..._guest.wire import ANSWER_FILE
+from ..._shipping.edited_modules import describe_rewritten_packages
 from ..._shipping.files import Files, named_paths
 from ..._shipping.shipment import Parcel
 from ..answers import printable, read_answers
+from ..runtime import CODE_FOLDER
 from .causes import likely_cause, suggest_checks
 from .difference import Difference, judge
 from .fork import Fork
@@ -85,6 +88,7 @@ class Sample:
         self._files = files
         self._classes = classes
         self._has_fork = fork is not None
+        comparison.rewritten = comparison.rewritten or _describe_rewritten(files)
         self._neighbors = find_neighbors(named_paths(comparison.options.files))
         self._first_run = NativeRun(
             parcel.pickled, files, self._neighbors, comparison.seconds_left, fork=fork
@@ -198,7 +202,7 @@ class Sample:
         if result.index in self._comparison.unsent:
             return self._comparison.unsent[result.index]
         if verdict.get("isUnsent"):
-            return _UNSENT_CAUSE
+            return self._comparison.rewritten or _UNSENT_CAUSE
         if self._agrees_without_fma(result, verdict):
             return _FMA_CAUSE
         # The plain process exists, because only a verdict with a reseeded run can be "different".
@@ -263,6 +267,18 @@ class Sample:
             if is_unreadable or isinstance(result._exception, _ENVIRONMENT_ERRORS):
                 raise NotComparable(result.error)
         return _outcome_of(result)
+
+
+def _describe_rewritten(files: Files) -> str:
+    """Describes a package among a task's files that has changed since its import here. It may be empty."""
+    prefix = f"{CODE_FOLDER}/"
+    # The researcher's own modules are given as bytes. A job with an edited one is refused.
+    installed = {
+        path.removeprefix(prefix): file
+        for path, file in files.items()
+        if path.startswith(prefix) and isinstance(file, Path)
+    }
+    return next(describe_rewritten_packages(installed), "")
 
 
 def _require_comparable(result: Result) -> None:

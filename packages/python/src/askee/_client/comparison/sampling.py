@@ -68,6 +68,8 @@ class Comparison:
         #: By index, a message about a path that the item has missed although this computer has it.
         #: `Job.check_paths` fills it for all items, whether they are sampled or not.
         self.unsent: dict[int, str] = {}
+        #: A message about a sent package whose code differs from what this process has loaded, if any.
+        self.rewritten = ""
         #: A sentence, with a leading space, about the first difference that may be rounding noise.
         self.doubt = ""
         #: Whether an item was compared without a copy of the script's process.
@@ -128,6 +130,8 @@ class Comparison:
         differing = sum(self.outcomes.values())
         if self.unsent:
             summary = self._summarize_unsent(total, differing)
+        elif self.rewritten and not differing:
+            summary = f"The results may be wrong: {self.rewritten}."
         elif compared:
             summary = self._summarize(total, differing)
         else:
