@@ -1,0 +1,13 @@
+import { type Random, shuffled } from '@askee/core'
+
+export function pick<T>(random: Random, choices: readonly T[]): T {
+  return choices[random.below(choices.length)] as T
+}
+
+export function pickSome<T>(random: Random, choices: readonly T[], count: number): T[] {
+  return shuffled(choices, random).slice(0, count)
+}
+
+export function oneIn(random: Random, count: number): boolean {
+  return random.below(count) === 0
+}
