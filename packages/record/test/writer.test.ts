@@ -177,7 +177,7 @@ it("CMP-25 a script's packages are listed by name and version, apart from the ru
     'usr/local/lib/askee-packages/pyyaml-6.0.dist-info/top_level.txt': 'yaml\n',
     'usr/local/lib/askee-packages/yaml/__init__.py': 'pass',
     'usr/local/lib/askee-packages/loose.py': '1',
-    'usr/local/lib/python315.zip': 'library',
+    'usr/local/lib/python-stdlib.zip': 'library',
   }
   const { index, offsets, size } = computeImageLayout(
     Object.entries(texts).map(([path, text]) => ({ path, size: text.length })),
@@ -204,7 +204,6 @@ it("CMP-25 a script's packages are listed by name and version, apart from the ru
     },
     { kind: 'runtime', count: 1 },
   ])
-  expect(contents.pythonVersion).toBe('3.15')
 })
 
 it("CMP-24 the metadata has the run's end, the software's version, ORCID iDs and folders that the archive has", async () => {

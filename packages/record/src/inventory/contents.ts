@@ -18,8 +18,6 @@ const ITEM_FILE = /^\.askee-items\/[^/]+\//
 const DEFINITION = /^[ \t]*(?:async )?(?:def|class) (\w+)/m
 
 export class Contents {
-  /** As the runtime's paths state it, such as `3.15`. */
-  pythonVersion: string | undefined
   isPython = false
   readonly modules: SentModules
   readonly #groups: ReadonlyMap<Kind, Group>
@@ -150,11 +148,8 @@ export class Contents {
       if (!this.#isNew(file)) return
       const dependency = await this.modules.add({ ...file, name: importPath }, data, index)
       if (dependency !== undefined) this.#versions.add(dependency.name, dependency.version)
-    } else if (SUPPORT_FILE.test(name) || name === '.askee/aliases') {
-      const [, major, minor] = /^usr\/local\/lib\/python(\d)\.?(\d{1,3})\b/.exec(name) ?? []
-      if (major !== undefined) this.pythonVersion ??= `${major}.${minor}`
-      this.#add('runtime', file)
-    } else if (LARGE_VALUE_FILE.test(name)) this.#add('items', file)
+    } else if (SUPPORT_FILE.test(name) || name === '.askee/aliases') this.#add('runtime', file)
+    else if (LARGE_VALUE_FILE.test(name)) this.#add('items', file)
     else if (ITEM_FILE.test(name)) this.#add('inputs', { ...file, name: name.replace(ITEM_FILE, '') })
     else {
       const isCode = name === this.#script || (this.isPython && name.endsWith('.py'))

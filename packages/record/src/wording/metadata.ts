@@ -31,7 +31,7 @@ export function renderMetadata(about: SecondAbout, facts: Facts): string {
     Object.assign(program, {
       name: contents.isPython ? 'Python interpreter' : about.program,
       url: contents.isPython ? 'https://www.python.org/' : program['@id'],
-      version: contents.pythonVersion ?? `sha256:${program.sha256}`,
+      version: `sha256:${program.sha256}`,
       license: link(THIRD_PARTY_LICENSE),
     })
   for (const folder of folders) if (folder['@id'] === 'data/') folder.license = link(THIRD_PARTY_LICENSE)

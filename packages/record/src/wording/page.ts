@@ -78,9 +78,7 @@ function renderFiles(title: string, { entries, count }: Group): Insert {
 
 function renderRun(about: SecondAbout, { summary, contents }: Facts): Markup {
   const { python, licenses } = summary
-  const name = contents.isPython
-    ? `${['Python', contents.pythonVersion].join(' ').trim()}, as WebAssembly`
-    : about.program
+  const name = contents.isPython ? 'Python, as WebAssembly' : about.program
   const programs = [...summary.programs].map(
     ([sha256, file]) =>
       html`${file ? sizedLink({ ...file, name }) : `${name} (not in the record)`}<br><code class="soft">SHA-256 ${sha256}</code>`,
