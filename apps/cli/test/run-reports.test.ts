@@ -97,6 +97,32 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     const { run } = await createStudy(files, () => [`listed-${hex('.//*.csv')}`])
     const { text } = await run({ files: ['data/a.csv', 'b.csv', 'data/c.txt'] })
     expect(text).toContain('where a task also has a.csv, which is sent from data/a.csv')
+    expect(text).not.toContain('c.txt')
+  })
+
+  it.for([
+    [
+      'c.txt',
+      "n=2 used c.txt, which in a task is the file from data/c.txt, and not this folder's c.txt. Add --files c.txt",
+    ],
+    [
+      'a.csv',
+      'n=2 used a.csv, which in a task is the file from data/a.csv, although this folder has no a.csv',
+    ],
+    ['r.csv', undefined],
+    ['invented.csv', undefined],
+  ] as const)('WSM-12 judge the use of the base name %s', async ([name, expected]) => {
+    const files = { 'study/data/a.csv': '1', 'study/data/c.txt': '3', 'study/c.txt': '4', 'ref/r.csv': '5' }
+    const { run } = await createStudy(files, () => [`moved-${hex(name)}`])
+    const { text } = await run({ files: ['data/a.csv', 'data/c.txt', '../ref/r.csv'] })
+    if (expected === undefined) expect(text).not.toContain('n=2')
+    else expect(text).toContain(expected)
+  })
+
+  it("WSM-12 are replaced by a warning in advance if a program's file hides a local one", async () => {
+    const { run, write } = await createStudy({ 'study/data/c.txt': '3', 'study/c.txt': '4' }, () => [])
+    write('study/p.wasm', ARGUMENT_PRINTER_PROGRAM)
+    const { text } = await run({ files: ['data/c.txt'] }, 'p.wasm')
     expect(text).toContain('a task that opens c.txt gets the file that is sent from data/c.txt')
   })
 

@@ -6,7 +6,7 @@
 /** The limit for each list of paths in a report. */
 const MAX_REPORTED_PATHS = 100
 /** Matches the name of a finding. A path is in hexadecimal. */
-const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|listed|left)-((?:[0-9a-f]{2}){1,500}))$/
+const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))$/
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {
@@ -16,6 +16,8 @@ export interface TaskReport {
   readonly missed?: string[] | undefined
   /** The folders that it listed. */
   readonly listed?: string[] | undefined
+  /** The base names by which it accessed files that were sent from other folders. */
+  readonly moved?: string[] | undefined
   /** Files that it left in /tmp, which are not returned. */
   readonly left?: string[] | undefined
 }
@@ -32,7 +34,7 @@ export function extractReport<File extends { readonly path: string }>(
     if (finding === undefined) files.push(file)
     else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
     else {
-      const field = kind as 'missed' | 'listed' | 'left'
+      const field = kind as 'missed' | 'listed' | 'moved' | 'left'
       const [paths, path] = [report[field] ?? [], Buffer.from(hex, 'hex').toString()]
       if (paths.length < MAX_REPORTED_PATHS && !paths.includes(path)) report[field] = [...paths, path]
     }

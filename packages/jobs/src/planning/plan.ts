@@ -115,14 +115,15 @@ export async function planJob(
     context,
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
-  warnAboutShadowedFile(common, context)
   const isPlain =
     args.length + started.code.length === 0 &&
     [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
   const isObserved = hasStandIns(started.library)
-  const aliases = isObserved ? createAliasFiles(common.files, started.code) : []
+  const moved = listMovedFiles(common, context.root)
+  if (!isObserved) warnAboutShadowedFile(moved, context)
+  const aliases = isObserved ? createAliasFiles(common.files, started.code, moved) : []
   const whole = {
     program,
     source,
@@ -158,9 +159,9 @@ export async function planJob(
   return { ...job, destinations, context: { ...context, emit } }
 }
 
-/** Warns if a task finds a sent file under a name that another file has in the working directory. */
-function warnAboutShadowedFile(common: CommonFiles, { root, emit }: JobContext): void {
-  const moved = listMovedFiles(common, root).find(({ path, source }) => {
+/** Warns if a program, whose tasks report nothing, finds a sent file under the name of another in the working directory. */
+function warnAboutShadowedFile(files: readonly MountedFile[], { root, emit }: JobContext): void {
+  const moved = files.find(({ path, source }) => {
     const local = resolve(root, path)
     return tryStat(local)?.isFile() === true && tryRealPath(local) !== tryRealPath(source)
   })

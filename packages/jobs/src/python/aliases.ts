@@ -15,8 +15,13 @@ export function findSourceRoot({ path, source }: MountedFile): string | undefine
  * Returns the file that maps a path such as `/home/me/study/data` to `data`, or none if there are no such paths. Volunteers must
  * learn nothing new, so a path is listed only if its folder `/home/me/study` occurs in the code.
  * @param files the user's files that every task has
+ * @param moved the files that a task has under their base names. Each gets an empty entry, so that the task reports its use
  */
-export function createAliasFiles(files: readonly MountedFile[], code: readonly MountedFile[]): ImageFile[] {
+export function createAliasFiles(
+  files: readonly MountedFile[],
+  code: readonly MountedFile[],
+  moved: readonly MountedFile[],
+): ImageFile[] {
   const toPosix = (path: string): string => path.replace(/\\+/g, '/')
   const texts = code.map(({ source }) => toPosix(readFileSync(source, 'utf8')))
   const sources = new Set(code.map(({ source }) => source))
@@ -38,6 +43,7 @@ export function createAliasFiles(files: readonly MountedFile[], code: readonly M
     )
       aliases.delete(taken)
   aliases.delete('/tmp')
+  for (const { path } of moved) aliases.set(`/${path}`, '')
   if (aliases.size === 0) return []
   const bytes = Buffer.from([...aliases].flat().join('\0'))
   return [{ path: ALIASES_FILE, source: ALIASES_FILE, size: bytes.byteLength, bytes }]

@@ -67,6 +67,7 @@ const entrySchema = z.object({
           readDate: z.enum(['yes', 'possibly']).optional(),
           missed: pathsSchema,
           listed: pathsSchema,
+          moved: pathsSchema,
           left: pathsSchema,
         })
         .optional(),

@@ -51,11 +51,13 @@ export class TaskReports {
     { report = {}, created, isPartial = false }: Observation,
   ): void {
     const name = this.#job.definitions.length === 1 ? 'the task' : escapeTerminalText(resultName)
-    const { readDate, left = [], missed = [], listed = [] } = report
+    const { readDate, left = [], missed = [], listed = [], moved = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
     const unsent =
-      mayTest && missed.length + listed.length > 0 ? this.#explain(task, report, created) : undefined
+      mayTest && missed.length + listed.length + moved.length > 0
+        ? this.#explain(task, report, created)
+        : undefined
     const isTruncated = Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS
     const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
     this.#findings.set(task, { name, ...findings })

@@ -11,6 +11,7 @@ import { orUndefined, shellQuote } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { TaskReport } from '@askee/wasi'
 import type { CommonFiles } from '../inputs/common-files.ts'
+import { tryRealPath } from '../inputs/links.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
 import { findSourceRoot } from '../python/aliases.ts'
 import { LocalListings, matchesName } from './local-listing.ts'
@@ -73,7 +74,7 @@ export class UnsentPaths {
   }
 
   /** Describes the first path that a task saw otherwise than this computer has it, as in "looked for a.csv, which …". */
-  explain({ missed = [], listed = [] }: TaskReport, files: TaskFiles): string | undefined {
+  explain({ missed = [], listed = [], moved = [] }: TaskReport, files: TaskFiles): string | undefined {
     // A program may test for a path before it creates it.
     const isCreated = (path: string): boolean =>
       files.created.some((file) => `${file}/`.startsWith(`${toRelative(path)}/`))
@@ -85,7 +86,23 @@ export class UnsentPaths {
       const text = this.#explainListed(path, files)
       if (text !== undefined) return escapeTerminalText(text)
     }
+    for (const name of moved) {
+      const text = this.#explainBaseName(name)
+      if (text !== undefined) return escapeTerminalText(text)
+    }
     return undefined
+  }
+
+  /** A file from outside the working directory has no other name in a task, so it counts only if it hides a local one. */
+  #explainBaseName(name: string): string | undefined {
+    const source = this.#common.sourceOf(name)
+    if (source === undefined) return undefined
+    const local = tryRealPath(join(this.#root, name))
+    const isInside = isWithin(source, this.#root)
+    if (local === tryRealPath(source) || (local === undefined && !isInside)) return undefined
+    const start = `used ${name}, which in a task is the file from ${this.#show(source)}`
+    if (local === undefined) return `${start}, although this folder has no ${name}. Use the file's own path`
+    return `${start}, and not this folder's ${name}. ${isInside ? this.#advise(local, `Add --files ${shellQuote(name)}`) : 'Rename one of them'}`
   }
 
   #explainMissed(reported: string, input: string | null): string | undefined {

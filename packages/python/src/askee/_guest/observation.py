@@ -104,6 +104,8 @@ class Observer:
         self.timekeepers = set(_TIMEKEEPERS)
         #: Whether the task's folder has Askee's own files, which listings must not show.
         self.has_own_entries = True
+        #: For some absolute paths in the task, whether any code has accessed them.
+        self.watched: dict[str, bool] = {}
         self._is_installed = False
         self._task_folder = os.curdir
         #: The findings of imports and of the setup, which run only once and so count for every later call.
@@ -224,6 +226,8 @@ class Observer:
         except FileNotFoundError:
             self._record(path, options, is_missing=True)
             raise
+        if self.watched and (absolute := os.path.abspath(_as_text(path) or "/")) in self.watched:
+            self.watched[absolute] = True
         if function.__name__ == "access" and not result:
             self._record(path, options, is_missing=True)
         elif function.__name__ in ("listdir", "scandir"):

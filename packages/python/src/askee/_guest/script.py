@@ -12,7 +12,7 @@ import atexit
 import os
 import sys
 
-from .observation import observer
+from .observation import MAX_PATHS, observer
 from .replacements import replace_function
 
 # Importing `typing` would slow down the start of a small script.
@@ -21,7 +21,8 @@ if TYPE_CHECKING:
     from .replacements import Function
 
 _REPORT_FOLDER = "/.askee-report"
-#: Has each alias and then its path in the task, all separated by NUL.
+#: Has each alias and then its path in the task, all separated by NUL. An empty path marks the base name of a
+#: file from another folder instead, whose use is reported.
 _ALIASES_FILE = "/usr/share/askee/aliases"
 #: A path in hexadecimal must fit into a file name of 1,024 bytes.
 _MAX_PATH_BYTES = 500
@@ -41,7 +42,9 @@ def observe() -> None:
     if os.path.exists(_ALIASES_FILE):
         with open(_ALIASES_FILE, "rb") as file:
             paths = file.read().decode().split("\0")
-        observer.aliases = dict(zip(paths[::2], paths[1::2]))
+        pairs = dict(zip(paths[::2], paths[1::2]))
+        observer.aliases = {alias: path for alias, path in pairs.items() if path}
+        observer.watched = {alias: False for alias, path in pairs.items() if not path}
     observer.timekeepers |= _FILE_WRITERS
     observer.has_own_entries = False
     observer.install()
@@ -71,7 +74,9 @@ def _write_report() -> None:
 def _list_findings() -> list[str]:
     has_read_date, missed, listed = observer.finish(_is_own)
     names = {True: ["date"], None: ["clock"], False: []}[has_read_date]
-    for kind, paths in ("missed", missed), ("listed", listed), ("left", _find_unreturned_file()):
+    moved = [path[1:] for path, is_used in observer.watched.items() if is_used][:MAX_PATHS]
+    lists = {"missed": missed, "listed": listed, "moved": moved, "left": _find_unreturned_file()}
+    for kind, paths in lists.items():
         encoded = (path.encode(errors="replace") for path in paths)
         names += (f"{kind}-{path.hex()}" for path in encoded if len(path) <= _MAX_PATH_BYTES)
     return names
