@@ -112,6 +112,15 @@ class Tasks(unittest.TestCase):
         self.assertEqual(sent, "")
         self.assertIn("'b.txt' was not sent", unsent)
 
+    def test_neither_a_task_nor_the_native_run_lists_askees_own_files(self):
+        script = """
+            def list_all(_):
+                return os.listdir(), [names for _, _, names in os.walk(".")]
+            results = askee.map(list_all, [0], files=["data"], local=True)
+            print(*results.values(), results.comparison["compared"], *warned)
+        """
+        self.assertEqual(run_with_prelude(script, **{"data/a": ""}), ["(['data'], [[], ['a.py']]) 1"])
+
     def test_the_native_run_finds_a_sent_folder_above_the_working_folder(self):
         script = """
             os.chdir("study/notebooks")

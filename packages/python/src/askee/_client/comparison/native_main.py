@@ -20,12 +20,14 @@ from __future__ import annotations
 import os
 import sys
 import threading
-from typing import NoReturn
+from collections.abc import Callable
+from typing import Any, NoReturn
 
 from ..._guest import stand_ins, wire
 from ..._guest.batch import Batch
 from ..._guest.files import changed_paths
 from ..._guest.isolation import SharedState
+from ..._guest.replacements import replace_function, without_own_entries
 from ..._guest.report import describe_exception
 from ..._guest.state import copy_call
 
@@ -48,6 +50,7 @@ def main(seed_offset: int, seconds: float) -> None:
     # joblib and the pools must work in this process, because others would lack the audit hooks below.
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     stand_ins.install_pools()
+    _hide_own_entries()
     _protect_files(scratch)
     _refuse_pickles(scratch)
     try:
@@ -102,6 +105,20 @@ def _exit_after(seconds: float) -> None:
     timer = threading.Timer(seconds, os._exit, [1])
     timer.daemon = True
     timer.start()
+
+
+def _hide_own_entries() -> None:
+    """Leaves Askee's own files out of each listing of the working folder, as a task's observer does."""
+    task_folder = os.getcwd()
+
+    def list_folder(function: Callable[..., Any], path: Any = os.curdir) -> Any:
+        listing = function(path)
+        folder = os.fspath(path) if isinstance(path, os.PathLike) else path
+        is_task_folder = isinstance(folder, str) and os.path.abspath(folder) == task_folder
+        return without_own_entries(listing, folder) if is_task_folder else listing
+
+    for name in ("listdir", "scandir"):
+        replace_function(os, name, list_folder)
 
 
 def _protect_files(scratch: _ScratchFolder) -> None:
