@@ -93,6 +93,9 @@ def read_answers(
     :param advise: may return advice on a call's exception, which is appended to the error
     """
     files = _CreatedFiles(made)
+    # The reader of a stored job has another mapping, which finds each class by its name alone.
+    if isinstance(classes, dict):
+        classes = codec.with_nested_classes(classes)
     try:
         answers = _decode_answers(made.get(ANSWER_FILE, b""), [index for index, _ in items])
         return [

@@ -50,6 +50,7 @@ __all__ = [
     "is_a",
     "loads",
     "may_set",
+    "with_nested_classes",
 ]
 
 #: The researcher's classes, each with the *key* by which a message names it, such as `model:Outer.Inner`.
@@ -146,15 +147,18 @@ def classes_of(module: ModuleType) -> dict[str, type]:
             is_under_own_name = name == member.__qualname__
             if is_under_own_name or key not in classes:
                 classes[key] = member
+    return with_nested_classes(classes)
+
+
+def with_nested_classes(classes: Mapping[str, type]) -> dict[str, type]:
+    """Adds the classes that these define in their bodies, with keys such as `0:Model.Kind` for `0:Model`."""
+    entries = list(classes.items())
     # The list grows while the loop runs, so that it reaches every depth.
-    outer_classes = list(classes.values())
-    for outer in outer_classes:
+    for key, outer in entries:
         for name, member in vars(outer).items():
-            is_class = isinstance(member, type) and member.__module__ == module.__name__
-            if is_class and member.__qualname__ == f"{outer.__qualname__}.{name}":
-                classes.setdefault(f"{module.__name__}:{member.__qualname__}", member)
-                outer_classes.append(member)
-    return classes
+            if isinstance(member, type) and member.__qualname__ == f"{outer.__qualname__}.{name}":
+                entries.append((f"{key}.{name}", member))
+    return {**dict(entries), **classes}
 
 
 def field_names(kind: type) -> list[str]:

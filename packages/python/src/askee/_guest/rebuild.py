@@ -184,6 +184,8 @@ def fill_class(kind: type, fields: Fields) -> None:
         if defaults and isinstance(method, FunctionType):
             _replace_defaults(method, defaults)
     codec.CLASS_KEYS[kind] = state.key
+    for key, nested in codec.with_nested_classes({state.key: kind}).items():
+        codec.CLASS_KEYS.setdefault(nested, key)
     scopes[id(state.scope)] = state.scope
     definitions.append(kind)
 
