@@ -82,13 +82,22 @@ it('CMP-24 a name selects the last run among the jobs of one series, and says so
       campaign('bbbb1', { submitted: 2, job: { name: 'dock', series: 'aaaa1', ...second } }),
       campaign('aaaa1', { submitted: 1, job: { name: 'dock', ...first } }),
     ]
-    return selectJobs(series, ['dock'], 'none').map(({ id }) => id)
+    return selectJobs(series, ['dock'], 'none', printNote).map(({ id }) => id)
   }
   expect(select({}, { lastRun: 5 })).toEqual(['bbbb1'])
   expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/Using bbbb1.*give an id: aaaa1/))
   expect(select({ lastRun: 6 }, { lastRun: 5 })).toEqual(['aaaa1'])
   expect(select({}, {})).toEqual(['aaaa1'])
   expect(() => select({}, { series: 'cccc1' })).toThrow('2 jobs match')
+})
+
+it('CMP-24 a name does not select the last run for a command that deletes, cancels or publishes', () => {
+  const series = [
+    campaign('bbbb1', { state: 'running', job: { name: 'dock', series: 'aaaa1', lastRun: 5 } }),
+    campaign('aaaa1', { state: 'running', job: { name: 'dock' } }),
+  ]
+  for (const namesakes of ['none', 'running'] as const)
+    expect(() => selectJobs(series, ['dock'], namesakes)).toThrow('2 jobs match')
 })
 
 it('OPS-4 the age of a job counts from its end, and a mistyped age selects nothing', () => {

@@ -3,7 +3,7 @@ import { describeWaits, formatTaskFailure, withFlags } from '@askee/jobs'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { extractAgentOptions, withNpxPrefix } from '../../terminal/hints.ts'
-import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { JOBS_HELP, selectJobs } from './job-selection.ts'
 import { formatLostBlocks, formatUnsentTasks, shortId } from './waiting.ts'
@@ -22,7 +22,7 @@ export function createJobsWhyCommand(): Command {
       const all = await client.campaigns()
       const jobs =
         words.length > 0
-          ? selectJobs(all, words, 'running')
+          ? selectJobs(all, words, 'running', printNote)
           : groupJobs(all).filter(({ running, state }) => running.length > 0 || state === 'unsent')
       if (options.json === true) {
         const views = []

@@ -11,6 +11,7 @@ import {
   type RunRecord,
   withOutcome,
 } from '@askee/jobs'
+import type { TaskReport } from '@askee/wasi'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { extractAgentOptions, printNpxHint } from '../../terminal/hints.ts'
@@ -27,6 +28,7 @@ export interface TaskEnding {
   /** Why the program failed, or null. */
   readonly error: string | null
   readonly preview: string
+  readonly report?: TaskReport | undefined
 }
 
 /** A campaign that has ended, and how each of its programs did. */
@@ -52,9 +54,9 @@ export async function readEnding(
     return await withOutcome(part, pieces, trap, (outcome, read) => {
       const error = ignoreAcceptedExitCode(describeFailure(outcome), okExit)
       const [stdout = new Uint8Array()] = read('stdout')
-      const { stderr } = outcome.output
+      const { stderr, report } = outcome.output
       const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
-      return { error, preview: formatPreview(error === null ? stdout : lastLine) }
+      return { error, preview: formatPreview(error === null ? stdout : lastLine), report }
     })
   } catch (error) {
     if (errorCode(error) !== 'wasi/output') throw error
@@ -83,11 +85,15 @@ export async function readFetchedPart(
 ): Promise<EndedPart> {
   const { id, job } = part.campaign
   const endings = new Map<number, TaskEnding>()
-  for (const [name, { campaign, index, failure }] of record.entries) {
+  for (const [name, { campaign, index, failure, written }] of record.entries) {
     const error = ignoreAcceptedExitCode(failure, job?.okExit)
     // A task of a Python function has an entry for each item, and has failed if any has.
     if (campaign === id && error !== undefined && !endings.get(index)?.error)
-      endings.set(index, { error, preview: `${name}.${error === null ? 'out' : 'failed'}` })
+      endings.set(index, {
+        error,
+        preview: `${name}.${error === null ? 'out' : 'failed'}`,
+        report: written?.report,
+      })
   }
   return { ...part, endings, view: await client.overview(id) }
 }
@@ -115,6 +121,23 @@ export function listTasks(parts: readonly EndedPart[]): ResultRow[] {
       return toRow(name, error, preview)
     }),
   )
+}
+
+/** Summarizes what a script's tasks have reported. Only `askee run` knows which local file a missed path stands for. */
+export function formatReports(parts: readonly EndedPart[]): string[] {
+  const reports = parts.flatMap(({ names, endings }) =>
+    [...names.keys()].flatMap((index) => endings.get(index)?.report ?? []),
+  )
+  const missed = reports.flatMap((report) => report.missed?.[0] ?? [])
+  const dated = reports.filter(({ readDate }) => readDate === 'yes')
+  const lines: string[] = []
+  if (missed[0] !== undefined)
+    lines.push(
+      `${formatCount(missed.length, 'task')} looked in vain for a path such as ${escapeTerminalText(missed[0])}. To check whether a file was not sent, repeat the job's askee run command`,
+    )
+  if (dated.length > 0)
+    lines.push(`${formatCount(dated.length, 'task')} read the simulated date, which starts on 1 January 2000`)
+  return lines
 }
 
 export function toItemRow(item: ItemResult): ResultRow {

@@ -2,7 +2,6 @@ import { type CampaignSummaryView, groupJobs, JOB_STATES, type QueuedJob } from 
 import { AskeeError, systemClock } from '@askee/core'
 import { parseDuration } from '@askee/core/text'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { printNote } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { shortId } from './waiting.ts'
 
@@ -19,16 +18,16 @@ export interface SelectedJob extends QueuedJob {
 
 /**
  * Resolves names and ids, so that a mistake in one is found before any job is changed. Each job is returned once.
- * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error.
- * Except with `all`, the jobs that one script has sent with overlapping items count as one: that of its last run
- * @param notify receives the text that names the other jobs of such a script
+ * @param namesakes what a name of several jobs selects: `all`, the only `running` one, or `none`, which is an error
+ * @param notify makes the jobs that one script has sent with overlapping items count as one, that of its last run, and receives
+ * the text that names the others. A command that changes or publishes a job omits it, because it must not guess
  * @throws AskeeError `compute/unknown-campaign`, `compute/ambiguous-campaign`
  */
 export function selectJobs(
   campaigns: readonly CampaignSummaryView[],
   words: readonly string[],
   namesakes: 'all' | 'running' | 'none',
-  notify: (text: string) => void = printNote,
+  notify?: (text: string) => void,
 ): SelectedJob[] {
   const jobs = groupJobs(campaigns)
   const selected = new Map<string, SelectedJob>()
@@ -37,8 +36,8 @@ export function selectJobs(
       word.length >= MIN_PREFIX_LENGTH && id.startsWith(word)
     const byName = jobs.filter(({ title }) => title === word)
     const running = namesakes === 'running' ? byName.filter((job) => job.running.length > 0) : []
-    const candidates =
-      namesakes === 'all' ? byName : preferLatestRun(running.length > 0 ? running : byName, notify)
+    const matching = running.length > 0 ? running : byName
+    const candidates = notify === undefined ? matching : preferLatestRun(matching, notify)
     const found = candidates.length > 0 ? candidates : jobs.filter((job) => job.campaigns.some(isPrefix))
     if (found.length === 0)
       throw new AskeeError(

@@ -36,6 +36,7 @@ import { createTerminalContext } from './job-events.ts'
 import {
   type EndedPart,
   formatPreview,
+  formatReports,
   MAX_ROWS,
   printJobTable,
   printTaskStream,
@@ -83,7 +84,7 @@ export function createResultsCommand(): Command {
       const records = await findRecords(words, options)
       const names = words.filter((word) => !records.includes(word))
       const client = createClient(options)
-      const jobs = names.length === 0 ? [] : selectJobs(await client.campaigns(), names, 'none')
+      const jobs = names.length === 0 ? [] : selectJobs(await client.campaigns(), names, 'none', printNote)
       const { outputDir } = options
       const outputDirOf = (id: string): string | undefined =>
         outputDir && jobs.length + records.length > 1 ? join(outputDir, shortId(id)) : outputDir
@@ -132,7 +133,8 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   else printJobTable(job.id, ended, items ? 'item' : 'task', rows)
   for (const { view } of ended)
     for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
-  for (const line of formatConfidence(mergeJobConfidence(ended))) printNote(line)
+  for (const line of [...formatConfidence(mergeJobConfidence(ended)), ...formatReports(ended)])
+    printNote(line)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))

@@ -11,7 +11,7 @@ import { MINUTE, SECOND } from '@askee/core/units'
 import { loadTaskNames } from '@askee/jobs'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { escapeTerminalText, printResult } from '../../terminal/output.ts'
+import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { selectJobs } from './job-selection.ts'
@@ -74,7 +74,9 @@ async function printStory(word: string, name: string, options: ClientOptions): P
   const client = createClient(options)
   if (!hasAgentFeature(await client.status(undefined, 0), 'history'))
     throw usageError('the agent runs an older version, which records no stories. Restart it: askee agent')
-  const campaigns = selectJobs(await client.campaigns(), [word], 'running').flatMap((job) => job.campaigns)
+  const campaigns = selectJobs(await client.campaigns(), [word], 'running', printNote).flatMap(
+    (job) => job.campaigns,
+  )
   const { campaign, task } = await findTask(client, campaigns, name)
   const story = await client.taskStory(campaign, task)
   const hasEnded = campaigns.some(({ id, state }) => id === campaign && state !== 'running')
