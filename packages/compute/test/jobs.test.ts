@@ -167,6 +167,15 @@ it.each(['original', 'copy'] as const)(
   },
 )
 
+it('CMP-24 the schema of 0.6.0, which would take a copy for its original, refuses a journal with one', async () => {
+  const { requester, id } = await finishCampaign()
+  await requester.copy(id)
+  await requester.stop()
+  const open = () =>
+    withJournal((database) => migrateDatabase(database, JOURNAL, JOURNAL_MIGRATIONS.slice(0, 10)))
+  expect(open).toThrow('update Askee')
+})
+
 it('CMP-24 a copy of a running campaign has ended, and passes neither hold nor priority to its job', async () => {
   const { requester, id } = await finishCampaign()
   const running = await requester.submit(request({ d: 0 }, { held: true, priority: 5 }))

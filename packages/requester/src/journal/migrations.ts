@@ -133,4 +133,10 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
       ) STRICT, WITHOUT ROWID;
     `,
   },
+  {
+    // A campaign may be a copy, whose id is not the digest of its manifest. Releases that would take it for its original must
+    // refuse the journal, so the version rises although no table changes.
+    version: 11,
+    sql: '',
+  },
 ]
