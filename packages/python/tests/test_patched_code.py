@@ -168,6 +168,30 @@ class OwnModules(Cases):
             m=MODULE,
         )
 
+    def test_a_property_s_setter_does_not_run_again(self):
+        module = """
+class Angle:
+    @property
+    def turns(self): return self._quarters
+    @turns.setter
+    def turns(self, value): self._quarters = 4 * value
+class Slotted:
+    __slots__ = ("_quarters",)
+    turns = Angle.turns
+a, b = Angle(), Slotted()
+"""
+        self.assert_native(("import m\nm.a.turns = m.b.turns = 2", "m.a.turns, m.b.turns"), m=module)
+
+    def test_a_frozen_object_gets_its_values(self):
+        module = """
+class Frozen:
+    def __init__(self): vars(self).update(size=1)
+    def __setattr__(self, name, value): raise TypeError("frozen")
+same, changed = Frozen(), Frozen()
+"""
+        statements = "import m\nvars(m.changed)['size'] = 2"
+        self.assert_native((statements, "m.same.size, m.changed.size"), m=module)
+
     def test_a_wrapper_with_the_name_of_the_module_s_function_arrives(self):
         statements = "import m\nx = m.other\nm.other = functools.wraps(x)(lambda: 2 * x())"
         self.assert_native((statements, "m.other()"), m=MODULE)

@@ -62,7 +62,7 @@ class OwnModules:
                 if assignment.value is DELETED:
                     delattr(owner, name)
                 else:
-                    setattr(owner, name, assignment.value)
+                    _assign(owner, name, assignment.value)
 
     def is_outermost_import(self, module: ModuleType) -> bool:
         """False while another own module is being imported, as for `b` when the own `a` runs `import b`."""
@@ -75,6 +75,16 @@ class OwnModules:
     def scopes(self) -> list[Namespace]:
         """Returns the globals of all of the researcher's code, whether it was rebuilt or imported."""
         return [*rebuild.scopes.values(), *map(vars, self._imported)]
+
+
+def _assign(owner: object, name: str, value: object) -> None:
+    try:
+        setattr(owner, name, value)
+    except Exception:
+        if isinstance(owner, type):
+            raise
+        # A frozen object refuses any assignment, even of the value that it already has.
+        object.__setattr__(owner, name, value)
 
 
 def _is_being_imported(module: ModuleType) -> bool:

@@ -13,7 +13,7 @@ import enum
 import functools
 import inspect
 import itertools
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from types import FunctionType, ModuleType
 from typing import cast
 
@@ -81,12 +81,11 @@ def _targets(script: Script, modules: Mapping[str, ModuleType]) -> Iterator[tupl
                 continue
             # The statement may never have run, so its target need not exist.
             with contextlib.suppress(AttributeError):
-                target = _target_of(site, modules)
-                if target is not None:
+                for target in _targets_of(site, modules, script.changed_names):
                     yield site, target
 
 
-def _target_of(site: Site, modules: Mapping[str, ModuleType]) -> Assignment | None:
+def _targets_of(site: Site, modules: Mapping[str, ModuleType], changed: Container[str]) -> list[Assignment]:
     """For `study.config.TABLE["a"] = 1`, returns the module `study.config` with its whole `TABLE`."""
     steps = site.target.steps
     path = cast(_Path, tuple(itertools.takewhile(lambda step: isinstance(step, str), steps)))
@@ -95,19 +94,31 @@ def _target_of(site: Site, modules: Mapping[str, ModuleType]) -> Assignment | No
     while len(path) > 1 and f"{module}.{path[0]}" in modules:
         module, path = f"{module}.{path[0]}", path[1:]
     if module not in modules or not path:
-        return None
+        return []
     owner = functools.reduce(getattr, path[:-1], cast(object, modules[module]))
     if isinstance(owner, ModuleType) and owner.__name__ not in modules:
         # As in `config.np.seterr = None`, which changes a library.
-        return None
+        return []
     name = path[-1]
     if site.action == "delete" and name not in getattr(owner, "__dict__", ()):
-        return module, path, DELETED
+        return [(module, path, DELETED)]
+    if isinstance(inspect.getattr_static(type(owner), name, None), property):
+        # A setter need not accept what its getter returns, so the task gets the state behind them.
+        return [
+            (module, (*path[:-1], key), getattr(owner, key)) for key in _state_of(owner) if key in changed
+        ]
     # A class must get a descriptor, such as a `staticmethod`, and not what that returns.
     value = inspect.getattr_static(owner, name) if isinstance(owner, type) else getattr(owner, name)
     if changes_container and not isinstance(value, MUTABLE_CONTAINERS):
-        return None
-    return module, path, value
+        return []
+    return [(module, path, value)]
+
+
+def _state_of(owner: object) -> list[str]:
+    """Returns the names of an object's own attributes, including the slots that have a value."""
+    members = (member for kind in type(owner).__mro__[:-1] for member in vars(kind).items())
+    slots = [name for name, member in members if inspect.ismemberdescriptor(member) and hasattr(owner, name)]
+    return [*getattr(owner, "__dict__", ()), *slots]
 
 
 def _plain_parts(module: ModuleType, names: set[str], own: set[str]) -> Iterator[tuple[_Path, object]]:
