@@ -135,6 +135,12 @@ describe("the record of a function's job", () => {
   })
 })
 
+it('CMP-24 names that escape the limit on items give no calls', async () => {
+  const record = await recordOfFunction(['0-9', [1]], ['other', [2]])
+  const { tasks } = JSON.parse((await results(record, '--json')).stdout)
+  expect(tasks.map(({ calls }: { calls?: unknown }) => calls)).toEqual([undefined, undefined])
+})
+
 it('CMP-24 a path that is no record stays the name of a job', async () => {
   const folder = bench.unpackTo('plain', new Map([['record.json', Buffer.from('{}')]]))
   expect((await results(folder)).code).toBe(3)

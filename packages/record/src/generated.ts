@@ -20,6 +20,8 @@ interface Options {
   readonly onCall?: (call: PlainCall) => Promise<void>
   /** How many entries of each kind of content to keep, if more than the header has. */
   readonly maxEntries?: number | undefined
+  /** No further lines are derived once they exceed this size. A task's short name can stand for a million lines. */
+  readonly maxValueBytes?: number
 }
 
 export class GeneratedFiles implements Facts {
@@ -31,14 +33,16 @@ export class GeneratedFiles implements Facts {
   withheld = 0
   readonly #version: Header['version']
   readonly #onCall: ((call: PlainCall) => Promise<void>) | undefined
+  readonly #maxValueBytes: number
   readonly #guardLimits = new BoundedMap<Digest, number>(8)
   /** The present part, until it has a result. One without results appears nowhere. */
   #pending: Part | undefined
 
-  constructor(version: Header['version'], { onCall, maxEntries }: Options = {}) {
+  constructor(version: Header['version'], { onCall, maxEntries, maxValueBytes = Infinity }: Options = {}) {
     this.contents = new Contents(maxEntries)
     this.#version = version
     this.#onCall = onCall
+    this.#maxValueBytes = maxValueBytes
   }
 
   async addPart(
@@ -76,12 +80,19 @@ export class GeneratedFiles implements Facts {
     if (excerpt !== undefined) this.summary.folders.add('data/')
     // An excerpt cannot take the place of an output that the record has.
     const isExcerpt = excerpt !== undefined && output?.layout === undefined
-    for (const call of await (isExcerpt ? readExcerpt(excerpt) : readPlainCalls(line, input, output))) {
+    await this.#addCalls(() => (isExcerpt ? readExcerpt(excerpt) : readPlainCalls(line, input, output)))
+    return this.summary.addTask(line, input, output)
+  }
+
+  async #addCalls(read: () => Promise<Iterable<PlainCall>>): Promise<void> {
+    const isTooLarge = (): boolean => this.values.bytes > this.#maxValueBytes
+    if (isTooLarge()) return
+    for (const call of await read()) {
       this.values.add(call)
       this.items.add(call)
       await this.#onCall?.(call)
+      if (isTooLarge()) return
     }
-    return this.summary.addTask(line, input, output)
   }
 
   /** Returns undefined if the record was worded by another release. */

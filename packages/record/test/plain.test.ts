@@ -1,7 +1,7 @@
 /** The plain values of malformed and hostile data. test/e2e/python/record-values.test.ts has those of real Python values. */
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { parsePositions } from '../src/format/plain/batch.ts'
 import { type Data, node, unlessMalformed } from '../src/format/plain/data.ts'
 import { JsonFormatter } from '../src/format/plain/json.ts'
@@ -56,6 +56,18 @@ it('CMP-24 a pickled call of a function is only named', () => {
   expect(formatItem(`${global('os', 'system')}${text('true')}\x85R.`)).toBe('{"$omitted":"os.system"}')
 })
 
+it('CMP-24 an instance of a subclass of float is not taken for a named tuple', () => {
+  const create = (args: string) => formatItem(`${global('units', 'Meters')}(${args}t\x81.`)
+  expect([create('G?\xf8\0\0\0\0\0\0'), create('K\x01K\x02')]).toEqual([
+    '{"$omitted":"units.Meters"}',
+    '[1,2]',
+  ])
+})
+
+it('CMP-24 keys that have the same plain form both keep their values', () => {
+  expect(formatValue(toMessage('["dict","a",1,["path","a"],2]'))).toBe('{"$pairs":[["a",1],["a",2]]}')
+})
+
 it('CMP-24 a few bytes cannot describe an endless or a huge value', () => {
   expect(formatItem(']\x94h\0a.')).toBe('[{"$omitted":"contains itself"}]')
   const doubling = Array.from({ length: 100 }, (_, i) => `h${String.fromCharCode(i)}\x86\x94`).join('')
@@ -64,6 +76,42 @@ it('CMP-24 a few bytes cannot describe an endless or a huge value', () => {
   const empty: Data = node('array', '<f8', node('tuple', 10n ** 15n, 0n), Buffer.alloc(0))
   expect(new JsonFormatter(1e5).format(empty)).toBe('{"$omitted":"too large"}')
   expect(parsePositions('0-999999999', 1)).toBeUndefined()
+})
+
+it('CMP-24 reading a large buffer counts against the budget, even if its text is short', () => {
+  const padding = Buffer.alloc(10_000)
+  const call = node('call', node('global', 'askee._codec', 'loads'), node('tuple', padding))
+  const blank = node('array', '|S10000', node('tuple'), padding)
+  for (const value of [call, blank]) {
+    const copies = Array.from({ length: 100 }, () => ({ ...value }))
+    expect(new JsonFormatter(1e5, new Map()).format(node('list', ...copies))).toBe('{"$omitted":"too large"}')
+  }
+})
+
+it('CMP-24 nothing is formatted once the budget is spent', () => {
+  const bytes = Buffer.alloc(1000)
+  const encode = vi.spyOn(bytes, 'toString')
+  const formatter = new JsonFormatter(100, new Map())
+  for (let i = 0; i < 3; i++) expect(formatter.format(bytes)).toBe('{"$omitted":"too large"}')
+  expect(encode).toHaveBeenCalledOnce()
+})
+
+it('CMP-24 tasks with interleaved positions are not derived again for each small window', async () => {
+  const [taskCount, lineCount] = [20, 200]
+  const file = new ValuesFile(1)
+  let derived = 0
+  for (let task = 0; task < taskCount; task++) {
+    const calls = Array.from({ length: lineCount }, (_, i) => ({ position: i * taskCount + task, json: '1' }))
+    file.beginTask(async function* () {
+      for (const call of calls) {
+        derived++
+        yield call
+      }
+    })
+    for (const call of calls) file.add(call)
+  }
+  expect(String(Buffer.concat(await Array.fromAsync(file.read())))).toBe('1\n'.repeat(taskCount * lineCount))
+  expect(derived).toBeLessThan(10 * taskCount * lineCount)
 })
 
 it('CMP-24 the values are written and checked in the order of their positions, one window at a time', async () => {

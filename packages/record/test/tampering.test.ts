@@ -3,7 +3,9 @@ import { join } from 'node:path'
 import { digestOf, errorCode, type Fuel } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { dataPath } from '../src/format/paths.ts'
+import { ValueLines } from '../src/format/plain/lines.ts'
 import { describeVerification, verifyRecord } from '../src/index.ts'
 import { recordOfFunction } from './function-job.ts'
 import {
@@ -244,11 +246,36 @@ describe("a function's plain values", () => {
     for (const files of [added, resign(added)]) expect((await check(files)).verdict).toBe('different')
   })
 
+  it('CMP-24 are derived only as far as their file reaches, whatever the names stand for', async () => {
+    // Without a result, no path depends on the name.
+    const change = { name: '0-9999', result: undefined }
+    const renamed = linesOf(record).map((line) => (line.type === 'task' ? { ...line, ...change } : line))
+    const derived = vi.spyOn(ValueLines.prototype, 'add')
+    onTestFinished(() => derived.mockRestore())
+    expect((await check(resign(withLines(record, renamed)))).verdict).toBe('different')
+    expect(derived.mock.calls.length).toBeLessThan(10)
+  })
+
+  it.each([
+    ['a value for a task without a result', { result: undefined }, '{"position":0,"item":7,"value":50'],
+    ["another task's position", {}, '{"position":1,"item":7,"value":50'],
+    ['a second position', {}, '{"position":0,"item":7,"value":50,"position":1'],
+  ])('CMP-24 of a withheld batch cannot have %s', async (_, change, start) => {
+    const files = await recordOfFunction(['0,x1', [7, 8]], ['1', [9]])
+    const text = Buffer.from(`${start},"unverified":true}\n`)
+    const file = { bytes: text.byteLength, sha256: digestOf(text), path: dataPath(digestOf(text), 'stdout') }
+    const excerpt = { sha256: file.sha256, stored: { bytes: file.bytes, files: [file] } }
+    const forged = linesOf(files).map((line, i) => (i === 1 ? { ...line, ...change, excerpt } : line))
+    expect((await check(resign(withLines(files, forged).set(file.path, text)))).differences).toEqual([
+      { task: '0,x1', problem: 'its plain values are not its own' },
+    ])
+  })
+
   it('CMP-24 of a withheld batch are signed, and reported as unverified', async () => {
     const withheld = await recordOfFunction(['0,x1', [7, 8]])
     const found = await check(withheld)
     expect(found).toMatchObject({ verdict: 'verified', excerpts: 1 })
-    expect(describeVerification(found)).toMatch(/does not prove:.*values of 1 task, marked "unverified"/s)
+    expect(describeVerification(found)).toMatch(/NOT REPLAYED.*\n- Not checked: the values of 1 task/)
     for (const [path, bytes] of withheld)
       if (bytes.includes('"unverified":true}'))
         expect((await check(new Map(withheld).set(path, flip(bytes, 30)))).verdict, path).toBe('different')
@@ -263,7 +290,7 @@ it('CMP-24 checks a page of another wording by its digest, and says so', async (
   const found = await verifyRecord(await bench.pack(reworded), { sample: 0 })
   expect(found).toMatchObject({ verdict: 'verified', isPageCompared: false })
   expect(describeVerification(found)).toMatch(
-    /its table shows .*does not prove:.*That the page and the metadata agree/s,
+    /NOT REPLAYED[^\n]*\n- Not checked: whether the page .*its table shows /s,
   )
   expect(await findTasks(new Map(reworded).set(PAGE, Buffer.from('changed')))).toEqual([])
   const table = flip(original.get('results.csv') as Buffer, 200)

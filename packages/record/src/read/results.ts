@@ -101,11 +101,8 @@ function openTask(contents: ContentReader, index: number, line: TaskLine): Recor
   const { name, result, excerpt } = line
   const listPositions = (answerCount: number): (number | null)[] => parsePositions(name, answerCount) ?? []
   const readCalls = async (withValues: boolean): Promise<Iterable<PlainCall>> => {
-    if (excerpt !== undefined && result?.output.stored === undefined) {
-      const calls = await readExcerpt(await contents.open('output', excerpt))
-      const own = new Set(listPositions(calls.length))
-      return calls.filter(({ position }) => own.has(position))
-    }
+    if (excerpt !== undefined && result?.output.stored === undefined)
+      return readExcerpt(await contents.open('output', excerpt))
     const input = await contents.open('input', line.input)
     return withValues && result !== undefined
       ? readPlainCalls(line, input, await contents.open('output', result.output))

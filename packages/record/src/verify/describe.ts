@@ -1,5 +1,5 @@
 import { formatCount as count, escapeTerminalText } from '@askee/core/text'
-import { VALUES_PATH } from '../format/paths.ts'
+import { TABLE_PATH, VALUES_PATH } from '../format/paths.ts'
 import type { FileList } from './findings.ts'
 import type { Verification } from './verify.ts'
 
@@ -72,6 +72,10 @@ function describeSuccess(found: Verification): string[] {
   return [
     describeVerdict(found),
     ...bullets([
+      !found.isPageCompared &&
+        `Not checked: whether the page and the metadata agree with the results. They are signed, but the record states a wording that this release does not have. Rely on ${TABLE_PATH} and askee results instead.`,
+      excerpts > 0 &&
+        `Not checked: the values of ${count(excerpts, 'task')}, marked "unverified" in ${VALUES_PATH}. The authors have withheld the data that would show that they were ever computed.`,
       replays.missingData > 0 &&
         `Missing data: ${count(replays.missingData, 'task')}. If files were left out, name their folder with --inputs.`,
       replays.outOfTime > 0 && `Out of time: ${count(replays.outOfTime, 'task')}. Allow more with --time.`,
@@ -95,10 +99,6 @@ function describeSuccess(found: Verification): string[] {
         `That the ${count(others, 'result')} without a replay ${others === 1 ? 'is' : 'are'} right. ${describeBound(found)}`.trim(),
       incomplete > 0 &&
         `That the data of ${count(incomplete, 'task')} is as stated, since the record has only digests of some of it.`,
-      excerpts > 0 &&
-        `That the values of ${count(excerpts, 'task')}, marked "unverified" in ${VALUES_PATH}, were ever computed. The authors have withheld the data that would show it.`,
-      !found.isPageCompared &&
-        'That the page and the metadata agree with the results. They are signed, but another release of Askee has worded them, so they were not compared.',
       receipts.withheld > 0 &&
         `That ${count(receipts.withheld, 'further receipt')}, withheld for the volunteers' privacy, ever existed.`,
       receipts.verified > 0 &&

@@ -13,7 +13,8 @@ import {
   TABLE_PATH,
   VALUES_PATH,
 } from '../format/paths.ts'
-import { readExcerpt } from '../format/plain/calls.ts'
+import { parsePositions } from '../format/plain/batch.ts'
+import { type PlainCall, readExcerpt } from '../format/plain/calls.ts'
 import { claimOf, readReceipts, VolunteerTally } from '../format/receipts.ts'
 import type { Content, Header, Line, PartLine, TaskLine } from '../format/schema.ts'
 import { type Described, isSuccess, type Summary, TABLE_HEADER } from '../format/summary.ts'
@@ -59,6 +60,7 @@ export class IntegrityCheck {
   /** False if another release has worded the page and the metadata. */
   isPageCompared = true
   readonly #generated: GeneratedFiles
+  readonly #signedValues: Digest | undefined
   readonly #header: Header
   readonly #files: RecordFiles
   readonly #contents: ContentReader
@@ -70,7 +72,9 @@ export class IntegrityCheck {
   #isPartComplete = true
 
   constructor(header: Header, files: RecordFiles, contents: ContentReader, findings: Findings) {
-    this.#generated = new GeneratedFiles(header.version)
+    this.#signedValues = header.version === 1 ? undefined : header.generated.values
+    const maxValueBytes = (this.#signedValues && files.use(VALUES_PATH)?.size) || 0
+    this.#generated = new GeneratedFiles(header.version, { maxValueBytes })
     this.summary = this.#generated.summary
     this.#header = header
     this.#files = files
@@ -101,6 +105,13 @@ export class IntegrityCheck {
       findings.add(undefined, `${HEADER_PATH} miscounts the tasks`)
     const table = this.#table.digest('hex')
     await this.#checkGenerated(TABLE_PATH, generated.table, () => generated.table === table)
+    const { values } = this.#generated
+    const before = findings.count
+    if (this.#signedValues !== undefined)
+      await this.#checkGenerated(VALUES_PATH, this.#signedValues, (file) => values.matches(readChunks(file)))
+    else if (values.count > 0) findings.add(undefined, `${VALUES_PATH} is missing`)
+    // The page shows the values, which were derived only up to the size of their file.
+    if (findings.count > before) return
     const worded = [
       [PAGE_PATH, generated.page, this.#generated.page(this.#header)],
       [METADATA_PATH, generated.metadata, this.#generated.metadata(this.#header)],
@@ -109,11 +120,6 @@ export class IntegrityCheck {
       this.isPageCompared &&= text !== undefined
       await this.#checkGenerated(path, signed, () => text === undefined || signed === digestOf(utf8(text)))
     }
-    const { values } = this.#generated
-    const signedValues = this.#header.version === 1 ? undefined : this.#header.generated.values
-    if (signedValues !== undefined)
-      await this.#checkGenerated(VALUES_PATH, signedValues, (file) => values.matches(readChunks(file)))
-    else if (values.count > 0) findings.add(undefined, `${VALUES_PATH} is missing`)
     if (findings.count > 0) return
     for await (const file of this.#files.unlisted()) findings.addUnlisted(file)
   }
@@ -217,11 +223,21 @@ export class IntegrityCheck {
     const excerpt = line.excerpt && (await this.#contents.open('output', line.excerpt))
     if (excerpt !== undefined) {
       await this.#contents.verify('output', excerpt)
-      // The excerpt of a task without a result should have only its items.
-      const hasValues =
-        result !== undefined || (await readExcerpt(excerpt)).some(({ json }) => 'value' in JSON.parse(json))
-      if (hasValues) this.excerpts++
+      if (!isOwnExcerpt(line, await readExcerpt(excerpt)))
+        throw new Difference('its plain values are not its own')
+      if (result !== undefined) this.excerpts++
     }
     this.#table.update(await this.#generated.addTask(line, input, output, excerpt))
   }
+}
+
+/** Whether the lines are for the items that the task's name stands for, and have values only if it has a result. */
+function isOwnExcerpt({ name, result }: TaskLine, calls: readonly PlainCall[]): boolean {
+  const own = parsePositions(name, calls.length)?.filter((position) => position !== null)
+  return calls.every(({ position, json }, i) => {
+    const fields: Record<string, unknown> = JSON.parse(json)
+    return (
+      position === own?.[i] && fields.position === position && (result !== undefined || !('value' in fields))
+    )
+  })
 }

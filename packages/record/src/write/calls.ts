@@ -1,7 +1,13 @@
 import type { CooperativeYield } from '@askee/core'
 import { inMemory, TextBuffer } from '../bytes.ts'
 import { isFunctionTask, MAX_READ_BYTES } from '../format/plain/batch.ts'
-import { markUnverified, type PlainCall, readExcerpt, readPlainCalls } from '../format/plain/calls.ts'
+import {
+  markUnverified,
+  NO_RESULT,
+  type PlainCall,
+  readExcerpt,
+  readPlainCalls,
+} from '../format/plain/calls.ts'
 import { formatOmitted } from '../format/plain/json.ts'
 import { type ContentWriter, preview, type Split, split } from './content.ts'
 import { openTaskData, type Part } from './parts.ts'
@@ -27,11 +33,12 @@ export class CallReader {
   async formatExcerpt(part: Part, task: number): Promise<Buffer | undefined> {
     const text = new TextBuffer()
     const gap = formatOmitted('too large')
+    const outcome = part.evidence.task(task).result === null ? NO_RESULT : `"value":${gap}`
     for await (const { position, json } of this.#read(part, task)) {
       // Half of the limit remains for the short lines.
       const isTooLarge = text.size + Buffer.byteLength(json) > MAX_READ_BYTES / 2
       text.append(
-        `${markUnverified(isTooLarge ? `{"position":${position},"item":${gap},"value":${gap}}` : json)}\n`,
+        `${markUnverified(isTooLarge ? `{"position":${position},"item":${gap},${outcome}}` : json)}\n`,
       )
     }
     return text.size > 0 ? Buffer.concat(text.chunks()) : undefined

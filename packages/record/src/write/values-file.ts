@@ -3,6 +3,9 @@ import { MIB } from '@askee/core/units'
 import type { PlainCall } from '../format/plain/calls.ts'
 
 const WINDOW_BYTES = 16 * MIB
+const MAX_WINDOW_BYTES = 512 * MIB
+/** The window doubles if filling it has derived this many times its size, as when the tasks' positions are interleaved. */
+const MAX_OVERHEAD = 4
 
 /** Derives the lines of one task again. */
 type Derive = () => AsyncIterable<PlainCall>
@@ -17,7 +20,7 @@ export class ValuesFile {
   readonly #positions: number[] = []
   readonly #sizes: number[] = []
   readonly #owners: number[] = []
-  readonly #windowBytes: number
+  #windowBytes: number
   #pending: Derive | undefined
   /** The file is read twice, and most have one window. */
   #onlyWindow: Buffer | undefined
@@ -61,10 +64,12 @@ export class ValuesFile {
   }
 
   async #fill(window: Buffer, wanted: ReadonlyMap<number, Map<number, number>>): Promise<Buffer> {
+    let derivedBytes = 0
     for (const [task, offsets] of wanted) {
       const { derive, first } = this.#tasks[task] as { derive: Derive; first: number }
       let line = first
       for await (const { json } of derive()) {
+        derivedBytes += this.#sizes[line] ?? 0
         const offset = offsets.get(line)
         if (offset !== undefined && window.write(json, offset) + 1 === this.#sizes[line]) offsets.delete(line)
         if (offsets.size === 0) break
@@ -72,6 +77,8 @@ export class ValuesFile {
       }
       if (offsets.size > 0) throw new AskeeError('record/unavailable', "the job's data was deleted meanwhile")
     }
+    if (derivedBytes > MAX_OVERHEAD * window.byteLength)
+      this.#windowBytes = Math.min(2 * Math.max(window.byteLength, this.#windowBytes), MAX_WINDOW_BYTES)
     return window
   }
 }

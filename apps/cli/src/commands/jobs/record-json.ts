@@ -36,7 +36,7 @@ export async function printRecordJson(record: RecordedResults, isByPosition: boo
         }
         // An excerpt's output is not the volunteers', so only its calls are printed.
         const printed = output?.isExcerpt ? { ...task, output: undefined } : task
-        yield { task: printed, fields, calls: await task.readCalls() }
+        yield { task: printed, fields, calls: listsCalls(record, isByPosition) ? await task.readCalls() : [] }
       }
     }
     await printObject({ id, purpose, record: about }, describe())
@@ -51,9 +51,19 @@ export function printRecordForPython(
 ): Promise<void> {
   async function* describe(): AsyncGenerator<PrintedTask> {
     for (const { format, okExit, tasks } of record.parts)
-      for (const task of tasks) yield { task, fields: { format, okExit }, calls: await task.readItems() }
+      for (const task of tasks)
+        yield {
+          task,
+          fields: { format, okExit },
+          calls: listsCalls(record, hasPositions) ? await task.readItems() : [],
+        }
   }
   return printObject({ record: { hasPositions, notes } }, describe())
+}
+
+/** Only then has `hasPositions` limited the number of items that the tasks' names stand for. */
+function listsCalls({ isFunction }: RecordedResults, hasPositions: boolean): boolean {
+  return isFunction && hasPositions
 }
 
 async function printObject(head: object, tasks: AsyncIterable<PrintedTask>): Promise<void> {

@@ -43,13 +43,17 @@ export function isFunctionTask(input: Described, output: Described | undefined):
 }
 
 /** Reads nothing of content with a left-out file, because the result must not depend on what a reader supplies. */
-export async function readFile(data: Described | undefined, name: string): Promise<Buffer | Gap> {
+export async function readFile(
+  data: Described | undefined,
+  name: string,
+  maxBytes = MAX_READ_BYTES,
+): Promise<Buffer | Gap> {
   const hasLeftOut = data?.content.stored?.files.some(({ path, bytes }) => path === undefined && bytes > 0)
   if (data?.layout === undefined || data.readStart === undefined || hasLeftOut) return 'not in the record'
   const index = data.layout.files.findIndex((file) => file.name === name)
   const size = data.layout.files[index]?.size
   if (size === undefined) return 'unreadable'
-  return size > MAX_READ_BYTES ? 'too large' : asBuffer(await data.readStart(index, size))
+  return size > maxBytes ? 'too large' : asBuffer(await data.readStart(index, size))
 }
 
 export async function readBatch(input: Described): Promise<Batch | Gap> {

@@ -19,6 +19,7 @@ import { formatOmitted, formatText, JsonFormatter } from './json.ts'
 import { readMessage } from './message.ts'
 
 const MAX_ERROR_LENGTH = 2000
+export const NO_RESULT = '"error":"the task has no result"'
 const UNVERIFIED = ',"unverified":true}'
 
 export interface PlainCall {
@@ -72,7 +73,7 @@ const valueGap = (gap: Gap): string => `"value":${formatOmitted(gap)}`
 const formatError = (summary: string): string => `"error":${formatText(summary.slice(0, MAX_ERROR_LENGTH))}`
 
 async function readAnswers({ result }: Task, output: Described | undefined): Promise<Answers> {
-  if (result === undefined) return formatError('the task has no result')
+  if (result === undefined) return NO_RESULT
   const exitCode = output?.layout?.exitCode ?? 0
   if (result.trap !== null) return formatError(`the task failed: ${result.trap}`)
   if (exitCode !== 0 && exitCode !== CALL_RAISED) return formatError(`the task failed: exit code ${exitCode}`)

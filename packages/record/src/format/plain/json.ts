@@ -2,6 +2,7 @@
 import { KIB, MIB } from '@askee/core/units'
 import { type Elements, readElements, readShape } from './arrays.ts'
 import { check, type Data, fieldsOf, isNode, MAX_DEPTH, type Node, node, unlessMalformed } from './data.ts'
+import { readMessage } from './message.ts'
 import { interpretObject, type LargeValues } from './objects.ts'
 import { MAX_INTEGER_BYTES } from './pickle.ts'
 
@@ -53,6 +54,7 @@ export class JsonFormatter {
   }
 
   format(data: Data): string {
+    if (this.#taskBudget <= 0) return formatOmitted('too large')
     const allowed = Math.min(this.#taskBudget, MAX_VALUE_LENGTH)
     this.#valueBudget = allowed
     try {
@@ -69,6 +71,13 @@ export class JsonFormatter {
   #spend(length: number): void {
     this.#valueBudget -= length
     if (this.#valueBudget < 0) throw new TooLarge()
+  }
+
+  /** Many objects of a pickle can share one buffer, whose text may be far shorter than the time to read it. */
+  #read(content: Buffer): Buffer {
+    this.#taskBudget -= content.byteLength
+    if (this.#taskBudget < 0) throw new TooLarge()
+    return content
   }
 
   #leaf(text: string): string {
@@ -128,7 +137,13 @@ export class JsonFormatter {
       case 'time':
         return second === null ? format(first) : tagged(list(fields))
       case 'array': {
-        const text = this.#formatArray(readElements(first, third), second, fields[3] === true, depth)
+        check(Buffer.isBuffer(third))
+        const text = this.#formatArray(
+          readElements(first, this.#read(third)),
+          second,
+          fields[3] === true,
+          depth,
+        )
         return /^.[Mm]/.test(first as string) ? tagged(`[${format(first)},${text}]`) : text
       }
       case 'objects': {
@@ -150,7 +165,7 @@ export class JsonFormatter {
       case 'call':
       case 'new':
         check(this.#largeValues !== undefined)
-        return format(interpretObject(data, this.#largeValues))
+        return format(interpretObject(data, this.#largeValues, (message) => readMessage(this.#read(message))))
       case 'model':
         return this.#leaf(formatOmitted('askee.Model'))
       case 'omitted':
@@ -179,11 +194,13 @@ export class JsonFormatter {
   }
 }
 
-/** A key that begins with `$` could pass for a tag. */
+/** A key that begins with `$` could pass for a tag. Different keys can have one text, such as a path and its name. */
 function formatMapping(keysAndValues: readonly Data[], format: (data: Data) => string): string {
   check(keysAndValues.length % 2 === 0)
   const texts = keysAndValues.map(format)
-  const isObject = texts.every((text, i) => i % 2 === 1 || (text[0] === '"' && text[1] !== '$'))
+  const keys = texts.filter((_, i) => i % 2 === 0)
+  const isObject =
+    keys.every((text) => text[0] === '"' && text[1] !== '$') && new Set(keys).size === keys.length
   const pairs: string[] = []
   for (let i = 0; i < texts.length; i += 2)
     pairs.push(isObject ? `${texts[i]}:${texts[i + 1]}` : `[${texts[i]},${texts[i + 1]}]`)

@@ -8,12 +8,16 @@ const NEWLINE = 0x0a
 /** The digests of the lines that `values.jsonl` must have. Tasks come in another order than items, and their values can be large. */
 export class ValueLines {
   count = 0
+  /** The size of the file that they form. */
+  bytes = 0
   readonly #expected = new HashTable()
   #longest = 0
 
   add({ json }: PlainCall): void {
     this.#expected.add(hash('sha256', json))
-    this.#longest = Math.max(this.#longest, Buffer.byteLength(json))
+    const length = Buffer.byteLength(json)
+    this.#longest = Math.max(this.#longest, length)
+    this.bytes += length + 1
     this.count++
   }
 

@@ -1,6 +1,5 @@
 /** Recognizes the pickled objects that are data, by the names of the functions that would create them. */
 import { check, type Data, fieldsOf, isNode, type Node, node, omitted } from './data.ts'
-import { readMessage } from './message.ts'
 
 /** The encoded large values among a task's own files, by name. */
 export type LargeValues = ReadonlyMap<string, Buffer>
@@ -21,16 +20,20 @@ function nameOf(data: Data | undefined): string | undefined {
  * Converts a node `global`, `call` or `new` of a pickle to the node that a message would have.
  * @throws MalformedData
  */
-export function interpretObject(object: Node, largeValues: LargeValues): Data {
+export function interpretObject(
+  object: Node,
+  largeValues: LargeValues,
+  readMessage: (message: Buffer) => Data,
+): Data {
   const { tag, fields, state, added } = object
   if (tag === 'global') return omitted(nameOf(object) ?? 'object')
   const name = nameOf(fields[0])
   const args = fieldsOf(fields[1], 'tuple') ?? []
   const [first = null, second] = args
   if (tag === 'new') {
-    // An instance with only attributes, or a named tuple.
+    // An instance with only attributes, or a named tuple. One argument may also be the value of a subclass of `float`.
     if (added === undefined && args.length === 0 && fieldsOf(state, 'dict')) return state as Node
-    if (added === undefined && args.length > 0 && state === undefined) return fields[1] as Node
+    if (added === undefined && args.length > 1 && state === undefined) return fields[1] as Node
     return omitted(name ?? 'object')
   }
   switch (name) {
@@ -105,7 +108,11 @@ function toArray(type: Data | undefined, shape: Data, content: Data | undefined,
   check(isNode(type) && nameOf(type.fields[0]) === 'numpy.dtype')
   const [code] = fieldsOf(type.fields[1], 'tuple') ?? []
   const [, byteOrder, , , , , , , metadata] = fieldsOf(type.state, 'tuple') ?? []
-  check(typeof code === 'string' && typeof byteOrder === 'string')
+  check(
+    typeof code === 'string' &&
+      typeof byteOrder === 'string' &&
+      code.length + byteOrder.length <= MAX_NAME_LENGTH,
+  )
   const [unit, step] = fieldsOf(fieldsOf(metadata, 'tuple')?.[1], 'tuple') ?? []
   const hasUnit = Buffer.isBuffer(unit) && unit.byteLength <= 2 && typeof step === 'bigint'
   const suffix = hasUnit ? `[${step === 1n ? '' : step}${unit}]` : ''
