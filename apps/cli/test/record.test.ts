@@ -14,6 +14,7 @@ it('CMP-25 saves the record of an agent of 0.6.0, and warns that nobody has list
   const campaign = { id: 'a'.repeat(64), purpose: 'tests', state: 'finished', submitted: 0, tasks: 1 }
   const client = {
     campaigns: async () => [campaign],
+    status: async () => ({ features: ['records'] }),
     jobRecord: async () => createReadStream(VERSION_1),
   } as unknown as ControlClient
   const output = join(folder, 'job.zip')

@@ -6,11 +6,14 @@ import { type Files, type Job, recordOf, signJob } from './support.ts'
 const MODULE = Buffer.from('\0asm\x01\0\0\0')
 const toUint32 = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer)
 
-/** Pickles the calls of a function on small integers, in the format of `_guest/wire.py`. */
-function pickleCalls(items: readonly number[]): Buffer {
+/**
+ * Pickles the calls of a function on small integers, in the format of `_guest/wire.py`.
+ * @param callables the opcodes of each call's callable
+ */
+function pickleCalls(items: readonly number[], callables: readonly string[] = []): Buffer {
   const pickle = (opcodes: string): string => `\x80\x04${opcodes}.`
   const small = (value: number): string => `K${String.fromCharCode(value)}`
-  const calls = items.map((item) => `(N(${small(item)}t}t`).join('')
+  const calls = items.map((item, i) => `(${callables[i] ?? 'N'}(${small(item)}t}t`).join('')
   const body = pickle(`(N](${calls}et`) + pickle('](]e')
   const bytes = `B${toUint32(body.length).toString('latin1')}${body}`
   return Buffer.from(pickle(`(${small(0).repeat(3)}](${items.map(small).join('')}e${bytes}t`), 'latin1')
@@ -47,13 +50,14 @@ function encodeSquares(items: readonly number[]): Buffer {
   ])
 }
 
-/** @param batches each task's name and items */
-export function createFunctionJob(batches: readonly (readonly [string, readonly number[]])[]): Job {
-  const tasks = batches.map(([name, items]) => ({
+type Batch = readonly [name: string, items: readonly number[], callables?: readonly string[]]
+
+export function createFunctionJob(batches: readonly Batch[]): Job {
+  const tasks = batches.map(([name, items, callables]) => ({
     name,
     input: encodeProgramInput({
       args: ['python', '.askee/main.py'],
-      stdin: pickleCalls(items),
+      stdin: pickleCalls(items, callables),
       files: [],
       seed: new Uint8Array(8),
     }),

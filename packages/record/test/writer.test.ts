@@ -7,6 +7,7 @@ import { computeImageLayout, encodeProgramInput } from '@askee/wasi'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { canMountDisks, mountSmallDisk } from '../../../test/fixtures/small-disk.ts'
 import { inMemory } from '../src/bytes.ts'
+import { MAX_READ_BYTES } from '../src/format/plain/batch.ts'
 import { listRecord, saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
 import { Contents } from '../src/inventory/contents.ts'
 import { parseAuthor } from '../src/write/authors.ts'
@@ -143,11 +144,51 @@ it('CMP-25 a batch is withheld for a removed item, but not for one that was sent
   expect((await verifyRecord(await bench.pack(removed), { sample: 0 })).differences).toEqual([])
 })
 
+const pickleText = (text: string): string => `\x8c${String.fromCharCode(text.length)}${text}\x94`
+
+it("CMP-25 a batch is withheld for a removed call that differs only in its method's object", async () => {
+  const files = await recordOfFunction(['0,x1', [3, 3], ['kept', 'MARKER'].map(pickleText)])
+  expect([...files.values()].join()).not.toContain('MARKER')
+  // The function was corrected before the failed item was sent again.
+  const again = await recordOfFunction(['0,x1', [3, 4], ['old', 'old'].map(pickleText)], ['1', [4]])
+  expect(String(again.get('values.jsonl'))).not.toContain('unverified')
+})
+
+it('CMP-25 every function of a batch is listed, also after a large value', async () => {
+  const large = `B\0\0\x05\0${'.'.repeat(0x50000)}`
+  const definitions = Array.from(
+    { length: 12 },
+    (_, i) => `${pickleText(`def f${i}(): pass`)}${pickleText('main.py')}K\x01`,
+  )
+  const stored = storeJob(createFunctionJob([['0', [1], [`(${large}${definitions.join('')}t`]]]))
+  const { contents } = await listRecord(...stored)
+  expect(contents.find(({ kind }) => kind === 'code')?.count).toBe(12)
+})
+
+it('CMP-25 OPS-7 a record of version 1 has no removed item either', async () => {
+  const stored = storeJob(
+    createFunctionJob([
+      ['0,x1', [10, 99]],
+      ['1', [11]],
+    ]),
+  )
+  const authors = ['A. Name 0000-0002-1825-0098']
+  const files = await unpack(await writeRecord(...stored, { version: 1, authors }))
+  expect(JSON.parse(String(files.get('record.json')))).toMatchObject({ version: 1, authors, lost: 1 })
+  expect([...files.values()].join()).not.toContain('item 99')
+  expect(await verifyRecord(await bench.pack(files), { sample: 0 })).toMatchObject({
+    differences: [],
+    unlisted: { ignored: { count: 0 } },
+  })
+})
+
 it('CMP-25 a shared value is left out if only replaced tasks refer to it', async () => {
   const [kept, removed] = ['a', 'b'].map((digit) => `.askee-${digit.repeat(64)}`) as [string, string]
   const base = createFunctionJob([['0', [1]]])
   const tasks = [kept, removed].map((name) => {
-    const stdin = Buffer.from(`\x80\x04((\x8c\x47${name}`, 'latin1')
+    // The kept task is too large to have plain values.
+    const stdin = Buffer.alloc(name === kept ? MAX_READ_BYTES + 1 : 100)
+    stdin.write(`\x80\x04((\x8c\x47${name}`, 'latin1')
     return {
       ...base.tasks[0]!,
       input: encodeProgramInput({ args: [], stdin, files: [], seed: new Uint8Array(8) }),

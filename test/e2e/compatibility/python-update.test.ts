@@ -112,6 +112,13 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(stderr).toContain('Nothing was replayed')
   })
 
+  it("OPS-7 CMP-24 the command of 0.6.0 saves and verifies the updated agent's record", async () => {
+    const { main } = buildReleasedVersion(RELEASE_0_6_0)
+    const released = (...words: string[]) => run(main, process.execPath, main, ...words)
+    await released('record', firstRun.id, '--output', 'again.zip', '--data', '../requester')
+    expect((await released('verify', 'again.zip', '--sample', '0')).stdout).toContain('nothing differs')
+  })
+
   it('OPS-7 a local run recognizes the results in that folder as its own', async () => {
     const command = ['run', 'script.py', '--local', '--each', 'a.txt', '--f', '0', '--output-dir', 'out']
     const { stderr } = await run(ASKEE_BIN_PATH, process.execPath, ASKEE_BIN_PATH, ...command)

@@ -63,7 +63,7 @@ function SaveForm({ id }: { id: string }): JSX.Element {
   const text = messages.record
   const save = async (agent: ControlClient): Promise<void> => {
     const authors = lines.split('\n').flatMap((line) => line.trim() || [])
-    const stream = await agent.jobRecord(id, { authors, license: license || undefined })
+    const stream = await agent.jobRecord(id, { authors, license: license || undefined, version: 2 })
     await saveStream(`askee-${id.slice(0, 8)}.crate.zip`, stream)
   }
   return (

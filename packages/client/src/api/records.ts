@@ -12,6 +12,11 @@ export const recordOptionsSchema = z.strictObject({
     .optional(),
 })
 
+const savingOptionsSchema = recordOptionsSchema.extend({
+  /** The version of the format. Default: 1, the only one that a client of 0.6.0 can save. Needs the feature `record-listing`. */
+  version: z.literal([1, 2]).optional(),
+})
+
 const listingOptionsSchema = recordOptionsSchema.extend({
   /** How many names to list for each kind of content. Default: as many as the record's own page lists. */
   maxEntries: z.int().min(0).optional(),
@@ -65,12 +70,12 @@ export const recordRoutes = {
   /** @throws AskeeError `compute/running`, `record/unavailable` */
   jobRecord: post('/v1/campaigns/:id/record', {
     summary: "The signed record of a campaign's whole job, as a ZIP archive",
-    body: recordOptionsSchema,
+    body: savingOptionsSchema,
     isBodyOptional: true,
     response: 'bytes',
     client:
       (send) =>
-      async (id: string, body: z.input<typeof recordOptionsSchema> = {}) =>
+      async (id: string, body: z.input<typeof savingOptionsSchema> = {}) =>
         (await send({ params: { id }, body })).parts(),
   }),
   /** @throws AskeeError `compute/running`, `record/unavailable` */

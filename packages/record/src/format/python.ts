@@ -31,7 +31,10 @@ export function findScriptArgs(args: readonly string[]): string[] | undefined {
 const [SHORT_TEXT, TEXT, MEMOIZE] = [0x8c, 0x58, 0x94]
 
 /** Finds the definitions in pickled calls. `_shipping` writes each as a text, a file name and a line number. */
-export function findSources(pickled: Buffer): string[] {
+export function findSources(
+  pickled: Buffer,
+  { maxCount = MAX_SOURCES, maxLength = MAX_SOURCE_LENGTH } = {},
+): string[] {
   const textAt = (at: number): { start: number; end: number } | undefined => {
     const width = pickled[at] === SHORT_TEXT ? 1 : pickled[at] === TEXT ? 4 : 0
     const start = at + 1 + width
@@ -40,7 +43,7 @@ export function findSources(pickled: Buffer): string[] {
     return pickled[end] === MEMOIZE ? { start, end } : undefined
   }
   const sources = new Set<string>()
-  for (let at = 0; at < pickled.byteLength && sources.size < MAX_SOURCES; at++) {
+  for (let at = 0; at < pickled.byteLength && sources.size < maxCount; at++) {
     const text = textAt(at)
     if (text === undefined) continue
     const name = textAt(text.end + 1)
@@ -49,8 +52,7 @@ export function findSources(pickled: Buffer): string[] {
     const next = (name ?? text).end + 1
     if (!location.test(pickled.toString('latin1', next, next + 6))) continue
     const source = pickled.toString('utf8', text.start, text.end)
-    if (/^[ \t]*(?:@|(?:async )?def |class )|\blambda\b/.test(source))
-      sources.add(cut(source, MAX_SOURCE_LENGTH))
+    if (/^[ \t]*(?:@|(?:async )?def |class )|\blambda\b/.test(source)) sources.add(cut(source, maxLength))
     at = text.end
   }
   return [...sources]

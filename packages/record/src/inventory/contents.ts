@@ -1,7 +1,7 @@
 /** Sorts a record's files into the kinds of content that its author and its page list. */
 import { CONTENT_KINDS, type ContentGroup, MAX_ENTRIES, MAX_ENTRY_NAME_LENGTH } from '../format/listing.ts'
 import { isFunctionTask, LARGE_VALUE_FILE, readBatch, readFile } from '../format/plain/batch.ts'
-import { findScriptArgs, findSources, PYTHON_READ_BYTES, SUPPORT_FILE } from '../format/python.ts'
+import { findScriptArgs, findSources, SUPPORT_FILE } from '../format/python.ts'
 import type { TaskLine } from '../format/schema.ts'
 import type { Described, NamedFile } from '../format/summary.ts'
 import { HashTable } from '../hash-table.ts'
@@ -118,7 +118,7 @@ export class Contents {
     const [batch, pickled] = [await readBatch(input), await readFile(input, 'stdin')]
     if (typeof batch === 'string' || typeof pickled === 'string') return
     this.modules.addOwn(batch.ownModules)
-    for (const source of findSources(pickled.subarray(0, PYTHON_READ_BYTES))) {
+    for (const source of findSources(pickled, { maxCount: Infinity, maxLength: Infinity })) {
       const defined = DEFINITION.exec(source)?.[1]
       const name = defined === undefined ? 'lambda' : `${defined}()`
       // Lambdas have no name by which to recognize another version.

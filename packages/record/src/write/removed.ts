@@ -18,7 +18,7 @@ export class RemovedItems {
   readonly #parts: readonly Part[]
   readonly #turn: CooperativeYield
   readonly #batches = new Map<Part, Set<number>>()
-  #usedFiles: Promise<Set<string> | undefined> | undefined
+  #usedFiles: Promise<Set<string>> | undefined
 
   private constructor(parts: readonly Part[], turn: CooperativeYield) {
     this.#parts = parts
@@ -44,7 +44,7 @@ export class RemovedItems {
     if (candidates.length === 0 || !tasksOf(part).some(isChanged)) return new Set()
     this.#usedFiles ??= this.#findUsedFiles()
     const used = await this.#usedFiles
-    return new Set(used && candidates.filter((name) => !used.has(name)))
+    return new Set(candidates.filter((name) => !used.has(name)))
   }
 
   async *#liveTasks(): AsyncGenerator<{ part: Part; task: number; name: string }> {
@@ -75,13 +75,11 @@ export class RemovedItems {
       if (unused.some((call) => removed.has(call))) this.#batches.get(part)?.add(task)
   }
 
-  /** Resolves to undefined if that cannot be known. */
-  async #findUsedFiles(): Promise<Set<string> | undefined> {
+  async #findUsedFiles(): Promise<Set<string>> {
     const used = new Set<string>()
     for await (const { part, task } of this.#liveTasks()) {
       if (this.isIn(part, task)) continue
-      const pickled = await readFile(preview(await openTaskData(part, task, 'input')), 'stdin')
-      if (pickled === 'too large') return undefined
+      const pickled = await readFile(preview(await openTaskData(part, task, 'input')), 'stdin', Infinity)
       if (typeof pickled === 'string') continue
       for (let at = pickled.indexOf('.askee-', 4); at >= 0; at = pickled.indexOf('.askee-', at + 1)) {
         const length =
@@ -110,13 +108,16 @@ async function readFingerprints(
   if (typeof batch === 'string') return 'unreadable'
   const positions = parsePositions(name, batch.calls.length) ?? []
   const fingerprints = unlessMalformed(() => batch.calls.map(createFingerprinter()))
-  for (const [offset, one] of fingerprints?.entries() ?? [])
-    found[typeof positions[offset] === 'number' ? 'used' : 'unused'].push(one)
+  for (const [offset, pair] of fingerprints?.entries() ?? [])
+    found[typeof positions[offset] === 'number' ? 'used' : 'unused'].push(...pair)
   return fingerprints ? found : 'unreadable'
 }
 
-/** Returns a function that digests a call's arguments, or without any its callable, regardless of how they were pickled. */
-function createFingerprinter(): (call: Call) => string {
+/**
+ * Returns a function that digests a call's callable and its arguments, regardless of how they were pickled. The two are
+ * compared separately: a method's object may be the item, and a failed item may be sent again with a corrected function.
+ */
+function createFingerprinter(): (call: Call) => [callable: string, args: string] {
   const known = new Map<Data, string>()
   const digest = (data: Data, depth: number): string => {
     if (data === null || !(typeof data === 'object' || typeof data === 'string'))
@@ -137,6 +138,8 @@ function createFingerprinter(): (call: Call) => string {
     known.set(data, result)
     return result
   }
-  return ({ callable, args, kwargs }) =>
-    digest(args.length + kwargs.length === 0 ? callable : { tag: 'call', fields: args, added: kwargs }, 0)
+  return ({ callable, args, kwargs }) => [
+    digest(callable, 0),
+    digest({ tag: 'arguments', fields: args, added: kwargs }, 0),
+  ]
 }

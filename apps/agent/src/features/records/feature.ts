@@ -19,7 +19,10 @@ export const recordsFeature = defineFeature({
     return {
       async jobRecord({ params, body }, reply) {
         const { writeRecord } = await loadRecordPackage()
-        const chunks = await writeRecord(components(), jobOf(params.id), body)
+        const chunks = await writeRecord(components(), jobOf(params.id), {
+          ...body,
+          version: body?.version ?? 1,
+        })
         return reply.type('application/zip').send(Readable.from(chunks, { objectMode: false }))
       },
       async jobRecordListing({ params, body }, reply) {

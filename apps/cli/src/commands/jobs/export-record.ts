@@ -1,4 +1,4 @@
-import type { ControlClient, RecordListingView } from '@askee/client'
+import { type ControlClient, hasAgentFeature, type RecordListingView } from '@askee/client'
 import { MIB } from '@askee/core/units'
 import { type SelectedJob, selectJobs } from './job-selection.ts'
 import { describeContents } from './record-listing.ts'
@@ -46,9 +46,11 @@ export async function exportRecord(
   const whole = all ? await list() : undefined
   const { saveRecord } = await import('@askee/record')
   const path = output ?? `askee-${id.slice(0, 8)}.crate.zip`
-  const saved = await saveRecord(await client.jobRecord(campaign, options), path, { onProgress })
-  // Only a record of version 1 lists nothing.
-  if (saved.contents.length === 0) notes.push(OLDER_AGENT)
+  const version = hasAgentFeature(await client.status(), 'record-listing') ? 2 : undefined
+  if (version === undefined) notes.push(OLDER_AGENT)
+  const saved = await saveRecord(await client.jobRecord(campaign, { ...options, version }), path, {
+    onProgress,
+  })
   return describeRecord({ ...saved, contents: whole?.contents ?? saved.contents }, notes)
 }
 
