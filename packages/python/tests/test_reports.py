@@ -109,6 +109,17 @@ class Reports(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[] [] ['work']"])
 
+    def test_the_paths_that_a_call_creates_do_not_use_up_the_report(self):
+        script = f"""
+            def write(_):
+                for name in map(str, range({MAX_PATHS})):
+                    if not os.path.exists(name):
+                        open(name, "w").close()
+                os.path.exists("data")
+            print(*next(unchecked(write, [0]))._missed_paths)
+        """
+        self.assertEqual(run(script), ["data"])
+
     def test_only_the_first_reading_of_the_date_walks_the_stack(self):
         observer = observation.Observer()
         observer.start_call()

@@ -1,10 +1,10 @@
-/** The adapter for observed runs. It is the usual one, except that four functions also report what the program does. */
+/** The adapter for observed runs. It is the usual one, except that five functions also report what the program does. */
 import { clock_time_get as readClock } from './clock'
 import { getInode } from './descriptors'
 import { NOENT, OK } from './errno'
 import { fd_readdir as readDirectory } from './files'
-import { O_CREATE, path_filestat_get as statPath, path_open as openPath } from './paths'
-import { LISTED, MISSED, reportDate, reportPath } from './report'
+import { O_CREATE, path_create_directory as createDirectory, path_filestat_get as statPath, path_open as openPath } from './paths'
+import { LISTED, MADE, MISSED, reportDate, reportPath } from './report'
 
 export * from './adapter'
 
@@ -18,6 +18,12 @@ export function clock_time_get(clock: i32, precision: u64, result: u32): i32 {
 export function fd_readdir(fd: i32, buffer: u32, length: u32, cookie: u64, result: u32): i32 {
   const error = readDirectory(fd, buffer, length, cookie, result)
   if (error == OK && cookie == 0) reportPath(LISTED, getInode(fd), 0, 0)
+  return error
+}
+
+export function path_create_directory(from: i32, path: u32, length: u32): i32 {
+  const error = createDirectory(from, path, length)
+  if (error == OK) reportPath(MADE, getInode(from), path, length)
   return error
 }
 
@@ -40,5 +46,6 @@ export function path_open(
 ): i32 {
   const error = openPath(from, lookup, path, length, how, rights, inherited, flags, result)
   if (error == NOENT && (how & O_CREATE) == 0) reportPath(MISSED, getInode(from), path, length)
+  if (error == OK && (how & O_CREATE) != 0) reportPath(MADE, getInode(from), path, length)
   return error
 }

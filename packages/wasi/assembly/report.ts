@@ -1,5 +1,5 @@
 /**
- * Reports the paths that a program misses, the folders that it lists, and that it reads the date: see src/report.ts. Each
+ * Reports the paths that a program misses or creates, the folders that it lists, and that it reads the date: see src/report.ts. Each
  * finding is written at once, so a trap loses none. That costs fuel, so only observed.ts uses this code.
  */
 import { ENTRY_NAME, ENTRY_NAME_LENGTH, entryInParent, parentDirectory } from './directory'
@@ -12,6 +12,7 @@ const MAX_PATH_BYTES: u32 = 500
 
 // Texts are little-endian numbers, because the adapter can have no static data.
 export const MISSED: u64 = 0x2d_6465_7373_696d // "missed-"
+export const MADE: u64 = 0x2d_6564_616d // "made-"
 export const LISTED: u64 = 0x2d_6465_7473_696c // "listed-"
 const DATE: u64 = 0x6574_6164 // "date"
 const FOLDER_START: u64 = 0x2d_6565_6b73_612e // ".askee-"
@@ -30,8 +31,9 @@ export function reportPath(kind: u64, directory: u32, path: u32, length: u32): v
   let total = length + 1
   for (let at = directory; entryInParent(at) != 0; at = parentDirectory(at))
     total += getField(entryInParent(at), ENTRY_NAME_LENGTH) + 1
-  if (total > MAX_PATH_BYTES || findings == MAX_FINDINGS) return
-  findings++
+  // A created path only cancels an earlier miss, so it is reported beyond the limit too.
+  if (total > MAX_PATH_BYTES || findings == (kind == MADE ? 0 : MAX_FINDINGS)) return
+  if (kind != MADE) findings++
   beginFinding(kind, 2 * total)
   writeDirectory(directory)
   writeHex(path, length)

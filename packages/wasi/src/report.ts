@@ -6,7 +6,7 @@
 /** The limit for each list of paths in a report. */
 const MAX_REPORTED_PATHS = 100
 /** Matches the name of a finding. A path is in hexadecimal. */
-const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))$/
+const FINDING = /^\.askee-report\/(?:(date|clock)|(missed|made|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))$/
 
 /** It comes from volunteers. Relative paths start at the task's folder. */
 export interface TaskReport {
@@ -29,15 +29,24 @@ export function extractReport<File extends { readonly path: string }>(
 ): { files: File[]; report?: TaskReport } {
   const files: File[] = []
   const report: { -readonly [Field in keyof TaskReport]: TaskReport[Field] } = {}
+  const found = {
+    missed: new Set<string>(),
+    listed: new Set<string>(),
+    moved: new Set<string>(),
+    left: new Set<string>(),
+  }
   for (const file of all) {
     const [finding, clock, kind, hex = ''] = (sizeOf(file) === 0 && FINDING.exec(file.path)) || []
     if (finding === undefined) files.push(file)
     else if (clock !== undefined) report.readDate = clock === 'date' ? 'yes' : (report.readDate ?? 'possibly')
-    else {
-      const field = kind as 'missed' | 'listed' | 'moved' | 'left'
-      const [paths, path] = [report[field] ?? [], Buffer.from(hex, 'hex').toString()]
-      if (paths.length < MAX_REPORTED_PATHS && !paths.includes(path)) report[field] = [...paths, path]
-    }
+    // A compiled program may test for a path before it creates it.
+    else if (kind === 'made') found.missed.delete(hex)
+    else found[kind as keyof typeof found].add(hex)
+  }
+  for (const [field, paths] of Object.entries(found)) {
+    if (paths.size === 0) continue
+    const first = paths.values().take(MAX_REPORTED_PATHS)
+    report[field as keyof typeof found] = Array.from(first, (hex) => Buffer.from(hex, 'hex').toString())
   }
   return files.length === all.length ? { files } : { files, report }
 }

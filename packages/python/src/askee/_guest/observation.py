@@ -41,6 +41,8 @@ if TYPE_CHECKING:
 #: The limits of a report, for the missed paths and for the listed folders.
 MAX_PATHS = 100
 MAX_PATH_LENGTH = 1024
+#: More misses are recorded than reported, because the code may go on to create most of those paths.
+_MAX_RECORDED_MISSES = 10_000
 #: Joins a listed folder and the pattern of a glob, as in `data//*.csv`. No normalized path has it inside.
 PATTERN_SEPARATOR = "//"
 
@@ -165,13 +167,14 @@ class Observer:
             current.has_unknown_reading = True
         # What happens until the next start is recorded here, and never reported.
         self._current = Findings()
-        missed = [
+        missed = (
             path
             for path, searcher in (lasting.missed_paths | current.missed_paths).items()
             if (searcher is None or is_own(searcher)) and not self._was_created(path, lasting, current)
-        ]
+        )
         listed = list(lasting.listed_folders | current.listed_folders)
-        return _has_read_date(lasting, current), missed[:MAX_PATHS], listed[:MAX_PATHS]
+        first_missed = [path for _, path in zip(range(MAX_PATHS), missed)]
+        return _has_read_date(lasting, current), first_missed, listed[:MAX_PATHS]
 
     def _start(self, findings: Findings) -> None:
         self._current = findings
@@ -305,7 +308,7 @@ class Observer:
             return
         working_folder = os.path.relpath(os.getcwd(), self._task_folder)
         path = os.path.normpath(os.path.join(working_folder, path))
-        if is_missing and len(findings.missed_paths) < MAX_PATHS:
+        if is_missing and len(findings.missed_paths) < _MAX_RECORDED_MISSES:
             findings.missed_paths[path] = settings_searcher(path)
         elif not is_missing and len(findings.listed_folders) < MAX_PATHS:
             findings.listed_folders[f"{path}{PATTERN_SEPARATOR}{pattern}" if pattern else path] = None
