@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { concat, utf8 } from '@askee/core'
 import { DEFAULT_RUN_OPTIONS, type JobEvent, planJob, type RunOptions, runJobOnMesh } from '@askee/jobs'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { compileForWasi } from '../../../packages/wasi/test/programs/compile.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
@@ -15,12 +15,14 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 
 const hex = (path: string): string => Buffer.from(path).toString('hex')
 
+function emptyFile(path: string): Uint8Array {
+  const name = utf8(path)
+  return encodeOutputRecord(3, concat(new Uint8Array(Uint32Array.of(name.byteLength).buffer), name))
+}
+
 /** The output of a task that prints 0 and has these findings. */
 function reporting(findings: readonly string[]): Uint8Array {
-  const records = findings.map((finding) => {
-    const name = utf8(`.askee-report/${finding}`)
-    return encodeOutputRecord(3, concat(new Uint8Array(Uint32Array.of(name.byteLength).buffer), name))
-  })
+  const records = findings.map((finding) => emptyFile(`.askee-report/${finding}`))
   return concat(...records, encodeProgramOutput('0'))
 }
 
@@ -140,6 +142,26 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     expect(text).toMatch(/: no difference$/m)
   })
 
+  it('WSM-12 cannot control a terminal', async () => {
+    const name = 'a\u001b[2J'
+    const { run } = await createStudy({ [`study/${name}`]: '1' }, () => [
+      `missed-${hex(name)}`,
+      `left-${hex(name)}`,
+    ])
+    const { text } = await run()
+    expect(text).toMatch(/n=2 looked for a.*n=2 created a file/s)
+    expect(text).not.toContain('\u001b')
+  })
+
+  it('WSM-12 raise no alarm for a path that the task has created, or for settings in the home folder', async () => {
+    const { run, agent, at } = await createStudy({ 'study/made': '1', 'home/.config/a': '2' }, () => [])
+    vi.stubEnv('HOME', at('home'))
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const findings = ['made', at('home/.config/a')].map((path) => `missed-${hex(path)}`)
+    agent.answer = () => ({ output: concat(emptyFile('made'), reporting(findings)) })
+    expect((await run()).text).not.toContain('looked for')
+  })
+
   it('WSM-12 do not reveal which files exist to a job from the window', async () => {
     const { run } = await createStudy({ 'study/a.csv': '7' }, () => [`missed-${hex('a.csv')}`])
     const { text } = await run({ isStaging: true })
@@ -164,6 +186,16 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
   })
 })
 
+it.skipIf(process.platform === 'win32')(
+  'WSM-12 listings that are too long to repeat take bounded time, and count as not checked',
+  async () => {
+    const files = Object.fromEntries(Array.from({ length: 700 }, (_, at) => [`study/data/${at}.csv`, '']))
+    const patterns = Array.from({ length: 99 }, (_, at) => `data//*[${'Q'.repeat(400)}]x${at}`)
+    const { run } = await createStudy(files, () => patterns.map((pattern) => `listed-${hex(pattern)}`))
+    expect((await run()).text).toContain('n=2 missed or listed too many paths to check them all')
+  },
+)
+
 const program = compileForWasi('environment.c')
 
 it.runIf(program && process.platform !== 'win32')(
@@ -173,5 +205,16 @@ it.runIf(program && process.platform !== 'win32')(
     write('study/p.wasm', program as Uint8Array)
     const { text } = await run({ compare: 'warn' }, 'p.wasm', ['cat', './{n}'])
     expect(text).toContain('warning: n=5 looked for 5, which exists on this computer but was not sent')
+  },
+)
+
+it.runIf(program && process.platform !== 'win32')(
+  'WSM-12 a compiled program does not lack what it goes on to create, even if its observed run ends early',
+  async () => {
+    const { run, write } = await createStudy({ 'study/log': '1', 'study/plots/a': '2' }, () => [])
+    write('study/p.wasm', program as Uint8Array)
+    // The unknown word makes the program trap, which like a lack of fuel returns no files.
+    const words = 'exists log put log exists plots mkdir plots trap{n}'.split(' ')
+    expect((await run({ compare: 'warn' }, 'p.wasm', words)).text).not.toContain('looked for')
   },
 )

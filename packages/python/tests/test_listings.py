@@ -6,10 +6,12 @@ import pathlib
 import random
 import tempfile
 import unittest
+from unittest import mock
 
 from support.scripts import run_with_prelude
 
 from askee._campaign import Result
+from askee._client.comparison import listing
 from askee._client.comparison.listing import _matches
 from askee._client.comparison.unsent import UnsentPaths
 
@@ -40,6 +42,15 @@ class Listings(unittest.TestCase):
         self.assertIn("'b.txt' was not sent", self.explain(".//*.txt", ["a.csv"]))
         self.assertIn("'data/c.csv' was not sent", self.explain(".//*/*.csv", ["a.csv"]))
         self.assertIn("'data/deep/d.csv' was not sent", self.explain("/data//**/*.csv", ["data/c.csv"]))
+
+    def test_neither_a_repeated_pattern_nor_a_repeated_wildcard_adds_work(self):
+        content = listing.FolderContent(self.folder, lambda _: False, lambda _: True)
+        with mock.patch.object(listing, "_matches", return_value=False) as matches:
+            for _ in range(2):
+                list(content.find_lacking("**/" * 300 + "x"))
+        calls = [(names, *parts) for (names, parts), _ in matches.call_args_list]
+        self.assertEqual({call[1:] for call in calls}, {("**", "x")})
+        self.assertEqual(len(calls), len(set(calls)))
 
     def test_a_plain_listing_depends_on_every_entry_but_code_and_hidden_ones(self):
         self.assertIsNone(self.explain(".", ["a.csv", "b.txt", "data/c.csv"]))

@@ -28,7 +28,7 @@ interface Findings extends Pick<TaskReport, 'readDate'> {
   /** The first path that it missed, and the first file that it left behind. */
   readonly missed: string | undefined
   readonly left: string | undefined
-  /** Whether a list of paths has reached its limit. */
+  /** Whether a list of paths, or the repetition of a listing, has reached its limit. */
   readonly isTruncated: boolean
   readonly isPartial: boolean
 }
@@ -54,11 +54,11 @@ export class TaskReports {
     const { readDate, left = [], missed = [], listed = [], moved = [] } = report
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
-    const unsent =
-      mayTest && missed.length + listed.length + moved.length > 0
-        ? this.#explain(task, report, created)
-        : undefined
-    const isTruncated = Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS
+    const isTested = mayTest && missed.length + listed.length + moved.length > 0
+    const unsent = isTested ? this.#explain(task, report, created) : undefined
+    const isTruncated =
+      Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS ||
+      (isTested && this.#unsentPaths?.isTruncated === true)
     const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
     this.#findings.set(task, { name, ...findings })
     if (unsent === undefined || this.#emitted.has(unsent) || this.#emitted.size >= MAX_LISTED) return
@@ -120,7 +120,7 @@ export class TaskReports {
       (tasks) =>
         note(
           'missing-file',
-          `${tasks} missed or listed many paths. Only the first ${MAX_REPORTED_PATHS} were checked for files that were not sent`,
+          `${tasks} missed or listed too many paths to check them all for files that were not sent`,
         ),
     )
     emitOnce(

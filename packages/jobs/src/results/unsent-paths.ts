@@ -7,14 +7,14 @@
 import { lstatSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, parse, posix, relative, resolve, sep } from 'node:path'
-import { orUndefined, shellQuote } from '@askee/core'
+import { getOrInsert, orUndefined, shellQuote } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { TaskReport } from '@askee/wasi'
 import type { CommonFiles } from '../inputs/common-files.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
 import { findSourceRoot } from '../python/aliases.ts'
-import { LocalListings, matchesName } from './local-listing.ts'
+import { createNameMatcher, LocalListings } from './local-listing.ts'
 
 /** These folders hold the system and its settings, or lead to other computers. */
 const FOREIGN_FOLDERS =
@@ -55,7 +55,8 @@ export class UnsentPaths {
   /** The folder of a script outside the working directory. Its tasks have it as their own folder. */
   readonly #scriptFolder: string | undefined
   /** The first entries that were not sent, by a folder's path in a task and here. */
-  readonly #unsentEntries = new Map<string, readonly string[]>()
+  readonly #unsentEntries = new Map<string, { entries: readonly string[]; isWhole: boolean }>()
+  #isTruncated = false
 
   constructor(root: string, common: CommonFiles, script: string | undefined) {
     this.#root = resolve(root)
@@ -73,8 +74,15 @@ export class UnsentPaths {
     }
   }
 
+  /** Whether the last `explain` has examined only a part of a listing. */
+  get isTruncated(): boolean {
+    return this.#isTruncated
+  }
+
   /** Describes the first path that a task saw otherwise than this computer has it, as in "looked for a.csv, which …". */
   explain({ missed = [], listed = [], moved = [] }: TaskReport, files: TaskFiles): string | undefined {
+    this.#isTruncated = false
+    this.#listings.renewBudget()
     // A program may test for a path before it creates it.
     const isCreated = (path: string): boolean =>
       files.created.some((file) => `${file}/`.startsWith(`${toRelative(path)}/`))
@@ -165,7 +173,8 @@ export class UnsentPaths {
 
   /** Describes a file that a listing of the task's folder shows, but one of the working directory does not. */
   #explainMoved(pattern: string): string | undefined {
-    const moved = this.#moved.find(({ path }) => matchesName(pattern, path))
+    const matches = createNameMatcher(pattern)
+    const moved = this.#moved.find(({ path }) => matches(path))
     // A pattern that matches nothing here was written for the task's folder.
     if (moved === undefined || this.#listings.find(this.#root, pattern).next().done) return undefined
     return `listed its folder, where a task also has ${moved.path}, which is sent from ${this.#show(moved.source)}. Name that file's folder in --files instead`
@@ -175,15 +184,16 @@ export class UnsentPaths {
   #findUnsentEntries(inTask: string, folder: string, pattern: string | undefined): readonly string[] {
     const key = JSON.stringify([inTask, folder, pattern])
     const isSent = (path: string): boolean => this.#common.has(path) || this.#folders.has(path)
-    const unsent =
-      this.#unsentEntries.get(key) ??
-      this.#listings
+    const { entries, isWhole } = getOrInsert(this.#unsentEntries, key, () => ({
+      entries: this.#listings
         .find(folder, pattern ?? '*')
         .filter((entry) => !isSent(posix.join(inTask, entry)) && (pattern !== undefined || !CODE.test(entry)))
         .take(MAX_UNSENT_ENTRIES)
-        .toArray()
-    this.#unsentEntries.set(key, unsent)
-    return unsent
+        .toArray(),
+      isWhole: !this.#listings.isExhausted,
+    }))
+    this.#isTruncated ||= !isWhole
+    return entries
   }
 
   /** Returns the local paths that a relative path in a task may stand for. */

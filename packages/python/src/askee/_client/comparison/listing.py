@@ -43,14 +43,19 @@ class FolderContent:
         self._may_enter = may_enter
         #: The entries that a task lacks, by whether those of subfolders count.
         self._lacking: dict[bool, list[Names]] = {}
+        #: Most calls of a job report the same patterns.
+        self._match = functools.lru_cache(self._match_lacking)
 
     def find_lacking(self, pattern: str) -> Iterator[Path]:
         """Yields the entries that match a glob's pattern, but that a task lacks."""
-        parts = pattern.split("/")
+        return (self._folder.joinpath(*names) for names in self._match(pattern))
+
+    def _match_lacking(self, pattern: str) -> list[Names]:
+        parts = _split_pattern(pattern)
         is_deep = len(parts) > 1 or _ANY_DEPTH in parts
         if is_deep not in self._lacking:
             self._lacking[is_deep] = self._list_lacking(is_deep)
-        return (self._folder.joinpath(*names) for names in self._lacking[is_deep] if _matches(names, parts))
+        return [names for names in self._lacking[is_deep] if _matches(names, parts)]
 
     def _list_lacking(self, is_deep: bool) -> list[Names]:
         walk = _walk(self._folder, lambda folder: is_deep and self._may_enter(folder))
@@ -77,7 +82,7 @@ class MovedPaths:
         A pattern that matches nothing else was written for the task, and gives None.
         """
         if self._moved and pattern not in self._intruders:
-            parts = pattern.split("/")
+            parts = _split_pattern(pattern)
             moved, others = self._entries
             intruder = next((self._moved[names[0]] for names in moved if _matches(names, parts)), None)
             is_mixed = intruder is not None and any(_matches(names, parts) for names in others)
@@ -117,6 +122,12 @@ def _walk(top: Path, may_enter: Callable[[Path], bool]) -> Iterator[Path]:
 def _looks_like_data(entry: Path) -> bool:
     """Whether a folder's entry is neither hidden, nor Python's own like `__pycache__`, nor code."""
     return not entry.name.startswith((".", "__")) and entry.suffix not in _CODE_SUFFIXES
+
+
+def _split_pattern(pattern: str) -> list[str]:
+    """Splits a pattern at its slashes. A repeated `**` matches nothing more, but would cost time."""
+    parts = pattern.split("/")
+    return [part for before, part in zip(["", *parts], parts) if not before == part == _ANY_DEPTH]
 
 
 def _matches(names: Sequence[str], parts: Sequence[str]) -> bool:
