@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import struct
 import sys
 import tempfile
 import textwrap
@@ -20,6 +21,7 @@ from askee._client.comparison.verdict import Outcome
 from askee._guest import codec, observation
 from askee._guest.observation import MAX_PATHS
 from askee._guest.wire import ANSWER_FILE
+from askee._program import read_output
 from askee._shipping.files import absolute_aliases, aliases_beside_modules
 
 #: Lets the tasks of the fake sandbox import further standard modules.
@@ -153,6 +155,11 @@ class Reports(unittest.TestCase):
     def test_a_traceback_does_not_show_the_observer(self):
         script = "print(next(unchecked(lambda name: open(name), ['a']))._exception.traceback)"
         self.assertNotIn("observation", "".join(run(script)))
+
+    def test_a_script_s_report_is_not_among_its_files(self):
+        paths = (b".askee-report/date", b".askee-report/missed-61", b"empty")
+        output = b"".join(struct.pack("<BII", 3, 4 + len(path), len(path)) + path for path in paths)
+        self.assertEqual(read_output(output).files, {"empty": b""})
 
     def test_a_report_is_optional_bounded_and_checked(self):
         self.assertIsNone(read_answer()._read_date)

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from ._errors import AskeeError
 
 _EXIT, _STDOUT, _STDERR, _FILE = range(4)
+#: The names of its empty files are a script's findings, as in packages/wasi/src/report.ts.
+_REPORT_FOLDER = ".askee-report/"
 
 
 @dataclass
@@ -37,7 +39,8 @@ def read_output(output: bytes) -> ProgramOutput:
         elif kind == _FILE:
             if is_whole:
                 path, made = _file_of(content)
-                ending.files[path] = made
+                if made or not path.startswith(_REPORT_FOLDER):
+                    ending.files[path] = made
         elif kind == _EXIT and length == 4:
             if is_whole:
                 (ending.exit_code,) = struct.unpack("<i", content)
