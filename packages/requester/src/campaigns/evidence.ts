@@ -13,7 +13,10 @@ const PAGE_SIZE = 200
 export function openEvidence({ database, ctx }: Services, id: CampaignId): CampaignEvidence {
   const { journal, outputs, blocks } = ctx
   if (ctx.find(id)?.state.phase === 'running')
-    throw new AskeeError('compute/running', `job ${id} is running: wait for its end, or cancel it`)
+    throw new AskeeError(
+      'compute/running',
+      `job ${id} is running: cancel it, or wait for its end with askee results ${id.slice(0, 12)}`,
+    )
   const row = database.prepare('SELECT manifest, config FROM campaigns WHERE id = ?').get(id)
   const { manifest, config } = row as { manifest: Uint8Array; config: string }
   const selectRecord = database.prepare('SELECT value FROM records WHERE campaign = ? AND key = ?').pluck()

@@ -93,6 +93,8 @@ def record(
     # A command or an agent of 0.6.0 lists nothing.
     if not dry_run and printed.get("report"):
         _LOG.warning("The record %s publishes:\n%s", printed["path"], printed["report"])
+    if printed.get("hasReplaced"):
+        _LOG.warning("It has replaced an earlier record at that path.")
     for warning in printed["warnings"]:
         warnings.warn(warning, stacklevel=2)
     return read_listing(printed) if dry_run else Path(printed["path"])
@@ -147,5 +149,7 @@ def _run(subcommand: str, options: Sequence[str], argument: str) -> _Report:
         raise AskeeError("askee/command", ended.stderr.strip()[-2000:]) from None
     if "error" in report:
         problem: Problem = report["error"]
-        raise AskeeError(problem["code"], problem["message"])
+        is_running = problem["code"] == "compute/running"
+        advice = f". In Python, askee.results({argument!r}) waits" if is_running else ""
+        raise AskeeError(problem["code"], problem["message"] + advice)
     return report

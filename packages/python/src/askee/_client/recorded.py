@@ -11,6 +11,7 @@ import base64
 import json
 import logging
 import os
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from .._campaign import Result, _exit_text
@@ -107,3 +108,11 @@ def _to_result(task: RecordedTask) -> Result:
         return Result(0, None, error=str(malformed))
     error = result["trap"] or _exit_text(ending)
     return Result(0, None, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
+
+
+def point_to_plain_values(result: Result) -> Result:
+    """Extends the error for a class that was not given, which a reviewer usually lacks."""
+    if result.error is None or not result.error.startswith("its result has an instance of your class "):
+        return result
+    advice = "Without that class, read the plain values in the record's values.jsonl"
+    return replace(result, error=f"{result.error}. {advice}")
