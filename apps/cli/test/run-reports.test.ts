@@ -153,13 +153,13 @@ describe.skipIf(process.platform === 'win32')("the reports of a script's tasks",
     expect(text).not.toContain('\u001b')
   })
 
-  it('WSM-12 raise no alarm for a path that the task has created, or for settings in the home folder', async () => {
+  it('WSM-12 name a file that the task missed and then created, but no settings in the home folder', async () => {
     const { run, agent, at } = await createStudy({ 'study/made': '1', 'home/.config/a': '2' }, () => [])
     vi.stubEnv('HOME', at('home'))
     onTestFinished(() => void vi.unstubAllEnvs())
-    const findings = ['made', at('home/.config/a')].map((path) => `missed-${hex(path)}`)
+    const findings = [at('home/.config/a'), 'made'].map((path) => `missed-${hex(path)}`)
     agent.answer = () => ({ output: concat(emptyFile('made'), reporting(findings)) })
-    expect((await run()).text).not.toContain('looked for')
+    expect((await run()).text).toMatch(/looked for made, .* The task then created it/)
   })
 
   it('WSM-12 do not reveal which files exist to a job from the window', async () => {

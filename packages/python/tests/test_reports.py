@@ -19,7 +19,7 @@ from askee._client.comparison.sample import _why_unknown
 from askee._client.comparison.unsent import UnsentPaths
 from askee._client.comparison.verdict import Outcome
 from askee._guest import codec, observation
-from askee._guest.observation import MAX_PATHS
+from askee._guest.paths import MAX_PATHS
 from askee._guest.wire import ANSWER_FILE
 from askee._program import read_output
 from askee._shipping.files import absolute_aliases, aliases_beside_modules
@@ -101,8 +101,7 @@ class Reports(unittest.TestCase):
                 os.removedirs("work/t")
             def tree():
                 os.mkdir("work")
-                if not os.path.exists("work/a"):
-                    open("work/a", "w").close()
+                open("work/a", "w").close()
                 shutil.rmtree("work")
                 os.path.exists("work")
             ways = [folders, tree, lambda: os.path.exists("work")]
@@ -118,7 +117,7 @@ class Reports(unittest.TestCase):
                     if not os.path.exists(name):
                         open(name, "w").close()
                 os.path.exists("data")
-            print(*next(unchecked(write, [0]))._missed_paths)
+            print(next(unchecked(write, [0]))._missed_paths[0])
         """
         self.assertEqual(run(script), ["data"])
 

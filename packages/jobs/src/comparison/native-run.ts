@@ -10,7 +10,7 @@ import {
   statSync,
   symlinkSync,
 } from 'node:fs'
-import { copyFile, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, readFile, symlink, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, sep } from 'node:path'
 import { assertDiskSpace, orUndefined, systemTimers } from '@askee/core'
@@ -135,8 +135,11 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
     if ('bytes' in file) await writeFile(target, file.bytes, { flag: 'wx' })
     else if (command.linksShared) await symlink(file.source, target)
     else {
-      assertDiskSpace(folder, statSync(file.source).size)
+      const { size, atimeMs, mtimeMs } = statSync(file.source)
+      assertDiskSpace(folder, size)
       await copyFile(file.source, target, constants.COPYFILE_FICLONE)
+      // A program that depends on these times must differ from its task, whose files all have the same.
+      await utimes(target, atimeMs / 1000, mtimeMs / 1000)
     }
   }
   for (const path of command.folders ?? []) await mkdir(join(folder, path), { recursive: true })

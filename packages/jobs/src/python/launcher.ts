@@ -23,7 +23,7 @@ const FUNCTION_SCRIPT = '.askee/main.py'
 const FOLDER = '/usr/share/askee'
 const PACKAGE = '_askee_stand_ins'
 /** The modules that observe a script. A task has them in the package of the stand-ins. */
-const OBSERVER_FILES = ['callers.py', 'observation.py', 'replacements.py', 'script.py']
+const OBSERVER_FILES = ['callers.py', 'observation.py', 'paths.py', 'replacements.py', 'script.py']
 /** Where `_guest/script.py` looks for the aliases of absolute paths. */
 export const ALIASES_FILE = `${FOLDER}/aliases`
 const INSTALL = `import sys

@@ -29,6 +29,8 @@ const PRIVATE_NAME =
 const CODE = /\.(?:py|pyc|ipynb|wasm)$/
 /** A task may have some of these entries as its own files. */
 const MAX_UNSENT_ENTRIES = 20
+const CREATED =
+  'The task then created it, and cannot change a sent file. If it is an old output, move it away'
 const CAUTION =
   "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
 
@@ -83,12 +85,10 @@ export class UnsentPaths {
   explain({ missed = [], listed = [], moved = [] }: TaskReport, files: TaskFiles): string | undefined {
     this.#isTruncated = false
     this.#listings.renewBudget()
-    // A program may test for a path before it creates it.
-    const isCreated = (path: string): boolean =>
-      files.created.some((file) => `${file}/`.startsWith(`${toRelative(path)}/`))
-    for (const path of missed.filter((one) => !isCreated(one))) {
+    for (const path of missed) {
       const text = this.#explainMissed(path, files.input)
-      if (text !== undefined) return escapeTerminalText(text)
+      const isCreated = text !== undefined && files.created.includes(toRelative(path))
+      if (text !== undefined) return escapeTerminalText(isCreated ? `${text}. ${CREATED}` : text)
     }
     for (const path of listed) {
       const text = this.#explainListed(path, files)
@@ -160,7 +160,10 @@ export class UnsentPaths {
           `${path}/`.startsWith(`${posix.join(inTask, entry)}/`) ||
           posix.join(inTask, entry).startsWith(`${path}/`),
       )
-    for (const folder of this.#translate(name).filter((one) => this.#mayTest(one))) {
+    // A task may have created a folder at an absolute path of this computer.
+    const literal = listed.startsWith('/') && listed !== TASK_HOME ? [resolve(listed)] : []
+    const unsent = literal.filter((one) => !isWithin(this.#root, one) && !this.#folders.has(inTask))
+    for (const folder of [...this.#translate(name), ...unsent].filter((one) => this.#mayTest(one))) {
       const entry = this.#findUnsentEntries(inTask, folder, pattern).find((one) => !isOwn(one))
       if (entry === undefined) continue
       const path = join(folder, entry)

@@ -18,7 +18,8 @@ from typing import cast
 from .._campaign import Result
 from .._guest import codec
 from .._guest.files import CALLS_FOLDER
-from .._guest.observation import MAX_PATH_LENGTH, MAX_PATHS
+from .._guest.observation import MAX_PATH_LENGTH
+from .._guest.paths import MAX_PATHS
 from .._guest.wire import (
     ANSWER_FILE,
     CALL_RAISED,

@@ -7,13 +7,13 @@ each call, and `finish` after the setup and after each call.
 
 Python has no audit event for `stat` or for a clock, so `install` replaces the functions that take a path or
 read a clock. The replacements also redirect *aliases*: absolute paths of the researcher's computer whose
-files were sent. Compiled code that opens a file is not observed, and only SQLite is redirected.
+files were sent. Compiled code that opens a file is not observed, except for SQLite.
 
 Compiled code that reads a clock is noticed in another way. Each reading advances the sandbox's clock by one
 *tick*, so a tick that no replaced function accounts for comes from such code.
 
-Of `askee`, this module imports only `callers` and `replacements`, so that `script` can install it too. It is
-covered by tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
+Of `askee`, this module imports only `callers`, `paths` and `replacements`, so that `script` can install it
+too. It is covered by tests/test_reports.py, and the ticks by tests/sandbox/test_observation.py.
 """
 
 from __future__ import annotations
@@ -27,41 +27,27 @@ import sys
 import time
 
 from . import replacements
-from .callers import calling_frames, is_library, is_module_body, settings_searcher
+from .callers import (
+    SEARCHERS,
+    WRITERS,
+    calling_frames,
+    is_library,
+    is_module_body,
+    is_source_lookup,
+    settings_owner,
+)
+from .paths import MAX_PATHS, PathLog, absolute_paths, as_text, exists, intent_of_open, split_glob
 from .replacements import replace_class_method, replace_function
 
 # Importing `typing` would slow down the start of a small script.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from typing import Any
 
     from .replacements import Function
 
-#: The limits of a report, for the missed paths and for the listed folders.
-MAX_PATHS = 100
 MAX_PATH_LENGTH = 1024
-#: More misses are recorded than reported, because the code may go on to create most of those paths.
-_MAX_RECORDED_MISSES = 10_000
-#: Joins a listed folder and the pattern of a glob, as in `data//*.csv`. No normalized path has it inside.
-PATTERN_SEPARATOR = "//"
-
-#: These modules search for source code, settings or system data on their own account.
-_SEARCHERS = {
-    "dateutil",
-    "gettext",
-    "importlib",
-    "importlib_metadata",
-    "inspect",
-    "linecache",
-    "matplotlib.font_manager",
-    "mimetypes",
-    "pkg_resources",
-    "pkgutil",
-    "platform",
-    "tempfile",
-    "zoneinfo",
-}
 #: These modules read the date only to measure durations, or for a log.
 _TIMEKEEPERS = {"joblib", "logging", "scipy", "sklearn", "tqdm"}
 #: These functions of `time` read a clock, but not the date.
@@ -71,25 +57,18 @@ _DATE_READERS = ("time", "time_ns", "asctime", "ctime", "gmtime", "localtime", "
 #: The sandbox's clock advances only by sleeping, and by this much whenever any code reads it.
 _TICK_NANOSECONDS = 1000
 
-# The originals, for this module's own use after `install` has replaced them.
+# The original, for this module's own use after `install` has replaced it.
 _clock = time.monotonic_ns
-_lstat = os.lstat
 
 
-class Findings:
-    """What some code did. A relative path starts at the task's folder."""
+class Findings(PathLog):
+    """What some code did with paths and clocks."""
 
     def __init__(self) -> None:
+        super().__init__()
         self.has_read_date = False
         #: Whether compiled code has read a clock. The tick does not show which.
         self.has_unknown_reading = False
-        #: For each path, the module that sought it as a file of settings, or None. Such a search is reported
-        #: only if that module is the researcher's own.
-        self.missed_paths: dict[str, str | None] = {}
-        #: An ordered set.
-        self.listed_folders: dict[str, None] = {}
-        #: Absolute paths that have existed, even if the code has removed them since. They are not missed.
-        self.used_paths: set[str] = set()
         #: The number of loaded modules when the date was last recorded.
         self.modules_at_date = 0
 
@@ -101,7 +80,7 @@ class Observer:
         #: For each absolute path that code may use, the path in the task that stands for it.
         self.aliases: dict[str, str] = {}
         #: The modules whose search for a path is not reported.
-        self.searchers = set(_SEARCHERS)
+        self.searchers = set(SEARCHERS)
         #: The modules whose reading of the date is not reported.
         self.timekeepers = set(_TIMEKEEPERS)
         #: Whether the task's folder has Askee's own files, which listings must not show.
@@ -129,6 +108,7 @@ class Observer:
             replace_function(os, name, self._change_paths)
         replace_function(io, "open", self._access_path)
         vars(builtins)["open"] = io.open
+        replacements.replace_sqlite_connect(self._connect)
         # An audit hook would see the same events, but slow down many common operations.
         replace_function(sys, "audit", self._audit)
         for name in _DATE_READERS:
@@ -145,8 +125,6 @@ class Observer:
     def start_setup(self) -> None:
         """Forgets everything so far. What follows counts for every call."""
         self._task_folder = os.getcwd()
-        if self.aliases:
-            replacements.replace_sqlite_connect(self._connect)
         self._lasting = Findings()
         self._start(self._lasting)
 
@@ -167,14 +145,16 @@ class Observer:
             current.has_unknown_reading = True
         # What happens until the next start is recorded here, and never reported.
         self._current = Findings()
-        missed = (
+        made_folders = lasting.made_folders | current.made_folders
+        missed = [
             path
-            for path, searcher in (lasting.missed_paths | current.missed_paths).items()
-            if (searcher is None or is_own(searcher)) and not self._was_created(path, lasting, current)
-        )
-        listed = list(lasting.listed_folders | current.listed_folders)
-        first_missed = [path for _, path in zip(range(MAX_PATHS), missed)]
-        return _has_read_date(lasting, current), first_missed, listed[:MAX_PATHS]
+            for path, owner in (lasting.missed | current.missed).items()
+            if (owner is None or is_own(owner)) and self._absolute(path) not in made_folders
+        ]
+        # Outputs that the code has tested for must not crowd out the paths that it still lacks.
+        missed.sort(key=lambda path: exists(self._absolute(path)))
+        listed = list(lasting.listed | current.listed)
+        return _has_read_date(lasting, current), missed[:MAX_PATHS], listed[:MAX_PATHS]
 
     def _start(self, findings: Findings) -> None:
         self._current = findings
@@ -224,34 +204,61 @@ class Observer:
         given = args[0] if args else options.pop("file" if "file" in options else "path", os.curdir)
         alias = self._alias_of(given)
         path = alias or given
+        name = function.__name__
+        is_listing = name in ("listdir", "scandir")
+        if name == "open":
+            self._record_opening(path, options, intent_of_open(args, options))
         try:
             result = function(path, *args[1:], **options)
         except FileNotFoundError:
-            self._record(path, options, is_missing=True)
+            self._record(path, options, is_missing=True, ignored=WRITERS if name.endswith("stat") else ())
             raise
-        if self.watched and (absolute := os.path.abspath(_as_text(path) or "/")) in self.watched:
+        finally:
+            # A missing folder counts as listed too, because the code may go on to create it.
+            if is_listing:
+                self._record(path, options, is_missing=False, ignored=["glob"])
+        text = as_text(path)
+        if self.watched and (absolute := os.path.abspath(text or "/")) in self.watched:
             self.watched[absolute] = True
-        if function.__name__ == "access" and not result:
+        if name == "access" and not result:
             self._record(path, options, is_missing=True)
-        elif function.__name__ in ("listdir", "scandir"):
-            self._record(path, options, is_missing=False)
-            text = _as_text(path)
-            if self.has_own_entries and text and os.path.abspath(text) == self._task_folder:
-                return replacements.without_own_entries(result, os.fspath(given))
-        elif function.__name__ == "open" and self._current.missed_paths:
-            # The code may have just created a path that it missed before. See `_was_created`.
-            self._record_use(_absolute_paths([path], options))
-        if alias and function.__name__ == "scandir":
+        elif name == "stat" and text:
+            self._current.end_upward_search(text)
+            self._lasting.end_upward_search(text)
+        elif is_listing and self.has_own_entries and text and os.path.abspath(text) == self._task_folder:
+            return replacements.without_own_entries(result, os.fspath(given))
+        if alias and name == "scandir":
             return replacements.AliasListing(result, os.fspath(given))
         return result
 
+    def _record_opening(self, path: object, options: dict[str, object], intent: str) -> None:
+        """Records a miss if the code is about to create a file, and would have used an existing one."""
+        logs = (self._lasting, self._current)
+        if intent == "read" and not any(log.touched for log in logs):
+            return
+        for absolute in absolute_paths([path], options):
+            if exists(absolute):
+                is_missed = intent in ("read", "update") and any(absolute in log.touched for log in logs)
+            else:
+                reported = self._to_reported(str(as_text(path)))
+                is_missed = intent == "update" or any(log.would_have_listed(reported) for log in logs)
+                if intent == "touch":
+                    self._log_of_caller().touched.add(absolute)
+            if is_missed:
+                self._record(path, options, is_missing=True, ignored=["logging"])
+
     def _change_paths(self, function: Function, *args: Any, **options: Any) -> Any:
-        """Calls a function such as `os.rename`, with each path replaced by its alias. Records their use."""
+        """Calls a function such as `os.rename`, with each path replaced by its alias. Records its effect."""
         arguments = [self._alias_of(argument) or argument for argument in args]
         # This comes first, because it needs the working folder, which `function` may remove.
-        paths = _absolute_paths(arguments, options)
+        paths = absolute_paths(arguments[:1], options)
+        if function.__name__ in ("remove", "unlink"):
+            self._log_of_caller().removed.update(paths)
         result = function(*arguments, **options)
-        self._record_use(paths)
+        if function.__name__ == "mkdir":
+            self._log_of_caller().made_folders.update(paths)
+        elif function.__name__ in ("rename", "replace"):
+            self._log_of_caller().removed.update(paths)
         return result
 
     def _audit(self, function: Function, event: str, *args: Any) -> None:
@@ -263,29 +270,32 @@ class Observer:
             self._record_glob(os.fsdecode(root or ""), pattern, {"dir_fd": descriptor})
         elif event == "pathlib.Path.glob":
             self._record_glob(os.fspath(args[0]), os.fspath(args[1]), {})
+        elif event == "shutil.rmtree":
+            path = self._alias_of(args[0]) or args[0]
+            self._log_of_caller().removed.update(absolute_paths([path], {}))
 
     def _record_glob(self, root: str, pattern: str, options: dict[str, object]) -> None:
-        """Records `data/a*/*.csv` as the folder `data` with the pattern `a*/*.csv`."""
-        first_wildcard = min((pattern.index(sign) for sign in "*?[" if sign in pattern), default=None)
-        if first_wildcard is not None:
-            start = pattern.rfind("/", 0, first_wildcard) + 1
-            folder = os.path.join(root, pattern[:start]) or os.curdir
-            rest = os.path.normpath(pattern[start:])
+        if parts := split_glob(root, pattern):
+            folder, rest = parts
             self._record(self._alias_of(folder) or folder, options, is_missing=False, pattern=rest)
 
     def _connect(self, function: Function, database: object, *args: Any, **options: Any) -> Any:
         """Calls `sqlite3.connect` with the alias of its path, which may be part of a URI."""
+        path = database = self._alias_of(database) or database
         if isinstance(database, str) and database.startswith("file:"):
             from urllib.parse import quote, unquote, urlsplit
 
             uri = urlsplit(database)
-            if alias := self._alias_of(unquote(uri.path)):
-                database = f"file:{quote(alias)}?{uri.query}"
-        return function(self._alias_of(database) or database, *args, **options)
+            path = unquote(uri.path)
+            if alias := self._alias_of(path):
+                path, database = alias, f"file:{quote(alias)}?{uri.query}"
+        if path != ":memory:":
+            self._record_opening(path, {}, "update")
+        return function(database, *args, **options)
 
     def _alias_of(self, given: object) -> str | None:
         """Maps `/home/a/data/x` to `<task>/data/x` if `aliases` has `/home/a/data`. None means no alias."""
-        path = _as_text(given) if self.aliases else None
+        path = as_text(given) if self.aliases else None
         if path is None:
             return None
         # The researcher's computer may run Windows.
@@ -297,37 +307,37 @@ class Observer:
             return None
         return os.path.join(self._task_folder, self.aliases[prefix] + path[len(prefix) :])
 
-    def _record(self, given: object, options: dict[str, object], is_missing: bool, pattern: str = "") -> None:
+    def _record(
+        self,
+        given: object,
+        options: dict[str, object],
+        is_missing: bool,
+        pattern: str = "",
+        ignored: Iterable[str] = (),
+    ) -> None:
         """Records a missed path, or otherwise a listed folder, unless a library has used it for itself."""
-        path = _as_text(given)
+        path = as_text(given)
         if not path or len(path) > MAX_PATH_LENGTH or options.get("dir_fd") is not None:
             return
-        is_plain_listing = not is_missing and not pattern
-        findings = self._findings_of_caller(self.searchers | {"glob"} if is_plain_listing else self.searchers)
-        if findings is None:
+        findings = self._findings_of_caller(self.searchers.union(ignored))
+        if findings is None or is_source_lookup(path):
             return
-        working_folder = os.path.relpath(os.getcwd(), self._task_folder)
-        path = os.path.normpath(os.path.join(working_folder, path))
-        if is_missing and len(findings.missed_paths) < _MAX_RECORDED_MISSES:
-            findings.missed_paths[path] = settings_searcher(path)
-        elif not is_missing and len(findings.listed_folders) < MAX_PATHS:
-            findings.listed_folders[f"{path}{PATTERN_SEPARATOR}{pattern}" if pattern else path] = None
+        path = self._to_reported(path)
+        if any(log.has_removed(self._absolute(path)) for log in (self._lasting, self._current)):
+            return
+        if is_missing:
+            findings.add_miss(path, settings_owner(path))
+        else:
+            findings.add_listing(path, pattern)
 
-    def _record_use(self, paths: list[str]) -> None:
-        findings = self._findings_of_caller(set())
-        if findings is not None:
-            findings.used_paths.update(paths)
+    def _log_of_caller(self) -> PathLog:
+        return self._findings_of_caller(set()) or PathLog()
 
-    def _was_created(self, missed: str, *findings: Findings) -> bool:
-        """Whether a missed path exists or has existed, so that the code only tested it before creating it."""
-        path = os.path.normpath(os.path.join(self._task_folder, missed))
-        if any(path in found.used_paths for found in findings):
-            return True
-        try:
-            _lstat(path)
-        except OSError:
-            return False
-        return True
+    def _to_reported(self, path: str) -> str:
+        return os.path.normpath(os.path.join(os.path.relpath(os.getcwd(), self._task_folder), path))
+
+    def _absolute(self, reported: str) -> str:
+        return os.path.normpath(os.path.join(self._task_folder, reported))
 
     # Clocks
 
@@ -384,19 +394,6 @@ def _has_read_date(*findings: Findings) -> bool | None:
     # Compiled code has read some clock. In NumPy and SQLite that is the date, as in `np.datetime64("today")`.
     # With SciPy, it may also be a solver that times itself.
     return None if "scipy" in sys.modules else True
-
-
-def _absolute_paths(arguments: list[object], options: dict[str, object]) -> list[str]:
-    """Returns the paths among a function's arguments, unless they start at a folder's descriptor."""
-    if any(name.endswith("dir_fd") and value is not None for name, value in options.items()):
-        return []
-    return [os.path.abspath(path) for path in map(_as_text, arguments) if path]
-
-
-def _as_text(path: object) -> str | None:
-    """Returns None for a descriptor, and for bytes."""
-    text = os.fspath(path) if isinstance(path, os.PathLike) else path
-    return text if isinstance(text, str) else None
 
 
 observer = Observer()

@@ -102,11 +102,25 @@ def replace_function(module: Any, name: str, handler: Function) -> None:
 
 
 def replace_sqlite_connect(handler: Function) -> None:
-    import _sqlite3
+    """Replaces `sqlite3.connect` now if it is loaded, and otherwise just before its import."""
+    if "_sqlite3" not in sys.modules:
+        sys.meta_path.insert(0, _SqliteHook(handler))
+    # The last two modules import the function by its name.
+    for name in ("_sqlite3", "sqlite3", "sqlite3.dbapi2"):
+        replace_function(sys.modules.get(name), "connect", handler)
 
-    # A snapshot may have loaded the two modules that import the function by its name.
-    for module in (_sqlite3, sys.modules.get("sqlite3"), sys.modules.get("sqlite3.dbapi2")):
-        replace_function(module, "connect", handler)
+
+class _SqliteHook:
+    """An import hook that finds nothing. It spares other tasks the import of SQLite."""
+
+    def __init__(self, handler: Function) -> None:
+        self._handler = handler
+
+    def find_spec(self, name: str, *_: object, **__: object) -> None:
+        if name == "sqlite3.dbapi2":
+            import _sqlite3
+
+            replace_function(_sqlite3, "connect", self._handler)
 
 
 def replace_class_method(kind: type, name: str, handler: Function) -> None:

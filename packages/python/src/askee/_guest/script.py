@@ -12,7 +12,8 @@ import atexit
 import os
 import sys
 
-from .observation import MAX_PATHS, observer
+from .observation import observer
+from .paths import MAX_PATHS
 from .replacements import replace_function
 
 # Importing `typing` would slow down the start of a small script.

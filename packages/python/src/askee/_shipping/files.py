@@ -299,6 +299,9 @@ def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
         is_linked = may_link and _try_to_link(source.resolve(), target)
         if not is_linked:
             shutil.copyfile(source, target)
+            # A native run that depends on these times must differ from a task, whose files all have the same.
+            status = source.stat()
+            os.utime(target, ns=(status.st_atime_ns, status.st_mtime_ns))
     return [path for path in files if (folder / path).is_symlink()]
 
 

@@ -24,6 +24,10 @@ class _Clue(NamedTuple):
 
 #: The first clue that applies is reported.
 _CLUES = (
+    _Clue(
+        {"getctime", "getmtime", "st_ctime", "st_ctime_ns", "st_mtime", "st_mtime_ns"},
+        "all sent files have the same modification time in a task. Pass the times as arguments",
+    ),
     _Clue({"astimezone", "fromtimestamp", "localtime", "mktime", "now", "timestamp", "today"}, _TIME_ZONE),
     _Clue(
         {"errstate", "seterr"},

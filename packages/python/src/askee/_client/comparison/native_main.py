@@ -51,6 +51,7 @@ def main(seed_offset: int, seconds: float) -> None:
     os.environ["JOBLIB_MULTIPROCESSING"] = "0"
     stand_ins.install_pools()
     _hide_own_entries()
+    _relocate_caller()
     _protect_files(scratch)
     _refuse_pickles(scratch)
     try:
@@ -119,6 +120,12 @@ def _hide_own_entries() -> None:
 
     for name in ("listdir", "scandir"):
         replace_function(os, name, list_folder)
+
+
+def _relocate_caller() -> None:
+    """Gives the calling frame its file in a task, because libraries such as `dotenv` search from there."""
+    staged = os.path.abspath(".askee/askee/_guest/batch.py")
+    Batch._run_call.__code__ = Batch._run_call.__code__.replace(co_filename=staged)
 
 
 def _protect_files(scratch: _ScratchFolder) -> None:

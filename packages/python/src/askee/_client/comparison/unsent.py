@@ -15,12 +15,13 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import posixpath
 import sys
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 
 from ..._campaign import Result
-from ..._guest.observation import PATTERN_SEPARATOR
+from ..._guest.paths import PATTERN_SEPARATOR
 from ..._shipping.files import ITEMS_FOLDER, File, item_path
 from ..._shipping.packages.private_files import may_be_private
 from ..runtime import CODE_FOLDER
@@ -39,6 +40,7 @@ _WITHHELD = "is withheld because it may hold secrets. If volunteers may read it,
 _ABSOLUTE_WORKING_FOLDER = (
     "the function looked for the folder '.' by its absolute path, which a task lacks. Use the relative path"
 )
+_CREATED = ". The call then created it, and cannot change a sent file. If it is an old output, move it away"
 _CAUTION = "A volunteer's task reported this path. It may hold secrets, and volunteers can read what is sent"
 
 
@@ -54,8 +56,8 @@ class UnsentPaths:
         self._script_folder = Path(os.path.abspath(sys.path[0]))
         self._moved = MovedPaths(sent, self._working_folder)
         self._folders_in_task = {folder for name in sent for folder in PurePosixPath(name).parents}
-        #: What is here of each partly sent folder that a task has listed, by its path in the task.
-        self._contents: dict[PurePosixPath, FolderContent] = {}
+        #: What is here of each folder that a task has listed, by its paths in the task and here.
+        self._contents: dict[tuple[PurePosixPath, Path], FolderContent] = {}
         #: The package of each withheld file, or subfolder with such a file, by its path below `CODE_FOLDER`.
         self._withheld: dict[str, str] = {}
         #: The hidden and key-like entries that are left out of the sent folders.
@@ -105,7 +107,8 @@ class UnsentPaths:
                     continue
                 if Path(missed) == self._working_folder:
                     return _ABSOLUTE_WORKING_FOLDER
-                return self._describe_missed(path)
+                is_created = _name_of(missed).as_posix() in result.files
+                return self._describe_missed(path) + (_CREATED if is_created else "")
             for path in _paths_beside_item(missed, result.input):
                 if os.path.lexists(path):
                     start = f"the function looked for {self._quote(path)}, which was not sent"
@@ -123,12 +126,11 @@ class UnsentPaths:
                 reported, pattern = listed, "*"
             # A task works in the root folder, so `/data` is `data` there.
             name = PurePosixPath(reported.lstrip("/"))
-            folder = self._find_partly_sent(name)
-            if folder is None:
-                continue
-            for entry in self._content_of(name, folder).find_lacking(pattern):
-                if name / entry.relative_to(folder).as_posix() not in created:
-                    return f"the function listed {self._quote(folder)}, but {self._describe_entry(entry)}"
+            partly_sent = self._find_partly_sent(name)
+            for folder in [partly_sent] if partly_sent else self._find_unsent_folders(reported):
+                for entry in self._content_of(name, folder).find_lacking(pattern):
+                    if _name_of(reported) / entry.relative_to(folder).as_posix() not in created:
+                        return f"the function listed {self._quote(folder)}, but {self._describe_entry(entry)}"
             if not name.parts and (moved := self._moved.find_intruder(pattern)):
                 return (
                     f"the function listed '.', where a task also has {moved.name!r}, which is sent from "
@@ -236,6 +238,21 @@ class UnsentPaths:
             return folder if folder in self._folders_with_withheld else None
         return self._working_folder / name if name in self._folders_in_task or not name.parts else None
 
+    def _find_unsent_folders(self, reported: str) -> Iterator[Path]:
+        """Yields the folders here that a task's folder stands for, if the task has created it."""
+        name = _name_of(reported)
+        if not name.parts or name in self._folders_in_task or self._find_sent_name(name) is not None:
+            return
+        for folder in self._local_paths(reported):
+            if self._name_in_task(folder) is not None or self._working_folder.is_relative_to(folder):
+                continue
+            # The researcher's packages are sent as code.
+            is_code = name.parts[0] == CODE_FOLDER and any(
+                self._script_folder.joinpath(*name.parts[1:2]).glob("*.py")
+            )
+            if not is_code and os.path.isdir(folder):
+                yield folder
+
     def _content_of(self, name: PurePosixPath, folder: Path) -> FolderContent:
         def to_task(entry: Path) -> PurePosixPath:
             return name / entry.relative_to(folder).as_posix()
@@ -248,9 +265,9 @@ class UnsentPaths:
             is_sent = self._find_sent_name(to_task(entry)) is not None
             return self._may_test(entry) and (not is_sent or entry in self._folders_with_withheld)
 
-        if name not in self._contents:
-            self._contents[name] = FolderContent(folder, is_in_task, may_enter)
-        return self._contents[name]
+        if (name, folder) not in self._contents:
+            self._contents[name, folder] = FolderContent(folder, is_in_task, may_enter)
+        return self._contents[name, folder]
 
     def _is_withheld(self, path: Path) -> bool:
         return not self._withheld_entries.isdisjoint((path, *path.parents))
@@ -269,6 +286,11 @@ class UnsentPaths:
     def _quote(self, path: Path) -> str:
         is_inside = path.is_relative_to(self._working_folder)
         return repr((path.relative_to(self._working_folder) if is_inside else path).as_posix())
+
+
+def _name_of(reported: str) -> PurePosixPath:
+    """Returns a reported path as `Result.files` has it. A task's folder is the root, and its own parent."""
+    return PurePosixPath(posixpath.normpath(f"/{reported}").lstrip("/"))
 
 
 def _ignoring_case(path: Path) -> Path:
