@@ -134,7 +134,7 @@ export class MockAgent {
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
     if (action === 'schedule') return this.#schedule(Number(id?.[0]), JSON.parse(body.toString()))
-    if (action === 'annotate') return ''
+    if (action === 'annotate') return this.#annotate(Number(id?.[0]), JSON.parse(body.toString()))
     if (action === 'names') return { names: this.requests[Number(id?.[0])]?.taskNames }
     if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
@@ -159,6 +159,12 @@ export class MockAgent {
     }))
     const confidence = this.confidence && { ...this.confidence, results: tasks.length }
     return { ...(emptyValue(campaignOverviewSchema) as object), tasks, ...(confidence && { confidence }) }
+  }
+
+  #annotate(index: number, { job }: Partial<CampaignSubmission>): string {
+    const request = this.requests[index]
+    if (request && job?.unsentPaths) request.job = { ...request.job, unsentPaths: job.unsentPaths }
+    return ''
   }
 
   #schedule(index: number, change: object): unknown {
@@ -234,7 +240,12 @@ export class MockAgent {
       volunteers: NO_VOLUNTEERS,
       idempotencyKey,
       admission,
-      job: { format: job?.format, outputDir: job?.outputDir, unsent: job?.unsent },
+      job: {
+        format: job?.format,
+        outputDir: job?.outputDir,
+        unsent: job?.unsent,
+        unsentPaths: job?.unsentPaths,
+      },
       ...counts,
     }
   }

@@ -13,7 +13,8 @@ import {
 } from '@askee/jobs'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
-import { formatReports, readFetchedPart, waitForPart } from '../src/commands/jobs/job-results.ts'
+import { readFetchedPart, waitForPart } from '../src/commands/jobs/job-results.ts'
+import { assessJob } from '../src/commands/jobs/job-warnings.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
@@ -40,8 +41,8 @@ it('WSM-12 askee results mentions the paths that tasks missed and the date, with
   const campaign = { id: record.entries.get('a')?.campaign } as JobPart['campaign']
   const part: JobPart = { campaign, format: 'program', names: new Map([[0, 'a']]), isNamed: true }
   for (const ended of [await waitForPart(client, part), await readFetchedPart(client, part, record)])
-    expect(formatReports([ended])).toEqual([
-      expect.stringMatching(/^1 task looked in vain for a path such as da[ -~]+ta\. /),
+    expect(assessJob([ended], []).notes).toEqual([
+      expect.stringMatching(/^tasks looked in vain for da[ -~]+ta\. /),
       expect.stringContaining('1 task read the simulated date'),
     ])
 })

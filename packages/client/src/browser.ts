@@ -37,7 +37,13 @@ export * from './api/volunteers.ts'
 export type { JobWaitsView } from './api/waits.ts'
 export * from './api/work.ts'
 export type { ControlClient } from './client.ts'
-export { addConfidenceSummary, describeFaultyHosts, listHosts, mergeConfidenceReports } from './confidence.ts'
+export {
+  addConfidenceSummary,
+  describeFaultyHosts,
+  listHosts,
+  mergeConfidenceReports,
+  qualifyConfidence,
+} from './confidence.ts'
 export { omitDetails } from './details.ts'
 export { AGENT_FEATURES, type AgentFeature, hasAgentFeature } from './features.ts'
 export { createBrowserClient } from './fetch.ts'

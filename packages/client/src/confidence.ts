@@ -6,6 +6,23 @@ const MAX_LISTED_HOSTS = 10
 
 /** Adds a summary to a campaign's confidence figures. */
 export function addConfidenceSummary(figures: Figures): ConfidenceView {
+  return summarize(figures, `; ${boundOf(figures)}`)
+}
+
+/** Removes the bound on wrong results from the summary if it would mislead. An audit only finds volunteers who lie. */
+export function qualifyConfidence(
+  confidence: ConfidenceView,
+  { hasWarnings, hasSuccess = true }: { readonly hasWarnings: boolean; readonly hasSuccess?: boolean },
+): ConfidenceView {
+  if (!hasSuccess) return summarize(confidence, '. No result is a success')
+  if (!hasWarnings) return confidence
+  return summarize(
+    confidence,
+    '. An audit only repeats a task, so results may still be wrong: see the warnings',
+  )
+}
+
+function summarize(figures: Figures, conclusion: string): ConfidenceView {
   const { results, audited, lies, recomputed, corrected, own = 0, faultyHosts } = figures
   const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
   const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
@@ -14,7 +31,7 @@ export function addConfidenceSummary(figures: Figures): ConfidenceView {
       ? ''
       : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own machines alone, which is trusted not to cheat.`
   const hosts = faultyHosts ? ` ${describeFaultyHosts(faultyHosts)}` : ''
-  return { ...figures, summary: `${done}${changed}; ${boundOf(figures)}.${basis}${hosts}` }
+  return { ...figures, summary: `${done}${changed}${conclusion}.${basis}${hosts}` }
 }
 
 /** Names the hosts of a site that gave wrong results, and the remedy. */

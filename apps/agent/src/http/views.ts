@@ -3,6 +3,7 @@ import {
   type CampaignOverviewView,
   type ConsentView,
   type NodeStatusView,
+  qualifyConfidence,
   queueEntrySchema,
 } from '@askee/client'
 import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
@@ -14,6 +15,7 @@ import type { EngineDescription } from '@askee/sandbox'
 export function toCampaignOverviewView(
   report: Omit<CampaignOverview, 'tasks'> & Pick<CampaignOverviewView, 'transfers'>,
 ): Omit<CampaignOverviewView, 'tasks'> {
+  const entry = queueEntrySchema.parse(report)
   return {
     id: report.id,
     purpose: report.purpose,
@@ -26,10 +28,13 @@ export function toCampaignOverviewView(
     engines: report.engines,
     assurance: report.assurance,
     ...(report.confidence && {
-      confidence: addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
+      confidence: qualifyConfidence(
+        addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
+        { hasWarnings: Boolean(entry.job?.unsentPaths?.length) },
+      ),
     }),
     submitted: report.submitted,
-    ...queueEntrySchema.parse(report),
+    ...entry,
     accused: report.accused.map(({ node, task, lease, offence }) => ({ node, task, lease, offence })),
     credit: toDecimalStrings(report.credit),
   }

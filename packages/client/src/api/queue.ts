@@ -30,6 +30,8 @@ export const jobLabelsSchema = z.object({
   series: hexDigestSchema.exactOptional(),
   /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
   lastRun: z.int().min(0).exactOptional(),
+  /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
+  unsentPaths: z.array(z.string().max(MAX_PATH_LENGTH)).max(10).exactOptional(),
 })
 export type JobLabelsView = z.output<typeof jobLabelsSchema>
 

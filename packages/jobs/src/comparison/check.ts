@@ -186,6 +186,13 @@ export class NativeCheck implements AsyncDisposable {
     return isComplete && (differing === 0 || options.compare !== 'error')
   }
 
+  /** Whether a warning has said that results may be wrong. Final after {@link conclude}. */
+  get hasWarnings(): boolean {
+    return (
+      this.reports.hasWarnings || this.#samples.values().some(({ verdict }) => verdict.type === 'different')
+    )
+  }
+
   /** Whether the options ask for a comparison of this program. */
   get isWanted(): boolean {
     return Boolean(this.#job.options.compare) && (this.#isPython || this.#executable !== undefined)

@@ -4,7 +4,7 @@
  */
 import { errorCode, errorText, orUndefined, utf8 } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import type { ProgramFile } from '@askee/wasi'
+import type { ProgramFile, TaskReport } from '@askee/wasi'
 import { z } from 'zod'
 import { decodeOutcome, describeFailure, type TaskOutcome } from '../results/outputs.ts'
 import { decodePythonValue, formatPythonValue } from './values.ts'
@@ -20,7 +20,10 @@ const VALUE_FILE = '.askee-value'
 const MAX_CELL_LENGTH = 1000
 
 /** An answer travels as a tuple of these fields. */
-const ANSWER_FIELDS = ['outcome', 'stdout', 'stderr', 'warnings', 'streams', 'draws', 'callIndex']
+const ANSWER_FIELDS = ['outcome', 'stdout', 'stderr', 'warnings', 'streams', 'draws', 'callIndex', 'report']
+/** A call reports no more paths, and no longer ones. */
+const MAX_REPORTED_PATHS = 100
+const MAX_REPORTED_LENGTH = 2048
 
 const exceptionSchema = z
   .map(z.string(), z.unknown())
@@ -38,6 +41,14 @@ const answerSchema = z
       stderr: z.string(),
       /** The index with which the call was sent. Releases up to 0.5.0 do not state it. */
       callIndex: z.number().optional().catch(undefined),
+      /** The second field lists the paths that the call missed. Releases up to 0.6.0 report nothing. */
+      report: z
+        .tuple(
+          [z.unknown(), z.array(z.string().max(MAX_REPORTED_LENGTH)).max(MAX_REPORTED_PATHS)],
+          z.unknown(),
+        )
+        .optional()
+        .catch(undefined),
     }),
   )
 const answersSchema = z.array(answerSchema).min(1)
@@ -80,7 +91,7 @@ export async function readCallResults(
   if (answers === undefined) return [failed('the task has no valid answers')]
 
   const { common, byCall } = groupFiles(task.output.files)
-  return answers.map(({ outcome, stdout, stderr, callIndex }, offset) => {
+  const results = answers.map(({ outcome, stdout, stderr, callIndex }, offset) => {
     const own = byCall.get(String(callIndex ?? firstIndex + offset)) ?? []
     // The common files are written once, with the first call's.
     const files = withoutDuplicates(offset === 0 ? [...common, ...own] : own)
@@ -88,6 +99,30 @@ export async function readCallResults(
     if (outcome instanceof Uint8Array) return returned(outcome, printed, files)
     return failed(outcome.summary, printed + outcome.traceback, files)
   })
+  return results.map((result, offset) => {
+    const report = toReport(answers.slice(offset, offset + 1))
+    if (report === undefined) return result
+    return { ...result, outcome: { ...result.outcome, output: { ...result.outcome.output, report } } }
+  })
+}
+
+/** Returns the paths that a task's calls have missed, and whether all of them failed. Undefined if it has no answers. */
+export function summarizeCalls(
+  files: readonly ProgramFile[],
+): { report: TaskReport | undefined; hasOnlyRaised: boolean } | undefined {
+  const encoded = files.find(({ path }) => path === ANSWER_FILE)?.bytes
+  const decoded = encoded && orUndefined(() => decodePythonValue(encoded).value)
+  const answers = answersSchema.safeParse(decoded).data
+  if (answers === undefined) return undefined
+  return {
+    report: toReport(answers),
+    hasOnlyRaised: !answers.some(({ outcome }) => outcome instanceof Uint8Array),
+  }
+}
+
+function toReport(answers: readonly z.output<typeof answerSchema>[]): TaskReport | undefined {
+  const missed = new Set(answers.flatMap(({ report }) => report?.[1] ?? []))
+  return missed.size === 0 ? undefined : { missed: [...missed].slice(0, MAX_REPORTED_PATHS) }
 }
 
 interface CreatedFiles {

@@ -7,7 +7,7 @@ import type { PlannedJob } from '../planning/plan.ts'
 import { UnsentPaths } from './unsent-paths.ts'
 
 /** How many different paths are named. */
-const MAX_LISTED = 5
+const MAX_LISTED = 10
 /** A task reports no more paths of each kind. */
 const MAX_REPORTED_PATHS = 100
 const SIMULATED_DATE = "a task's clock is simulated, and starts on 1 January 2000"
@@ -23,8 +23,10 @@ export interface Observation {
 interface Findings extends Pick<TaskReport, 'readDate'> {
   /** The task's name, escaped. */
   readonly name: string
-  /** Describes a path that the task lacked although this computer has it. */
-  readonly unsent: string | undefined
+  /** Describes the first paths that the task lacked although this computer has them. */
+  readonly unsent: readonly string[]
+  /** Whether it has reported a path, and that was looked up on this computer. */
+  readonly isTested: boolean
   /** The first path that it missed, and the first file that it left behind. */
   readonly missed: string | undefined
   readonly left: string | undefined
@@ -55,15 +57,34 @@ export class TaskReports {
     // A job from the window must not reveal which files exist on the agent's computer.
     const mayTest = this.#job.options.isStaging !== true
     const isTested = mayTest && missed.length + listed.length + moved.length > 0
-    const unsent = isTested ? this.#explain(task, report, created) : undefined
+    const unsent = isTested ? this.#explain(task, report, created) : []
     const isTruncated =
       Math.max(missed.length, listed.length) >= MAX_REPORTED_PATHS ||
       (isTested && this.#unsentPaths?.isTruncated === true)
     const findings = { unsent, readDate, missed: missed[0], left: left[0], isTruncated, isPartial }
-    this.#findings.set(task, { name, ...findings })
-    if (unsent === undefined || this.#emitted.has(unsent) || this.#emitted.size >= MAX_LISTED) return
-    this.#emitted.add(unsent)
-    this.#job.context.emit(warning('missing-file', `${name} ${unsent}`))
+    this.#findings.set(task, { name, isTested, ...findings })
+    for (const text of unsent) {
+      if (this.#emitted.has(text) || this.#emitted.size >= MAX_LISTED) continue
+      this.#emitted.add(text)
+      this.#job.context.emit(warning('missing-file', `${name} ${text}`))
+    }
+  }
+
+  /** Returns the warnings about the paths that these tasks lacked, or undefined if no path was looked up for them. */
+  listUnsentPaths(tasks: readonly JobDefinition[]): string[] | undefined {
+    const tested = tasks.flatMap((task) => this.#findings.get(task) ?? []).filter(({ isTested }) => isTested)
+    if (tested.length === 0) return undefined
+    const warnings = new Map<string, string>()
+    for (const { name, unsent } of tested)
+      for (const text of unsent)
+        if (!warnings.has(text) && warnings.size < MAX_LISTED) warnings.set(text, `${name} ${text}`)
+    return [...warnings.values()]
+  }
+
+  /** Whether a report has caused a warning that results may be wrong. */
+  get hasWarnings(): boolean {
+    const hasReadDate = this.#findings.values().some(({ readDate }) => readDate === 'yes')
+    return this.hasUnsentPaths || (hasReadDate && this.#job.source.isInterpreter)
   }
 
   /** Whether all paths that the task missed are known. */
@@ -73,14 +94,14 @@ export class TaskReports {
   }
 
   get hasUnsentPaths(): boolean {
-    return this.#findings.values().some(({ unsent }) => unsent !== undefined)
+    return this.#findings.values().some(({ unsent }) => unsent.length > 0)
   }
 
   /** Returns what the task is known to have done that may explain a difference from its native run. */
   describe(task: JobDefinition): string[] {
-    const { unsent, readDate } = this.#findings.get(task) ?? {}
+    const { unsent = [], readDate } = this.#findings.get(task) ?? {}
     return [
-      ...(unsent === undefined ? [] : ['the task found other files than this computer has']),
+      ...(unsent.length === 0 ? [] : ['the task lacked a file that this computer has']),
       ...(readDate === 'yes' ? [`the task read the date, but ${SIMULATED_DATE}`] : []),
     ]
   }
@@ -100,12 +121,9 @@ export class TaskReports {
       if (first !== undefined) context.emit(describe(first.name + more, first))
     }
     emitOnce(
-      ({ unsent }) => unsent,
+      ({ unsent }) => unsent.length > 0,
       (tasks) =>
-        warning(
-          'missing-file',
-          `results may be wrong, because ${tasks} found other files than this computer has`,
-        ),
+        warning('missing-file', `results may be wrong, because ${tasks} lacked files that this computer has`),
     )
     emitOnce(
       ({ missed }) => options.isStaging && missed,
@@ -116,7 +134,7 @@ export class TaskReports {
         ),
     )
     emitOnce(
-      ({ isTruncated, unsent }) => isTruncated && unsent === undefined,
+      ({ isTruncated, unsent }) => isTruncated && unsent.length === 0,
       (tasks) =>
         note(
           'missing-file',
@@ -151,7 +169,7 @@ export class TaskReports {
     return !this.hasUnsentPaths || options.compare !== 'error'
   }
 
-  #explain(task: JobDefinition, report: TaskReport, created: readonly string[]): string | undefined {
+  #explain(task: JobDefinition, report: TaskReport, created: readonly string[]): string[] {
     const { context, invocation, program, source } = this.#job
     this.#unsentPaths ??= new UnsentPaths(
       context.root,
@@ -160,6 +178,10 @@ export class TaskReports {
     )
     const { inputPaths, attached } = invocation.commandOf(task)
     const own = [...inputPaths, ...attached.keys()]
-    return this.#unsentPaths.explain(report, { input: task.input.path, own, created })
+    const files = { input: task.input.path, own, created }
+    // Each missed path gets its own explanation. The listings share one budget, so they are examined together.
+    const parts = [...(report.missed ?? []).map((path) => ({ missed: [path] })), { ...report, missed: [] }]
+    const texts = parts.flatMap((part) => this.#unsentPaths?.explain(part, files) ?? [])
+    return [...new Set(texts)].slice(0, MAX_LISTED)
   }
 }

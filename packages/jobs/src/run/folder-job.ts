@@ -5,6 +5,7 @@ import {
   type ControlClient,
   mergeConfidenceReports,
   type NodeStatusView,
+  qualifyConfidence,
 } from '@askee/client'
 import { errorCode, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
@@ -15,7 +16,9 @@ import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
+import type { JobDefinition } from '../planning/combinations.ts'
 import type { RunRecord } from '../results/record.ts'
+import type { TaskReports } from '../results/reports.ts'
 
 const HEAD_START_MS = 3000
 
@@ -35,6 +38,8 @@ export class FolderJob {
   #admission: string | undefined
   /** The newest of the folder's campaigns that were sent from another path. */
   #copied: CampaignSummaryView | undefined
+  /** The IDs of all campaigns that were sent from another path. */
+  #foreign = new Set<string>()
   /** Undefined until the job has a campaign. */
   id: string | undefined
 
@@ -63,7 +68,9 @@ export class FolderJob {
       .filter((one) => this.#record.campaigns.has(one.id) && !this.#isCopied(one))
       .reverse()
     this.id = this.#earlier[0]?.job?.id ?? this.#earlier[0]?.id
-    this.#copied = listed.find((one) => this.#record.campaigns.has(one.id) && this.#isCopied(one))
+    const copied = listed.filter((one) => this.#record.campaigns.has(one.id) && this.#isCopied(one))
+    this.#copied = copied[0]
+    this.#foreign = new Set(copied.map(({ id }) => id))
     this.#admission = this.#earlier.at(-1)?.admission
     // An agent that counts no outcomes is too old to change labels.
     for (const campaign of this.#earlier) if (campaign.outcomes) await this.#relabel(campaign)
@@ -126,16 +133,36 @@ export class FolderJob {
    * Reports the work that these campaigns have lost, and returns how thoroughly their results were verified.
    * @param campaigns the campaign of each of the run's tasks
    */
-  async summarize(campaigns: readonly string[]): Promise<string | undefined> {
+  async summarize(
+    campaigns: readonly string[],
+    outcome: Parameters<typeof qualifyConfidence>[1],
+  ): Promise<string | undefined> {
     // Both are informational, and the agent may have deleted an earlier campaign.
     const overviews = await Promise.all(
       new Set(campaigns).values().map((id) => this.#client.overview(id).catch(() => undefined)),
     )
     for (const line of overviews.flatMap((one) => formatLostWork(one?.lost)))
       this.#emit(note('lost-work', line))
-    const { results = 0, summary } = mergeConfidenceReports(overviews.map((one) => one?.confidence)) ?? {}
+    const merged = mergeConfidenceReports(overviews.map((one) => one?.confidence))
+    const { results = 0, summary } = (merged && qualifyConfidence(merged, outcome)) ?? {}
     if (results <= campaigns.length) return summary
     return `${summary} These figures include earlier results that this run replaced or did not use.`
+  }
+
+  /** Leaves the warnings about each campaign's tasks with the agent, for whoever fetches the results later. */
+  async storeUnsentPaths(
+    tasksByCampaign: ReadonlyMap<string, readonly { readonly job: JobDefinition }[]>,
+    reports: TaskReports,
+  ): Promise<void> {
+    const entries = Map.groupBy(this.#record.entries.values(), ({ campaign }) => campaign)
+    for (const [id, tasks] of tasksByCampaign) {
+      const unsentPaths = reports.listUnsentPaths(tasks.map(({ job }) => job))
+      if (id === '' || unsentPaths === undefined || this.#foreign.has(id)) continue
+      // A run of only some of the campaign's tasks cannot clear the others.
+      if (unsentPaths.length === 0 && tasks.length < (entries.get(id)?.length ?? 0)) continue
+      // Without the label, a later fetch says that the paths were not checked.
+      await this.#client.annotateCampaign(id, { job: { unsentPaths } }).catch(() => undefined)
+    }
   }
 
   async cancel(id: string): Promise<void> {

@@ -435,9 +435,6 @@ class MeshRun {
   async conclude(context: JobContext): Promise<boolean> {
     const { options } = this.#plan
     const { endings } = this.#collector
-    const confidence = await this.#job.summarize(
-      this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
-    )
     const saveFiles = createFileSaver(context)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
@@ -453,6 +450,13 @@ class MeshRun {
     reportProblems(run, this.#plan, this.#collector, this.#emit)
     warnAboutChanges(this.changedFiles, this.#emit)
     const isAcceptable = await this.#plan.nativeCheck.conclude()
+    const byCampaign = Map.groupBy(this.#tasks, (task) => this.entryOf(task)?.campaign ?? '')
+    await this.#job.storeUnsentPaths(byCampaign, this.#plan.nativeCheck.reports)
+    const hasSuccess = ended.some(({ failure }) => failure === null)
+    const confidence = await this.#job.summarize(
+      this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
+      { hasWarnings: this.#plan.nativeCheck.hasWarnings, hasSuccess },
+    )
     if (confidence !== undefined) this.#emit(note('confidence', confidence))
     this.#emit(note('summary', formatSummary(run, options.outputDir)))
     return isAcceptable && this.changed.size === 0 && ended.every(({ failure }) => failure === null)

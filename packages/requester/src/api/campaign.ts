@@ -57,6 +57,8 @@ export interface JobLabels {
   readonly series?: string
   /** When a run of the script last began or continued the job, in milliseconds since 1970 by the client's clock. */
   readonly lastRun?: number
+  /** The client's warnings about paths that tasks lacked although it has them. Absent if it has looked up no path. */
+  readonly unsentPaths?: string[]
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */

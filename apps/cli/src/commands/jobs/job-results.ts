@@ -7,8 +7,10 @@ import {
   formatUndecidedReasons,
   type ItemResult,
   ignoreAcceptedExitCode,
+  isFunctionJob,
   type JobPart,
   type RunRecord,
+  summarizeCalls,
   withOutcome,
 } from '@askee/jobs'
 import type { TaskReport } from '@askee/wasi'
@@ -23,12 +25,16 @@ import { shortId } from './waiting.ts'
 export const MAX_ROWS = 1000
 /** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
+export const FUNCTION_STREAMS_NOTE =
+  "--stdout and --stderr name a task, which runs a batch of items, and show neither a function's values nor what it printed. Use --output-dir FOLDER: N.out is the value of item N, and N.err what it printed."
 
 export interface TaskEnding {
   /** Why the program failed, or null. */
   readonly error: string | null
   readonly preview: string
   readonly report?: TaskReport | undefined
+  /** Whether the task ran a function, and each call raised an exception. */
+  readonly hasOnlyRaised?: boolean | undefined
 }
 
 /** A campaign that has ended, and how each of its programs did. */
@@ -54,9 +60,14 @@ export async function readEnding(
     return await withOutcome(part, pieces, trap, (outcome, read) => {
       const error = ignoreAcceptedExitCode(describeFailure(outcome), okExit)
       const [stdout = new Uint8Array()] = read('stdout')
-      const { stderr, report } = outcome.output
+      const { stderr, files, report } = outcome.output
       const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
-      return { error, preview: formatPreview(error === null ? stdout : lastLine), report }
+      return {
+        error,
+        preview: formatPreview(error === null ? stdout : lastLine),
+        report,
+        ...summarizeCalls(files),
+      }
     })
   } catch (error) {
     if (errorCode(error) !== 'wasi/output') throw error
@@ -92,7 +103,7 @@ export async function readFetchedPart(
       endings.set(index, {
         error,
         preview: `${name}.${error === null ? 'out' : 'failed'}`,
-        report: written?.report,
+        report: endings.get(index)?.report ?? written?.report,
       })
   }
   return { ...part, endings, view: await client.overview(id) }
@@ -106,6 +117,8 @@ export interface ResultRow {
   readonly preview: string
   /** A function's item. Only a record has it. */
   readonly input?: string
+  /** Whether a record has only its authors' word for the result. */
+  readonly isUnverified?: boolean
 }
 
 /** @param error undefined if the task has no result and did not fail */
@@ -123,23 +136,6 @@ export function listTasks(parts: readonly EndedPart[]): ResultRow[] {
   )
 }
 
-/** Summarizes what a script's tasks have reported. Only `askee run` knows which local file a missed path stands for. */
-export function formatReports(parts: readonly EndedPart[]): string[] {
-  const reports = parts.flatMap(({ names, endings }) =>
-    [...names.keys()].flatMap((index) => endings.get(index)?.report ?? []),
-  )
-  const missed = reports.flatMap((report) => report.missed?.[0] ?? [])
-  const dated = reports.filter(({ readDate }) => readDate === 'yes')
-  const lines: string[] = []
-  if (missed[0] !== undefined)
-    lines.push(
-      `${formatCount(missed.length, 'task')} looked in vain for a path such as ${escapeTerminalText(missed[0])}. To check whether a file was not sent, repeat the job's askee run command`,
-    )
-  if (dated.length > 0)
-    lines.push(`${formatCount(dated.length, 'task')} read the simulated date, which starts on 1 January 2000`)
-  return lines
-}
-
 export function toItemRow(item: ItemResult): ResultRow {
   return { ...item, preview: formatPreview(Buffer.from(item.value)) }
 }
@@ -150,8 +146,14 @@ export function printRows(noun: 'task' | 'item', rows: readonly ResultRow[]): vo
   const cells = rows
     .toSorted((a, b) => Number(b.status === 'failed') - Number(a.status === 'failed'))
     .slice(0, MAX_ROWS)
-    .map(({ name, input = '', status, error, preview }) =>
-      [name, ...(hasInputs ? [input] : []), status, error, preview].map(escapeTerminalText),
+    .map(({ name, input = '', status, error, preview, isUnverified }) =>
+      [
+        name,
+        ...(hasInputs ? [input] : []),
+        isUnverified ? `${status} (unverified)` : status,
+        error,
+        preview,
+      ].map(escapeTerminalText),
     )
   printToStdout(formatTable([noun, ...(hasInputs ? ['input'] : []), 'status', 'error', 'output'], cells))
   if (rows.length > MAX_ROWS) printToStdout(`… ${rows.length - MAX_ROWS} more`)
@@ -200,6 +202,7 @@ export async function printTaskStream(
   name: string,
   stream: 'stdout' | 'stderr',
 ): Promise<void> {
+  if (isFunctionJob(parts)) printNote(FUNCTION_STREAMS_NOTE)
   for (const part of parts) {
     const [index] = part.names.entries().find(([, one]) => one === name) ?? []
     if (index === undefined) continue

@@ -36,7 +36,6 @@ import { createTerminalContext } from './job-events.ts'
 import {
   type EndedPart,
   formatPreview,
-  formatReports,
   MAX_ROWS,
   printJobTable,
   printTaskStream,
@@ -45,10 +44,11 @@ import {
   waitForPart,
 } from './job-results.ts'
 import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
+import { assessJob } from './job-warnings.ts'
 import { OutputFolder } from './output-folder.ts'
 import { findRecords } from './record-selection.ts'
 import { type AwaitedCampaigns, formatUnsentTasks, reportWhileWaiting, shortId } from './waiting.ts'
-import { isContinuedPythonJob, listTasksInOrder, mergeJobConfidence, mergeParts } from './whole-job.ts'
+import { isContinuedPythonJob, listTasksInOrder, mergeParts } from './whole-job.ts'
 
 type TaskView = CampaignOverviewView['tasks'][number]
 
@@ -129,12 +129,12 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   )
   notice.onEvent({ type: 'step-ended' })
   const rows = items?.map(toItemRow) ?? listTasksInOrder(ended)
-  if (options.json === true) await printJobJson(client, job, ended)
+  const { notes, confidence, qualify } = assessJob(ended, rows)
+  if (options.json === true) await printJobJson(client, job, ended, qualify)
   else printJobTable(job.id, ended, items ? 'item' : 'task', rows)
   for (const { view } of ended)
     for (const line of [...formatLostWork(view.lost), ...formatRevisions(view)]) printNote(line)
-  for (const line of [...formatConfidence(mergeJobConfidence(ended)), ...formatReports(ended)])
-    printNote(line)
+  for (const line of [...notes, ...formatConfidence(confidence)]) printNote(line)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   const isPartial = (job.labels.unsent ?? 0) > 0
   if (isPartial) printNote(formatUnsentTasks(job))
@@ -145,6 +145,7 @@ async function printJobJson(
   client: ControlClient,
   job: SelectedJob,
   parts: readonly EndedPart[],
+  qualify: ReturnType<typeof assessJob>['qualify'],
 ): Promise<void> {
   if (job.named.some(({ id }) => id === job.id) && isContinuedPythonJob(parts)) {
     const { view, indexes } = mergeParts(job.id, parts)
@@ -155,10 +156,10 @@ async function printJobJson(
       }
       return { id: part.view.id, tasks: withEndings(part).tasks.map(renumber) }
     })
-    return printTasks(client, view, listed)
+    return printTasks(client, qualify(view), listed)
   }
   for (const part of parts)
-    if (job.named.includes(part.campaign)) await printCampaign(client, withEndings(part))
+    if (job.named.includes(part.campaign)) await printCampaign(client, qualify(withEndings(part)))
   const omitted = job.campaigns.filter((one) => !job.named.includes(one)).map((one) => shortId(one.id))
   if (omitted.length > 0) printNote(`this job has more results. To print them too, add: ${omitted.join(' ')}`)
 }

@@ -80,6 +80,8 @@ class JobLabels(TypedDict, total=False):
     series: str
     #: When a run of the script last began or continued the job, in milliseconds since 1970.
     lastRun: int
+    #: The warnings about paths that tasks lacked. Absent if the client has looked up no path.
+    unsentPaths: list[str]
 
 
 class _CampaignRequired(TypedDict):

@@ -30,6 +30,7 @@ from .comparison.sample import Sample
 from .group_campaigns import GroupCampaigns
 from .history import remember
 from .job import Job
+from .path_label import store_warnings
 from .preparation import Prepared, create_shipment, identify_group, prepare, start_sample
 from .progress import Progress
 from .request import Submitter
@@ -64,6 +65,7 @@ class Calls:
         self._campaigns = GroupCampaigns()
         #: Whether the group's cost has yet to be added to the function's history, which sizes later batches.
         self._is_history_due = bool(items)
+        self._has_reported_paths = False
         self._sample: Sample | None = None
         #: The results that are being compared, stored so that an interruption loses none.
         self._unchecked: list[Result] | None = None
@@ -175,10 +177,14 @@ class Calls:
     def _note_delivery(self, results: list[Result]) -> None:
         """Tracks the results that the script gets. After the last one, records that for a later run."""
         self._open.difference_update(result.index for result in results)
+        has_all_results = bool(results) and not self._open
+        self._has_reported_paths |= any(one._missed_paths or one._listed_folders for one in results)
+        if has_all_results and self._has_reported_paths:
+            # Another thread may add an explanation meanwhile.
+            store_warnings(self.campaigns, self._job.comparison.unsent.copy().values())
         if self._resumed.group is None:
             return
         self._job.continuation.note_results(self._resumed.group, results)
-        has_all_results = bool(results) and not self._open
         if has_all_results and not self._rounds.is_cancelled:
             with self._job.submitting:
                 self._job.continuation.finish()

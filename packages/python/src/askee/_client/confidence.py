@@ -20,13 +20,17 @@ from .api import CampaignOverview, Confidence
 _SUMMED = ("results", "audited", "lies", "recomputed", "wrongAtMost", "refereed", "refereeBudget")
 
 
-def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, Any] | None:
+def sum_confidence(
+    suppliers: Mapping[Campaign, Collection[int]], has_warnings: bool = False, has_success: bool = True
+) -> dict[str, Any] | None:
     """
     Returns the fields of `Confidence` for some tasks of several campaigns, or None if none has figures.
 
     If any campaign gives no bound, all results count as possibly wrong: `wrongAtMost` equals `results`.
 
     :param suppliers: by campaign, the indexes of the tasks whose results were delivered
+    :param has_warnings: whether results may be wrong although no volunteer has lied
+    :param has_success: whether any result is no failure. Otherwise, or with warnings, no bound is stated
     """
     parts: list[Confidence] = []
     has_figures = False
@@ -42,12 +46,18 @@ def sum_confidence(suppliers: Mapping[Campaign, Collection[int]]) -> dict[str, A
         return None
     # `_restrict` and `_unverified` leave the summary empty, except for the agent's unchanged figures.
     is_one_whole_campaign = len(parts) == 1 and bool(parts[0]["summary"])
-    if is_one_whole_campaign:
+    if is_one_whole_campaign and has_success and not has_warnings:
         return dict(parts[0])
-    total = _sum(parts)
-    if not all(map(_has_bound, parts)):
+    total = dict(parts[0]) if is_one_whole_campaign else _sum(parts)
+    if not is_one_whole_campaign and not all(map(_has_bound, parts)):
         total["wrongAtMost"] = total["results"]
-    return {**total, "summary": _summarize(total)}
+    if not has_success:
+        conclusion = ". No result is a success"
+    elif has_warnings:
+        conclusion = ". An audit only repeats a task, so results may still be wrong: see the warnings"
+    else:
+        conclusion = f"; {_describe_bound(total)}"
+    return {**total, "summary": _summarize(total, conclusion)}
 
 
 def _unverified(count: int) -> Confidence:
@@ -108,7 +118,7 @@ def _has_bound(figures: Mapping[str, Any]) -> bool:
     return bool(figures["wrongAtMost"] < possibly_wrong)
 
 
-def _summarize(total: Mapping[str, Any]) -> str:
+def _summarize(total: Mapping[str, Any], conclusion: str) -> str:
     """
     Puts the figures into words.
 
@@ -123,8 +133,8 @@ def _summarize(total: Mapping[str, Any]) -> str:
     )
     if total["corrected"]:
         checks += f", {len(total['corrected'])} corrected"
-    sentences = [f"{checks}; {_describe_bound(total)}."]
-    if "own" in total:
+    sentences = [f"{checks}{conclusion}."]
+    if total.get("own"):
         own = _count(total["own"], "result")
         sentences.append(f"Your own machines alone, which are trusted not to cheat, computed {own}.")
     if "faultyHosts" in total:

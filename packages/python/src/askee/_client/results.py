@@ -54,7 +54,11 @@ class Results(Iterator[Result], Queued):
 
         It has the keys of `Campaign.confidence`, and counts tasks. Its `summary` includes the comparison's.
         """
-        confidence = sum_confidence(self._calls.suppliers)
+        confidence = sum_confidence(
+            self._calls.suppliers,
+            has_warnings=self._job.comparison.has_warnings,
+            has_success=any(result.error is None for result in self._results.values()),
+        )
         if confidence is None:
             return None
         sentences = [confidence["summary"], self.comparison["summary"]]

@@ -8,9 +8,10 @@ of `askee run` have other names, and one result each.
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -19,8 +20,10 @@ from .._campaign import Campaign, Result
 from .._errors import AskeeError, escape_controls
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import CampaignSummary, JobLabels
+from .confidence import sum_confidence
+from .path_label import extract_report, repeat_warnings
 from .positions import Positions, parse_positions
-from .recorded import read_record
+from .recorded import point_to_plain_values, read_record
 from .remote import select_socket
 
 #: A shorter prefix of an id is probably a typo.
@@ -31,6 +34,9 @@ _MAX_LISTED = 5
 
 class StoredResults(list[Result]):
     """A job's results, in the order of its items."""
+
+    #: How far these results were audited, with the keys of `Campaign.confidence`. None for a record.
+    confidence: dict[str, Any] | None = None
 
     def values(self) -> list[Any]:
         """
@@ -77,32 +83,64 @@ def results(
             raise
         job_error = error
     else:
-        tasks = ((*task, _labels_of(one)) for one in campaigns for task in _read_tasks(agent, one))
-        return _collect(tasks, classes)
+        return _read_job(agent, campaigns, classes)
     return _read_record(job, job_error, classes)
+
+
+def _read_job(agent: Agent, campaigns: list[CampaignSummary], classes: Iterable[type]) -> StoredResults:
+    suppliers: dict[Campaign, Collection[int]] = {}
+
+    def read_tasks() -> Iterator[tuple[str, Result, JobLabels]]:
+        for summary in campaigns:
+            campaign, tasks = _read_tasks(agent, summary)
+            suppliers[campaign] = {task.index for _, task in tasks}
+            yield from ((name, task, _labels_of(summary)) for name, task in tasks)
+
+    ordered, has_warnings = _collect(read_tasks(), classes)
+    has_success = any(result.error is None for result in ordered)
+    # The results are worth having without their figures.
+    with contextlib.suppress(AskeeError):
+        ordered.confidence = sum_confidence(suppliers, has_warnings, has_success)
+    return ordered
 
 
 def _read_record(
     path: str | os.PathLike[str], job_error: AskeeError | None, classes: Iterable[type]
 ) -> StoredResults:
     tasks, items = read_record(path, job_error)
-    ordered = _collect(tasks, classes)
-    return StoredResults(replace(one, input=items.get(one.index, one.input)) for one in ordered)
+    ordered, _ = _collect(tasks, classes)
+    return StoredResults(
+        replace(point_to_plain_values(one), input=items.get(one.index, one.input)) for one in ordered
+    )
 
 
-def _collect(tasks: Iterable[tuple[str, Result, JobLabels]], classes: Iterable[type]) -> StoredResults:
-    """:param tasks: each task's name and result, with its campaign's labels. The oldest campaign is first"""
+def _collect(
+    tasks: Iterable[tuple[str, Result, JobLabels]], classes: Iterable[type]
+) -> tuple[StoredResults, bool]:
+    """
+    Returns the results, and whether it has warned that they may be wrong.
+
+    :param tasks: each task's name and result, with its campaign's labels. The oldest campaign is first
+    """
     known_classes = _ClassesByName(classes)
     # The results of a later campaign replace those of an earlier one.
     by_position: dict[int, Result] = {}
     by_name: dict[str, Result] = {}
+    labels_by_key: dict[int | str, JobLabels] = {}
     for name, task, labels in tasks:
         positions = _find_positions(name, task, labels)
         if positions is None:
-            by_name[name] = _as_named_result(name, task, labels)
+            by_name[name] = _as_named_result(name, extract_report(task), labels)
+            labels_by_key[name] = labels
         else:
-            by_position.update(_read_items(task, positions, known_classes))
-    return _put_in_order(by_position, by_name.values())
+            items = _read_items(task, positions, known_classes)
+            by_position.update(items)
+            labels_by_key.update(dict.fromkeys(items, labels))
+    has_warnings = repeat_warnings(
+        (by_name[key] if isinstance(key, str) else by_position[key], labels)
+        for key, labels in labels_by_key.items()
+    )
+    return _put_in_order(by_position, by_name.values()), has_warnings
 
 
 def _find_job(campaigns: list[CampaignSummary], word: str) -> list[CampaignSummary]:
@@ -180,8 +218,8 @@ def _name_of(campaign: CampaignSummary) -> str:
     return _labels_of(campaign).get("name", campaign["purpose"])
 
 
-def _read_tasks(agent: Agent, summary: CampaignSummary) -> list[tuple[str, Result]]:
-    """Waits for a campaign, and returns the name and the result of each task that its job still uses."""
+def _read_tasks(agent: Agent, summary: CampaignSummary) -> tuple[Campaign, list[tuple[str, Result]]]:
+    """Waits for a campaign, and returns it with the name and result of each task that its job still uses."""
     names = _fetch_task_names(agent, summary)
     # `Campaign` expects the response to a submission and the tasks' inputs. To read results, these
     # placeholders suffice.
@@ -191,7 +229,7 @@ def _read_tasks(agent: Agent, summary: CampaignSummary) -> list[tuple[str, Resul
     while (task := campaign.next_update()) is not None:
         # A task's later result corrects its earlier one.
         tasks[task.index] = task
-    return [(name, tasks[index]) for index, name in names.items()]
+    return campaign, [(name, tasks[index]) for index, name in names.items()]
 
 
 def _fetch_task_names(agent: Agent, campaign: CampaignSummary) -> dict[int, str]:

@@ -80,6 +80,11 @@ class Comparison:
         self._is_repetition = False
         self._groups = _GroupSchedule()
 
+    @property
+    def has_warnings(self) -> bool:
+        """Whether a result differs, or may be wrong for a known reason."""
+        return bool(self.unsent or self.rewritten or any(self.outcomes.values()))
+
     def is_due(self, function: object) -> bool:
         """Whether `select` may sample the function's next group."""
         if self.options.compare == "off" or self._obstacle:

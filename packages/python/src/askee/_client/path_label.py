@@ -1,0 +1,71 @@
+"""
+Passes the warnings about unsent paths from the run that has sent a job to whoever fetches its results later.
+
+Only that run knows its folder and its `files`, so it stores its findings in the label `unsentPaths` of the
+job's campaigns. If it ended too early for that, a later reader can only list the paths that tasks missed.
+`askee results` does the same, in apps/cli/src/commands/jobs/job-warnings.ts.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import re
+import warnings
+from collections.abc import Iterable
+from dataclasses import replace
+
+from .._campaign import Campaign, Result
+from .._errors import AskeeError, ResultDiffersWarning, escape_controls
+from .api import JobLabels
+
+#: The agent accepts no more warnings in the label.
+_MAX_LISTED = 10
+#: Matches the name of an empty file with which a script reports a finding. See packages/wasi/src/report.ts.
+_FINDING = re.compile(
+    r"\.askee-report/(?:date|clock|(missed|made|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))"
+)
+
+
+def store_warnings(campaigns: Iterable[Campaign], explanations: Iterable[str]) -> None:
+    """Records that the campaigns' paths were looked up. No explanation means that no task lacked one."""
+    labels = {"unsentPaths": list(dict.fromkeys(explanations))[:_MAX_LISTED]}
+    for campaign in campaigns:
+        # Without the label, a later reader says that the paths were not checked.
+        with contextlib.suppress(AskeeError):
+            campaign._agent.ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
+
+
+def extract_report(task: Result) -> Result:
+    """Separates the findings of a script's task from the files that it has created."""
+    findings = {path: _FINDING.fullmatch(path) for path, content in task.files.items() if not content}
+    missed = (found[2] for found in findings.values() if found and found[1] == "missed")
+    return replace(
+        task,
+        files={path: content for path, content in task.files.items() if not findings.get(path)},
+        _missed_paths=tuple(bytes.fromhex(path).decode(errors="replace") for path in missed),
+    )
+
+
+def repeat_warnings(results: Iterable[tuple[Result, JobLabels]]) -> bool:
+    """Warns about the paths that these results' tasks may have lacked. Returns whether there were any."""
+    explanations: dict[str, None] = {}
+    unchecked: dict[str, None] = {}
+    for result, labels in results:
+        if "unsentPaths" in labels:
+            explanations.update(dict.fromkeys(labels["unsentPaths"]))
+        else:
+            unchecked.update(dict.fromkeys(result._missed_paths))
+    if unchecked:
+        more = len(unchecked) - _MAX_LISTED
+        logging.getLogger("askee").warning(
+            "Tasks looked in vain for %s%s. Whether you have such a file and did not send it was not "
+            "checked. To check that, repeat the command or script that sent the job",
+            ", ".join(map(repr, list(unchecked)[:_MAX_LISTED])),
+            f" and {more} more" if more > 0 else "",
+        )
+    for explanation in list(explanations)[:_MAX_LISTED]:
+        warning = ResultDiffersWarning(f"a result may be wrong: {escape_controls(explanation)}")
+        # Without a registry, the warning appears for each fetch.
+        warnings.warn_explicit(warning, ResultDiffersWarning, "<askee>", 0, "__main__")
+    return bool(explanations or unchecked)

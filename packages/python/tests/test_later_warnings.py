@@ -1,0 +1,66 @@
+"""Tests that a warning about an unsent path reaches whoever fetches the results later (WSM-12)."""
+
+import unittest
+
+from support.runs import ScriptRuns
+
+from askee._campaign import Result
+from askee._client.path_label import extract_report
+
+#: The agent has audited every result.
+PRELUDE = """
+    import warnings
+    def route(segments, body, route=agent.route):
+        response = route(segments, body)
+        if segments[-1] != "overview":
+            return response
+        count = len(response["tasks"])
+        figures = dict(results=count, audited=count, refereed=count, refereeBudget=count, corrected=[])
+        figures.update(lies=0, recomputed=0, wrongAtMost=0, summary="no wrong result can remain")
+        return {**response, "confidence": figures}
+    agent.route = route
+
+    def has(name):
+        return os.path.exists(name)
+
+    def show(fetch):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            results = fetch()
+            list(results)
+        print([" ".join(str(one.message) for one in caught), results.confidence["summary"]])
+"""
+SEND = "show(lambda: run(has, ['data'], name='later'))"
+FETCH = "os.chdir(os.path.dirname(os.getcwd())); show(lambda: askee.results('later'))"
+
+
+class LaterFetch(ScriptRuns):
+    def test_it_repeats_the_warning_in_another_folder_and_no_summary_reassures(self):
+        (self.folder / "data").mkdir()
+        for step in (SEND, FETCH):
+            warning, summary = self.script(PRELUDE, step)
+            self.assertRegex(warning, "may be wrong: the function looked for 'data'.*was not sent")
+            self.assertRegex(summary, "^1 of 1 result audited.*results may still be wrong")
+            self.assertNotIn("can remain", summary)
+
+    def test_it_is_silent_about_a_path_that_the_researcher_lacks_too(self):
+        self.script(PRELUDE, SEND)
+        self.assertEqual(self.script(PRELUDE, FETCH), ["", "no wrong result can remain"])
+        self.assertNotIn("data", self.notices())
+
+    def test_it_lists_the_missed_paths_if_the_first_run_did_not_wait(self):
+        self.script(PRELUDE, "run(has, ['data'], name='later'); print(0)")
+        _, summary = self.script(PRELUDE, FETCH)
+        self.assertRegex(self.notices(), "looked in vain for 'data'.*not checked")
+        self.assertNotIn("can remain", summary)
+
+    def test_a_job_without_a_success_gets_no_bound(self):
+        for step in ("show(lambda: run(lambda n: 1 / n, [0], name='later'))", FETCH):
+            self.assertRegex(self.script(PRELUDE, step)[1], "recomputed. No result is a success")
+
+
+class ScriptReports(unittest.TestCase):
+    def test_findings_are_no_created_files(self):
+        files = {f".askee-report/missed-{b'data'.hex()}": b"", ".askee-report/date": b"", "empty": b""}
+        task = extract_report(Result(0, None, files=files))
+        self.assertEqual((task.files, task._missed_paths), ({"empty": b""}, ("data",)))
