@@ -85,6 +85,16 @@ it.runIf(hasPython)('WSM-11 a script gets the installed packages that it imports
   ])
 })
 
+it.runIf(hasPython).each(['import json', 'pass'])(
+  'WSM-11 a package that is installed nowhere causes no warning if the fallback is `%s`',
+  async (fallback) => {
+    write({ 'n.py': `try: import absent\nexcept ImportError: ${fallback}` })
+    emit.mockClear()
+    await programOf('n.py')
+    expect(JSON.stringify(emit.mock.calls)).not.toContain('imports absent')
+  },
+)
+
 it.runIf(hasPython)('WSM-11 the refusal of a compiled module names its project', async () => {
   install()
   write({ 'd.py': 'from Pure import (\n  value,  # first\n  fast,\n)' })

@@ -13,6 +13,7 @@ import sys
 from typing import Literal, TypedDict
 
 from .selection import Packages, Unavailable
+from .tracing import Absent
 
 #: How a script names a package that is to be sent whole.
 _NAMING = 'add the line "# askee: modules={}" to the script'
@@ -67,10 +68,11 @@ def main() -> None:
 
 def _add(packages: Packages, wanted: PackageImport) -> str | None:
     """Adds what an import needs. Returns the problem if a task cannot import it."""
+    has_fallback = wanted["need"] in ("guarded", "replaceable")
     try:
         if wanted["need"] == "excluded":
             packages.exclude(wanted["name"])
-        elif wanted["need"] in ("guarded", "replaceable"):
+        elif has_fallback:
             if not packages.leaves_to_fallback(wanted["name"], is_complete=wanted["need"] == "replaceable"):
                 packages.add(wanted["name"], is_optional=True)
         elif wanted["need"] == "named":
@@ -78,5 +80,6 @@ def _add(packages: Packages, wanted: PackageImport) -> str | None:
         else:
             packages.add(wanted["name"], is_optional=wanted["need"] == "optional")
     except Unavailable as error:
-        return str(error)
+        # Without the package, the script takes its fallback on this computer too.
+        return None if has_fallback and isinstance(error, Absent) else str(error)
     return None
