@@ -49,9 +49,10 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
 
   it.each([
     ['echo none', false],
-    ['echo 5', true],
+    ['echo 5', false],
+    ['echo 5000000000', true],
   ])(
-    'WSM-12 claims no cause for `%s`, and suggests an overflow only for numbers',
+    'WSM-12 claims no cause for `%s`, and suggests an overflow only for large numbers',
     async (script, isSuggested) => {
       const { notes } = await (await withNative(script)).compare(['b'])
       expect(notes).toContain('The cause is not known')
@@ -96,7 +97,7 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     async () => {
       const { compare } = await withNative('case $GLIBC_TUNABLES in *-FMA*) echo 2;; *) echo 2.5;; esac')
       expect((await compare(['b'])).notes).toContain('Without FMA, the native run agrees')
-      expect((await compare(['c'])).notes).toContain('The cause is not known. To check: an overflow')
+      expect((await compare(['c'])).notes).toContain('The cause is not known. To check: askee help')
     },
   )
 

@@ -340,12 +340,20 @@ class CreatedFiles(unittest.TestCase):
 
 
 class Causes(unittest.TestCase):
-    def test_an_overflow_is_suggested_only_if_two_numbers_differ(self):
+    def test_an_overflow_is_suggested_only_if_the_numbers_fit_one(self):
         for remote, native in (("FileNotFoundError", "text"), ([], [1]), (False, True), (None, 1)):
             difference = Difference("", remote, native)
             self.assertIsNone(likely_cause(difference))
             self.assertNotIn("32 bits", suggest_checks(difference, frozenset(), is_tiny=False))
-        self.assertRegex(suggest_checks(Difference("", 1, 2), frozenset(), False), "not known.*32 bits")
+        with mock.patch.dict(sys.modules):
+            sys.modules.pop("numpy", None)
+            for native, name, is_suggested in (
+                (3, "numpy", False),
+                (5e9, "math", False),
+                (5e9, "numpy", True),
+            ):
+                text = suggest_checks(Difference("", 1, native), frozenset([name]), is_tiny=False)
+                self.assertEqual("32 bits" in text, is_suggested)
         self.assertIn("32 bits", likely_cause(Difference("", 1, 2**32 + 1)))
 
     def test_the_signal_is_that_of_the_run_that_was_killed(self):

@@ -16,6 +16,7 @@ import {
   type Difference,
   haveDifferentNumbers,
   isOverflow,
+  mayBeOverflow,
   type Verdict,
 } from './difference.ts'
 import {
@@ -258,7 +259,8 @@ export class NativeCheck implements AsyncDisposable {
       return this.#suggestChecks(task, [])
     const fma =
       isFma === undefined ? ['rounding by fused multiply-add (a run without it was not possible)'] : []
-    return this.#suggestChecks(task, [...fma, `an overflow (${integers})`])
+    const overflow = mayBeOverflow(difference) ? [`an overflow (${integers})`] : []
+    return this.#suggestChecks(task, [...fma, ...overflow])
   }
 
   #suggestChecks(task: JobDefinition, suggestions: readonly string[]): string {

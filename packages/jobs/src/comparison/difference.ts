@@ -209,6 +209,14 @@ export function isOverflow({ task = '', native = '' }: Difference): boolean {
   })
 }
 
+/** Whether the native line has a number that exceeds 32 bits where the task's has another. */
+export function mayBeOverflow({ task = '', native = '' }: Difference): boolean {
+  const ours = task.split(NUMBER)
+  return native
+    .split(NUMBER)
+    .some((text, i) => i % 2 === 1 && text !== ours[i] && Math.abs(Number(text)) >= 2 ** 31)
+}
+
 /** Whether two lines of an output have the same words, so that only their numbers differ. */
 export function haveDifferentNumbers({ place, task, native }: Difference): boolean {
   if (task === undefined || native === undefined || place === 'exit code') return false

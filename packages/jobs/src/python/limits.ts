@@ -90,6 +90,10 @@ const LIMITS: PythonLimits = {
       datetime decimal enum fileinput fractions functools glob gzip hashlib heapq io itertools json logging lzma math numbers
       operator os pathlib pprint random re shutil statistics string sys tempfile textwrap time typing unicodedata uuid
       warnings zlib
+      ast atexit binascii calendar codecs colorsys concurrent configparser contextvars difflib email encodings errno filecmp
+      fnmatch getopt getpass graphlib hmac html http inspect ipaddress keyword linecache locale mimetypes multiprocessing
+      posixpath queue reprlib secrets shlex signal socket sqlite3 stat subprocess tarfile threading token tokenize tomllib
+      traceback types urllib weakref xml zipfile zoneinfo
       attr attrs bs4 dateutil jinja2 markupsafe more_itertools packaging pyparsing regex six tabulate tomli_w toolz tqdm
       typing_extensions tzdata wrapt xmltodict yaml`.split(/\s+/),
     // These names depend on the word size, or load code without an import statement, as `askee.Model` does.

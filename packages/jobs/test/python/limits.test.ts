@@ -25,6 +25,7 @@ const INEXACT = [...TRUNCATING, ['import größe', 'größe.total(item)'], ['imp
 const EXACT = [
   ['', 'sum(item) ** 2'],
   ['import math, os.path, sys', 'math.prod(item)'],
+  ['import configparser, sqlite3, traceback, zipfile', 'sum(item)'],
   ['import plain', 'plain.mul(*item)'],
   ['import yaml', 'yaml.dump(item)'],
 ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import datetime
 import numbers
+import sys
 from typing import NamedTuple
 
 from .difference import Difference
@@ -66,7 +67,7 @@ def suggest_checks(difference: Difference, names: frozenset[str], is_tiny: bool)
     :param is_tiny: whether both numbers are close to 0
     """
     suggestions = [_best_guess(difference, names, is_tiny)]
-    if _is_number(difference.remote) and _is_number(difference.native):
+    if _may_be_overflow(difference, names):
         suggestions.append(_OVERFLOW)
     return f"The cause is not known. To check: {'; '.join(suggestions)}"
 
@@ -80,6 +81,16 @@ def _best_guess(difference: Difference, names: frozenset[str], is_tiny: bool) ->
         if names & clue.names:
             return clue.cause
     return "`askee runtime` lists the versions of the sandbox's packages"
+
+
+def _may_be_overflow(difference: Difference, names: frozenset[str]) -> bool:
+    """Whether the native number exceeds 32 bits, and NumPy may have computed it."""
+    remote, native = difference.remote, difference.native
+    if not (_is_number(remote) and _is_number(native) and isinstance(native, numbers.Real)):
+        return False
+    # A function may import these itself, so that only its native run has loaded them.
+    uses_numpy = "numpy" in sys.modules or not names.isdisjoint(("numpy", "pandas", "scipy", "sklearn"))
+    return uses_numpy and (native < -(2**31) or 2**31 <= native)
 
 
 def _is_number(value: object) -> bool:
