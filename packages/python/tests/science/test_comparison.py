@@ -255,6 +255,16 @@ class NativeRun(unittest.TestCase):
         )
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
 
+    def test_none_differs_from_a_value_and_is_not_compared_with_none(self):
+        script = """
+            for function in (lambda n: None if "SANDBOX" in os.environ else "4", lambda n: None):
+                results = askee.map(function, [1], local=True)
+                print(results.values(), results.comparison["summary"])
+        """
+        different, alike = run(script)
+        self.assertIn("1 differed", different)
+        self.assertRegex(alike, "Not compared.*None in the task, and in a native run with only the sent")
+
     def test_a_task_that_dies_only_in_the_sandbox_is_a_difference(self):
         script = """
             results = askee.map(lambda n: os._exit(0) if "SANDBOX" in os.environ else n, [1], local=True)

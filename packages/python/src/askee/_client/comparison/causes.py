@@ -9,7 +9,7 @@ from __future__ import annotations
 import datetime
 import numbers
 import sys
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from .difference import Difference
 
@@ -90,7 +90,7 @@ def _may_be_overflow(difference: Difference, names: frozenset[str]) -> bool:
         return False
     # A function may import these itself, so that only its native run has loaded them.
     uses_numpy = "numpy" in sys.modules or not names.isdisjoint(("numpy", "pandas", "scipy", "sklearn"))
-    return uses_numpy and (native < -(2**31) or 2**31 <= native)
+    return uses_numpy and abs(cast(float, native)) >= 2**31
 
 
 def _is_number(value: object) -> bool:

@@ -330,7 +330,7 @@ def _why_unknown(verdict: Verdict, result: Result, native_runs: list[Outcome]) -
     texts = {
         "both-failed": both_failed,
         "killed": killed[0] if killed else "its process was killed",
-        "nothing": "the function returns nothing",
+        "nothing": "the function returned None in the task, and in a native run with only the sent files",
         "too-large": "the result is too large",
         "varies": "the results change from run to run",
     }
