@@ -203,6 +203,7 @@ export interface RecordContent {
     | 'packages'
     | 'shared'
     | 'inputs'
+    | 'variables'
     | 'items'
     | 'results'
     | 'volunteers'
@@ -221,6 +222,8 @@ export interface RecordContent {
 
 export interface SavedRecord extends RecordListing {
   readonly path: string
+  /** Present if it has replaced an earlier record. */
+  readonly hasReplaced?: true
 }
 
 export interface VerifyOptions extends CallOptions {

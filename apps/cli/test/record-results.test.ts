@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestOf } from '@askee/core'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
-import { recordOfFunction } from '../../../packages/record/test/function-job.ts'
+import { recordOfFunction, recordOfValue } from '../../../packages/record/test/function-job.ts'
 import { Bench, type Files, recordOf, signJob, type Task } from '../../../packages/record/test/support.ts'
 import {
   ASKEE_BIN_PATH,
@@ -29,6 +29,18 @@ const NO_AGENT = ['--data', at('no-agent')]
 async function results(record: Files | string, ...options: string[]) {
   const path = typeof record === 'string' ? record : await bench.pack(record)
   return runAskeeInReusedProcess(['results', path, ...NO_AGENT, ...options])
+}
+
+function runPython(statement: string, record: string) {
+  const env = {
+    ...process.env,
+    ASKEE_COMMAND: ASKEE_BIN_PATH,
+    PYTHONPATH: join(import.meta.dirname, '../../../packages/python/src'),
+    PYTHONDONTWRITEBYTECODE: '1',
+  }
+  return waitForCommandExit(
+    spawn('python3', ['-c', `import askee, sys; ${statement}`, record], { cwd: bench.folder, env }),
+  )
 }
 
 describe("the record of a program's job", () => {
@@ -91,7 +103,7 @@ describe("the record of a function's job", () => {
   it('CMP-24 gives its items and values in order, with those of a withheld batch', async () => {
     const record = await recordOfFunction(['3-2', [10, 9]], ['0', [7]], ['x1,1', [5, 8]])
     const expected = [7, 8, 9, 10].map((item, i) =>
-      expect.stringMatching(`^${i} +${item} +ok +\\[${item ** 2}, `),
+      expect.stringMatching(`^${i} +${item} +ok${i === 1 ? ' \\(unverified\\)' : ''} +\\[${item ** 2}, `),
     )
     for (const options of [[], ['--output-dir', at('values')]]) {
       const { code, stdout, stderr } = await results(record, ...options)
@@ -103,25 +115,43 @@ describe("the record of a function's job", () => {
     const { tasks } = JSON.parse((await results(record, '--json')).stdout)
     expect(tasks).toMatchObject([
       { name: '0', calls: [{ position: 0, item: 7, value: [49, 'item 7'] }] },
-      { name: 'x1,1', result: null, calls: [{ unverified: true }] },
+      { name: 'x1,1', unverified: true, result: null, calls: [{ unverified: true }] },
       { name: '3-2', index: 2 },
     ])
   })
+
+  it('CMP-24 says where the values are, if a stream is asked for', async () => {
+    const record = await recordOfFunction(['0', [7, 8]])
+    for (const task of ['0', '1'])
+      expect((await results(record, '--stdout', task)).stderr).toContain('Use --output-dir FOLDER: N.out')
+  })
+
+  it('CMP-24 says once that the output folder simplifies values', async () => {
+    const write = async (name: string, value: unknown) =>
+      (await results(await recordOfValue(value), '--output-dir', at(name))).stderr.match(/Read values.jsonl/g)
+    expect(await write('series', ['series', ['list', 'a'], null, ['list', 1]])).toHaveLength(1)
+    expect(await write('list', ['list', 1])).toBeNull()
+  })
+
+  it.skipIf(!hasPython)(
+    "CMP-24 points Python to the plain values if it lacks the authors' class",
+    async () => {
+      const record = await bench.pack(await recordOfValue(['object', '0:Fit', ['dict', 'a', 1]]))
+      const { stdout, stderr } = await runPython(
+        'print(askee.results(sys.argv[1], data=".")[0].error)',
+        record,
+      )
+      expect(stdout, stderr).toMatch(/classes=\[Fit\].*values.jsonl/)
+    },
+  )
 
   it.skipIf(!hasPython)(
     'CMP-24 gives Python the real values, and the plain ones of a withheld batch',
     async () => {
       const record = await bench.pack(await recordOfFunction(['x1,1', [5, 8]], ['0', [7]]))
-      const script =
-        'import askee, sys; print([(r.input, r.value) for r in askee.results(sys.argv[1], data=".")])'
-      const env = {
-        ...process.env,
-        ASKEE_COMMAND: ASKEE_BIN_PATH,
-        PYTHONPATH: join(import.meta.dirname, '../../../packages/python/src'),
-        PYTHONDONTWRITEBYTECODE: '1',
-      }
-      const ended = await waitForCommandExit(
-        spawn('python3', ['-c', script, record], { cwd: bench.folder, env }),
+      const ended = await runPython(
+        'print([(r.input, r.value) for r in askee.results(sys.argv[1], data=".")])',
+        record,
       )
       expect(ended.stdout.trim(), ended.stderr).toBe("[(7, (49, 'item 7')), (8, [64, 'item 8'])]")
     },

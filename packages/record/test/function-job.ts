@@ -26,8 +26,8 @@ function toMessage(root: unknown, buffers: readonly Buffer[] = []): Buffer {
 }
 
 /** The output of a task whose function returns the tuple of an item's square and its name. */
-function encodeSquares(items: readonly number[]): Buffer {
-  const values = items.map((item) => toMessage(['tuple', item * item, `item ${item}`]))
+function encodeSquares(items: readonly number[], value?: unknown): Buffer {
+  const values = items.map((item) => toMessage(value ?? ['tuple', item * item, `item ${item}`]))
   const answers = values.map(({ byteLength }, i) => [
     'tuple',
     ['bytes', byteLength],
@@ -52,7 +52,8 @@ function encodeSquares(items: readonly number[]): Buffer {
 
 type Batch = readonly [name: string, items: readonly number[], callables?: readonly string[]]
 
-export function createFunctionJob(batches: readonly Batch[]): Job {
+/** @param value what each call returns instead of a square, as in a message */
+export function createFunctionJob(batches: readonly Batch[], value?: unknown): Job {
   const tasks = batches.map(([name, items, callables]) => ({
     name,
     input: encodeProgramInput({
@@ -61,10 +62,14 @@ export function createFunctionJob(batches: readonly Batch[]): Job {
       files: [],
       seed: new Uint8Array(8),
     }),
-    result: { output: encodeSquares(items), trap: null, fuel: 1n as Fuel },
+    result: { output: encodeSquares(items, value), trap: null, fuel: 1n as Fuel },
   }))
   const inputs = tasks.map(({ input }) => digestOf(input))
   return { module: MODULE, tasks, signed: signJob(MODULE, inputs), receipts: [] }
+}
+
+export function recordOfValue(value: unknown): Promise<Files> {
+  return recordOf(createFunctionJob([['0', [1, 2]]], value), { labels: { program: 'square()' } })
 }
 
 export function recordOfFunction(...batches: Parameters<typeof createFunctionJob>[0]): Promise<Files> {

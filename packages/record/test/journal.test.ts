@@ -100,7 +100,10 @@ it('CMP-24 covers all parts of a job, with replaced and cancelled tasks, after a
     taskNames: ['b', 'c'],
   })
   await cluster.eventually(() => requester.task(second, 0).state).toBe('accepted')
-  await expect(write(requester, id)).rejects.toMatchObject({ code: 'compute/running' })
+  await expect(write(requester, id)).rejects.toMatchObject({
+    code: 'compute/running',
+    message: expect.stringContaining('askee results'),
+  })
   await requester.cancel(second, 'see /home/ada/notes')
   await cluster.time.sleep(5000)
   await requester.stop()

@@ -129,7 +129,7 @@ describe('a record', () => {
     expect(readdirSync(join(target, '..'))).toEqual(['other'])
     expect((await saveRecord(stream(), target, { home: '/home/bo' })).warnings).toEqual([])
     expect((await saveRecord(stream(), target, { home: '/home/ada' })).warnings).toEqual([
-      expect.stringMatching(/names your folder \/home\/ada, first in data\/\w+\/stdin/),
+      expect.stringMatching(/names your folder \/home\/ada, first in data\/\w+\/stdin.* use a relative path/),
     ])
   })
 

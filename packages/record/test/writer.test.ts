@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { canMountDisks, mountSmallDisk } from '../../../test/fixtures/small-disk.ts'
 import { inMemory } from '../src/bytes.ts'
 import { MAX_READ_BYTES } from '../src/format/plain/batch.ts'
-import { listRecord, saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
+import { describeVerification, listRecord, saveRecord, verifyRecord, writeRecord } from '../src/index.ts'
 import { Contents } from '../src/inventory/contents.ts'
 import { parseAuthor } from '../src/write/authors.ts'
 import { ContentWriter, split } from '../src/write/content.ts'
@@ -126,6 +126,13 @@ it.each([
   ],
 ])('CMP-25 the names %j keep only what tells them apart', (names, expected) => {
   expect(names.map(shortenNames(names, '/home/ada'))).toEqual(expected)
+})
+
+it('CMP-24 the check suggests no folder of inputs for a withheld batch', async () => {
+  const path = await bench.pack(await recordOfFunction(['0,x1', [10, 99]]))
+  const report = describeVerification(await verifyRecord(path, { sample: 'all' }))
+  expect(report).toContain('Missing data: 1 task. The authors have withheld it')
+  expect(report).not.toContain('--inputs')
 })
 
 it('CMP-25 a batch is withheld for a removed item, but not for one that was sent again', async () => {

@@ -57,7 +57,10 @@ function ContentGroup({ id, group }: { id: string; group: ContentGroupView }): J
   const hasSizes = kind !== 'volunteers'
   const amount = hasSizes ? text.amount({ count: group.count, size: bytes(group.bytes) }) : count(group.count)
   const omitted = entries.length === 0 ? 0 : group.count - entries.length
-  const isOpen = kind === 'packages' || (!FOLDED_KINDS.includes(kind) && group.count <= MAX_UNFOLDED)
+  const isOpen =
+    kind === 'packages' ||
+    kind === 'variables' ||
+    (!FOLDED_KINDS.includes(kind) && group.count <= MAX_UNFOLDED)
   return (
     <Fold title={title} note={amount} isOpen={isOpen} isLazy>
       {note !== '' && <p class="quiet small">{note}</p>}

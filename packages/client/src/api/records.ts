@@ -30,6 +30,7 @@ const contentGroupSchema = z.object({
     'packages',
     'shared',
     'inputs',
+    'variables',
     'items',
     'results',
     'volunteers',

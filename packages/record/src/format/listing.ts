@@ -1,13 +1,17 @@
 /** What a record publishes, for its author to review. */
 import { z } from 'zod'
 
-/** `code`: the researcher's own. `items`: a function's pickled calls. `leftOut`: files that the record names only by digest. */
+/**
+ * `code`: the researcher's own. `items`: a function's pickled calls, which include its `variables`.
+ * `leftOut`: files that the record names only by digest.
+ */
 export const CONTENT_KINDS = [
   'program',
   'code',
   'packages',
   'shared',
   'inputs',
+  'variables',
   'items',
   'results',
   'volunteers',

@@ -7,6 +7,7 @@ import type { Described, NamedFile } from '../format/summary.ts'
 import { HashTable } from '../hash-table.ts'
 import { Group } from './group.ts'
 import { importPathOf, SentModules } from './modules.ts'
+import { findVariables } from './variables.ts'
 import { Versions } from './versions.ts'
 
 type Kind = ContentGroup['kind']
@@ -29,6 +30,10 @@ export class Contents {
   #script: string | undefined
   /** The files of a part's first task that may be small shared ones, which travel in every input. */
   readonly #undecided = new Map<string, NamedFile>()
+  /** The size of each large value that the record has, by its file's name. */
+  readonly #largeValues = new Map<string, number>()
+  /** The size of the largest value that each variable has in any task. */
+  readonly #variables = new Map<string, number>()
 
   /** @param maxEntries how many entries of each kind {@link list} can return */
   constructor(maxEntries = 0) {
@@ -62,6 +67,7 @@ export class Contents {
       else if (!isFunction || file.path === undefined) this.#add('inputs', { ...file, name: line.name })
       else this.#add('items', { ...file, name: `calls of task ${line.name}` })
     }
+    if (isFunction) await this.#addVariables(input, line.name)
     for (const [, file] of [...filesOf(output), ...filesOf(excerpt)])
       this.#group('results').add({ name: file.path?.replace(/^results\//, '') ?? '', bytes: file.bytes })
   }
@@ -72,7 +78,7 @@ export class Contents {
     return CONTENT_KINDS.flatMap((kind) => {
       const { count, bytes, entries } = this.filesOf(kind)
       const limit =
-        maxEntries ?? (kind === 'packages' || kind === 'volunteers' ? MAX_ENTRIES : DEFAULT_ENTRIES)
+        maxEntries ?? (['packages', 'variables', 'volunteers'].includes(kind) ? MAX_ENTRIES : DEFAULT_ENTRIES)
       const listed = entries.slice(0, limit).map(({ name, version, bytes }) => ({
         name: cut(kind === 'program' ? programName : name),
         ...(version !== undefined && { version: cut(version) }),
@@ -86,6 +92,12 @@ export class Contents {
   filesOf(kind: Kind): Group {
     this.#decide()
     if (kind === 'packages') return this.modules.packages()
+    if (kind === 'variables') {
+      const group = new Group()
+      for (const [name, bytes] of [...this.#variables].sort(([, a], [, b]) => b - a))
+        group.add({ name, bytes })
+      return group
+    }
     return kind === 'code' ? Group.join([this.#group(kind), ...this.modules.own()]) : this.#group(kind)
   }
 
@@ -127,6 +139,18 @@ export class Contents {
     }
   }
 
+  /** Every task is read, because the calls of an executor may each have another function. */
+  async #addVariables(input: Described, task: string): Promise<void> {
+    const [, file] = filesOf(input).find(([, { name }]) => name === 'stdin') ?? []
+    if (file?.path === undefined) return
+    const pickled = await readFile(input, 'stdin')
+    const found = typeof pickled === 'string' ? undefined : findVariables(pickled, this.#largeValues)
+    for (const [name, bytes] of found ?? [
+      [`(any in task ${task}, whose calls could not be read)`, file.bytes] as const,
+    ])
+      this.#variables.set(name, Math.max(bytes, this.#variables.get(name) ?? 0))
+  }
+
   async #addShared(): Promise<void> {
     const shared = this.#shared
     this.#shared = undefined
@@ -149,8 +173,10 @@ export class Contents {
       const dependency = await this.modules.add({ ...file, name: importPath }, data, index)
       if (dependency !== undefined) this.#versions.add(dependency.name, dependency.version)
     } else if (SUPPORT_FILE.test(name) || name === '.askee/aliases') this.#add('runtime', file)
-    else if (LARGE_VALUE_FILE.test(name)) this.#add('items', file)
-    else if (ITEM_FILE.test(name)) this.#add('inputs', { ...file, name: name.replace(ITEM_FILE, '') })
+    else if (LARGE_VALUE_FILE.test(name)) {
+      if (file.path !== undefined) this.#largeValues.set(name, file.bytes)
+      this.#add('items', file)
+    } else if (ITEM_FILE.test(name)) this.#add('inputs', { ...file, name: name.replace(ITEM_FILE, '') })
     else {
       const isCode = name === this.#script || (this.isPython && name.endsWith('.py'))
       const isInput = !isCode && task !== undefined && isNamedBy(name, task.name)

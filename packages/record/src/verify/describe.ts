@@ -77,7 +77,7 @@ function describeSuccess(found: Verification): string[] {
       excerpts > 0 &&
         `Not checked: the values of ${count(excerpts, 'task')}, marked "unverified" in ${VALUES_PATH}. The authors have withheld the data that would show that they were ever computed.`,
       replays.missingData > 0 &&
-        `Missing data: ${count(replays.missingData, 'task')}. If files were left out, name their folder with --inputs.`,
+        `Missing data: ${count(replays.missingData, 'task')}. ${incomplete === excerpts ? 'The authors have withheld it, so only a new record from them can be replayed in full.' : 'If files were left out, name their folder with --inputs.'}`,
       replays.outOfTime > 0 && `Out of time: ${count(replays.outOfTime, 'task')}. Allow more with --time.`,
       replays.notRunnable > 0 &&
         `This computer could not run ${count(replays.notRunnable, 'task')}. It may lack memory.`,

@@ -25,7 +25,7 @@ import type { Group } from '../inventory/group.ts'
 import type { ItemRows } from './item-rows.ts'
 
 /** Raise this with every change to the page or the metadata. The verifier compares only those that have its own wording. */
-export const WORDING = 1
+export const WORDING = 2
 
 export const LICENSE_SCOPE =
   "The record's license covers only its authors' own work. Other people's software in it, such as a runtime, a package or a library within the program, keeps its own license."
@@ -70,7 +70,7 @@ const soft = (text: Insert): Markup => html`<span class="soft">${text}</span>`
 function renderFiles(title: string, { entries, count }: Group): Insert {
   const files = entries.slice(0, MAX_LISTED_FILES)
   const links = files.map(({ name, bytes, path, sha256 }) =>
-    sha256 === undefined ? name : sizedLink({ name, bytes, path, sha256 }),
+    sha256 === undefined ? html`${name} ${soft(dataSize(bytes))}` : sizedLink({ name, bytes, path, sha256 }),
   )
   const rest = count > files.length ? [soft(`and ${number(count - files.length)} more`)] : []
   return count > 0 && html`<dt>${title}</dt><dd>${lines([...links, ...rest])}</dd>`
@@ -99,6 +99,7 @@ function renderRun(about: SecondAbout, { summary, contents }: Facts): Markup {
 <dt>Purpose</dt><dd>${summary.purpose}</dd>
 ${python !== undefined && renderPython(about, python)}
 ${renderFiles("Authors' code", contents.filesOf('code'))}
+${renderFiles('Variables', contents.filesOf('variables'))}
 ${row('Packages sent', lines(sent), sent.length > 0)}
 ${row(contents.isPython ? 'Interpreter' : 'Program', lines(programs), programs.length > 0)}
 ${row('Runtime', runtime, contents.filesOf('runtime').count > 0)}
@@ -123,7 +124,7 @@ function renderItems({ items, values }: Facts): Insert {
 <table class="values">
 <tr><th>Position</th><th>Item</th><th>Value</th></tr>
 ${rows}</table>
-<p class="soft">${rows.length < values.count && `These are the first ${rows.length} of ${number(values.count)} items. `}<a href="${VALUES_PATH}">${VALUES_PATH}</a> has a line of JSON for each item, with its whole value. <code>$omitted</code> marks what has no plain form.</p>`
+<p class="soft">${rows.length < values.count && `These are the first ${rows.length} of ${number(values.count)} items. `}<a href="${VALUES_PATH}">${VALUES_PATH}</a> has a line of JSON for each item, with its whole value. <code>$omitted</code> marks what has no plain form. To read the values without running the record's code, use <code>askee results RECORD</code>, or in Python <code>askee.results("RECORD")</code>.</p>`
   )
 }
 

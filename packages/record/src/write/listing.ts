@@ -32,7 +32,7 @@ export function toListing(
     removedFiles > 0 &&
       `the record leaves out ${formatCount(removedFiles, 'shared file')} that only removed items used. The tasks that were sent with such a file cannot be replayed. ${remedy}`,
     homeFoundIn !== null &&
-      `the job's own data names your folder ${home}, first in ${homeFoundIn}. A replay needs it unchanged. ${HELP}#what-a-record-reveals`,
+      `the job's own data names your folder ${home}, first in ${homeFoundIn}. Usually the code or the command used an absolute path, such as Path(__file__).parent. To keep it out of the record, use a relative path and run the job again, with a new output folder or in Python with resume=False. ${HELP}#what-a-record-reveals`,
   ]
   const { signer, tasks } = header
   return {

@@ -1,7 +1,7 @@
-import { createWriteStream } from 'node:fs'
-import { rm } from 'node:fs/promises'
-import { homedir } from 'node:os'
-import { dirname, resolve } from 'node:path'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { homedir, tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { claimingDiskSpace, renameWithRetry, toFileError } from '@askee/core'
 import { asBuffer } from '../bytes.ts'
@@ -10,15 +10,18 @@ import { HEADER_PATH, SIGNATURE_PATH } from '../format/paths.ts'
 import { RecordFiles } from '../verify/files.ts'
 import { readHeader } from '../verify/index-reader.ts'
 import { PathFinder, toListing } from './listing.ts'
+import { checkTarget } from './target.ts'
 
 export interface SavedRecord extends RecordListing {
   readonly path: string
+  /** Present if it has replaced an earlier record. */
+  readonly hasReplaced?: true
 }
 
 /**
  * Stores a streamed record under its name once it is complete, and reports what its author should know before publishing it.
  * @param home the folder whose path should not be published
- * @throws AskeeError `file/disk-full` if the record would take the disk's reserve
+ * @throws AskeeError `file/disk-full` if the record would take the disk's reserve, or as {@link checkTarget} does
  */
 export async function saveRecord(
   stream: AsyncIterable<Uint8Array>,
@@ -29,7 +32,10 @@ export async function saveRecord(
   }: { home?: string; onProgress?: ((bytes: number) => void) | undefined } = {},
 ): Promise<SavedRecord> {
   const path = resolve(target)
-  const partial = `${path}.${process.pid}.part`
+  const existing = await checkTarget(path)
+  // The record is inspected as a file, and a device's folder cannot hold one.
+  const scratch = existing === 'stream' ? await mkdtemp(join(tmpdir(), 'askee-record-')) : undefined
+  const partial = scratch === undefined ? `${path}.${process.pid}.part` : join(scratch, 'record')
   const finder = new PathFinder(home)
   async function* watch(): AsyncGenerator<Uint8Array> {
     for await (const chunk of stream) {
@@ -39,13 +45,15 @@ export async function saveRecord(
     }
   }
   try {
-    await pipeline(claimingDiskSpace(dirname(path), watch()), createWriteStream(partial, { flush: true }))
+    await pipeline(claimingDiskSpace(dirname(partial), watch()), createWriteStream(partial, { flush: true }))
     const found = await inspect(partial, finder, home)
-    await renameWithRetry(partial, path)
-    return { path, ...found }
+    if (scratch === undefined) await renameWithRetry(partial, path)
+    else await pipeline(createReadStream(partial), createWriteStream(path))
+    return { path, ...found, ...(existing === 'record' && { hasReplaced: true }) }
   } catch (error) {
-    await rm(partial, { force: true })
     throw toFileError(error, path) ?? error
+  } finally {
+    await rm(scratch ?? partial, { force: true, recursive: true })
   }
 }
 

@@ -31,7 +31,7 @@ const UNSAFE_PATH = /(?:^|\/)[. ]*(?:\/|$)|^[a-z]:|[\\\0]/i
 export function compressedArchive(folder = ''): AskeeError {
   const name = folder && ` ${JSON.stringify(folder.slice(0, -1).slice(0, 200))}`
   return invalidRecord(
-    `the archive is compressed, unlike a record. If you trust it, unpack it and verify the folder${name}`,
+    `the archive is compressed, unlike a record. Check its unpacked size, then unpack it and verify the folder${name}`,
   )
 }
 

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import { type ControlClient, hasAgentFeature, type RecordListingView } from '@askee/client'
 import { MIB } from '@askee/core/units'
 import { type SelectedJob, selectJobs } from './job-selection.ts'
@@ -18,6 +19,7 @@ export interface ExportOptions {
 export interface ExportedRecord extends RecordListingView {
   /** Absent after a dry run. */
   readonly path?: string
+  readonly hasReplaced?: true
   /** The contents as text, with the first names of each kind. */
   readonly report: string
 }
@@ -42,10 +44,12 @@ export async function exportRecord(
     client.jobRecordListing(campaign, { ...options, maxEntries: all ? Number.MAX_SAFE_INTEGER : undefined })
   if (dryRun) return describeRecord(await list(), notes)
 
+  const { checkTarget, saveRecord } = await import('@askee/record')
+  const path = output ?? `askee-${id.slice(0, 8)}.crate.zip`
+  // A refusal after the request would leave the agent's stream open.
+  await checkTarget(resolve(path))
   // The file itself has only the first names.
   const whole = all ? await list() : undefined
-  const { saveRecord } = await import('@askee/record')
-  const path = output ?? `askee-${id.slice(0, 8)}.crate.zip`
   const version = hasAgentFeature(await client.status(), 'record-listing') ? 2 : undefined
   if (version === undefined) notes.push(OLDER_AGENT)
   const saved = await saveRecord(await client.jobRecord(campaign, { ...options, version }), path, {

@@ -33,6 +33,7 @@ export async function printRecordJson(record: RecordedResults, isByPosition: boo
           failure: describeTaskFailure(task),
           cpuTimeMs: line.result?.cpuTimeMs,
           error: ending?.error,
+          unverified: output?.isExcerpt || undefined,
         }
         // An excerpt's output is not the volunteers', so only its calls are printed.
         const printed = output?.isExcerpt ? { ...task, output: undefined } : task

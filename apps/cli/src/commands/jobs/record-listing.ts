@@ -4,9 +4,10 @@ import { escapeTerminalText, formatDataSize } from '@askee/core/text'
 import { nameRecordContent } from '@askee/dashboard/english'
 
 const DEFAULT_MAX_NAMES = 10
-/** Packages are sent without being named, so the author sees them all. The runtime has nothing of the author's. */
+/** Packages and variables are sent without being named, so the author sees them all. The runtime has nothing of the author's. */
 const MAX_NAMES: Partial<Record<ContentGroupView['kind'], number>> = {
   packages: Number.POSITIVE_INFINITY,
+  variables: Number.POSITIVE_INFINITY,
   runtime: 0,
 }
 const SIZE_WIDTH = '99.9 MB'.length

@@ -22,6 +22,7 @@ import { ProgressLine } from '../../terminal/progress-line.ts'
 import { createTerminalContext } from './job-events.ts'
 import {
   assertHasStream,
+  FUNCTION_STREAMS_NOTE,
   formatPreview,
   printRows,
   printStream,
@@ -43,6 +44,8 @@ import { positionOf } from './whole-job.ts'
 
 /** The plain items and values in an output folder. A record of version 2 has the same file. */
 const VALUES_FILE = 'values.jsonl'
+/** An output folder has this file, with the encoded value, for each item whose JSON is incomplete. */
+const ENCODED_VALUE_FILE = '.askee-value'
 const MAX_NAMED_FILES = 3
 
 export interface RecordResultsOptions extends JsonOption {
@@ -104,6 +107,7 @@ async function printTaskStream(
   name: string,
   stream: 'stdout' | 'stderr',
 ): Promise<void> {
+  if (record.isFunction) printNote(FUNCTION_STREAMS_NOTE)
   for (const part of record.parts) {
     const task = part.tasks.find(({ line }) => line.name === name)
     if (task === undefined) continue
@@ -140,6 +144,13 @@ async function writeFolder(
     createTerminalContext().emit,
   )
   if (isFunction) await writeValues(record, join(path, VALUES_FILE))
+  const partial = fetched.items?.filter(({ name }) =>
+    existsSync(join(path, `${name}.files`, ENCODED_VALUE_FILE)),
+  )
+  if (partial?.length)
+    printNote(
+      `results.csv and N.out simplify the values of ${formatCount(partial.length, 'item')}, and may lack parts such as a data frame's index or dates. Read ${VALUES_FILE} instead, or use askee.results in Python.`,
+    )
   return {
     entries: fetched.record.entries,
     items: fetched.items,
@@ -214,6 +225,7 @@ async function listItems(record: RecordedResults, written?: readonly ItemResult[
       rows[position] = {
         ...row,
         input: formatItem(json),
+        isUnverified: output?.isExcerpt === true,
         ...(!output && { error: explainMissingOutput(task) }),
       }
     }

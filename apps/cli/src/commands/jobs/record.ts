@@ -46,7 +46,10 @@ export function createRecordCommand(): Command {
     })
 }
 
-function printRecord({ path, bytes, tasks, signer, contents }: ExportedRecord, listsAll: boolean): void {
+function printRecord(
+  { path, bytes, tasks, signer, contents, hasReplaced }: ExportedRecord,
+  listsAll: boolean,
+): void {
   if (contents.length > 0) {
     printToStdout(`The record ${path === undefined ? 'would publish' : 'publishes'}:\n`)
     printToStdout(describeContents(contents, listsAll ? Number.POSITIVE_INFINITY : undefined), 'verbatim')
@@ -56,6 +59,6 @@ function printRecord({ path, bytes, tasks, signer, contents }: ExportedRecord, l
   printToStdout(
     path === undefined
       ? `Nothing was written. The file would have ${amount} (${size}).`
-      : `Saved ${amount} in ${escapeTerminalText(path)} (${size}).\nPublish this key with it: ${signer}`,
+      : `Saved ${amount} in ${escapeTerminalText(path)} (${size}).${hasReplaced ? ' It has replaced an earlier record.' : ''}\nPublish this key with it: ${signer}`,
   )
 }
