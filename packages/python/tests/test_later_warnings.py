@@ -1,11 +1,6 @@
 """Tests that a warning about an unsent path reaches whoever fetches the results later (WSM-12)."""
 
-import unittest
-
 from support.runs import ScriptRuns
-
-from askee._campaign import Result
-from askee._client.path_label import extract_report
 
 #: The agent has audited every result.
 PRELUDE = """
@@ -58,9 +53,16 @@ class LaterFetch(ScriptRuns):
         for step in ("show(lambda: run(lambda n: 1 / n, [0], name='later'))", FETCH):
             self.assertRegex(self.script(PRELUDE, step)[1], "recomputed. No result is a success")
 
-
-class ScriptReports(unittest.TestCase):
-    def test_findings_are_no_created_files(self):
-        files = {f".askee-report/missed-{b'data'.hex()}": b"", ".askee-report/date": b"", "empty": b""}
-        task = extract_report(Result(0, None, files=files))
-        self.assertEqual((task.files, task._missed_paths), ({"empty": b""}, ("data",)))
+    def test_it_lists_the_paths_that_a_script_has_missed(self):
+        script = """
+            import struct
+            run(has, ['absent'], name='later')
+            (campaign,) = agent.campaigns.values()
+            campaign["job"]["outputDir"] = "out"
+            name = b".askee-report/missed-" + b"a.csv".hex().encode()
+            finding = struct.pack("<BII", agent.FILE_RECORD, 4 + len(name), len(name)) + name
+            campaign["outputs"][0] = finding + struct.pack("<BIi", agent.EXIT_RECORD, 4, 0)
+            print(askee.results('later')[0].files)
+        """
+        self.assertEqual(self.script(PRELUDE, script), {})
+        self.assertRegex(self.notices(), "looked in vain for 'a.csv'.*not checked")

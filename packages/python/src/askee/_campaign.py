@@ -8,7 +8,7 @@ import time
 import warnings
 import weakref
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ._agent import Agent
@@ -249,7 +249,8 @@ class Campaign(Iterator[Result], Queued):
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
         error = _exit_text(ending) if trap is None else self._advice.get(trap, trap)
-        return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
+        result = Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
+        return replace(result, _missed_paths=tuple(ending.missed_paths)) if ending.missed_paths else result
 
     def _advise(self, failure: Mapping[str, str]) -> str:
         return str(self._advice.get(failure["code"], self._advice.get(failure["cause"], "")))

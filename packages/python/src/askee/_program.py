@@ -11,6 +11,7 @@ from ._errors import AskeeError
 _EXIT, _STDOUT, _STDERR, _FILE = range(4)
 #: The names of its empty files are a script's findings, as in packages/wasi/src/report.ts.
 _REPORT_FOLDER = ".askee-report/"
+_MISSED_PATH = re.compile(r"\.askee-report/missed-((?:[0-9a-f]{2}){1,500})")
 
 
 @dataclass
@@ -20,6 +21,8 @@ class ProgramOutput:
     files: dict[str, bytes] = field(default_factory=dict)
     #: None if the program ended in a trap.
     exit_code: int | None = None
+    #: The paths that a script looked for in vain. They are untrusted.
+    missed_paths: list[str] = field(default_factory=list)
 
 
 def read_output(output: bytes) -> ProgramOutput:
@@ -41,6 +44,8 @@ def read_output(output: bytes) -> ProgramOutput:
                 path, made = _file_of(content)
                 if made or not path.startswith(_REPORT_FOLDER):
                     ending.files[path] = made
+                elif missed := _MISSED_PATH.fullmatch(path):
+                    ending.missed_paths.append(bytes.fromhex(missed[1]).decode(errors="replace"))
         elif kind == _EXIT and length == 4:
             if is_whole:
                 (ending.exit_code,) = struct.unpack("<i", content)

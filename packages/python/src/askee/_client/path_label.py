@@ -10,10 +10,8 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import re
 import warnings
 from collections.abc import Iterable
-from dataclasses import replace
 
 from .._campaign import Campaign, Result
 from .._errors import AskeeError, ResultDiffersWarning, escape_controls
@@ -21,10 +19,6 @@ from .api import JobLabels
 
 #: The agent accepts no more warnings in the label.
 _MAX_LISTED = 10
-#: Matches the name of an empty file with which a script reports a finding. See packages/wasi/src/report.ts.
-_FINDING = re.compile(
-    r"\.askee-report/(?:date|clock|(missed|made|listed|moved|left)-((?:[0-9a-f]{2}){1,500}))"
-)
 
 
 def store_warnings(campaigns: Iterable[Campaign], explanations: Iterable[str]) -> None:
@@ -34,17 +28,6 @@ def store_warnings(campaigns: Iterable[Campaign], explanations: Iterable[str]) -
         # Without the label, a later reader says that the paths were not checked.
         with contextlib.suppress(AskeeError):
             campaign._agent.ask("POST", f"/v1/campaigns/{campaign.id}/annotate", {"job": labels})
-
-
-def extract_report(task: Result) -> Result:
-    """Separates the findings of a script's task from the files that it has created."""
-    findings = {path: _FINDING.fullmatch(path) for path, content in task.files.items() if not content}
-    missed = (found[2] for found in findings.values() if found and found[1] == "missed")
-    return replace(
-        task,
-        files={path: content for path, content in task.files.items() if not findings.get(path)},
-        _missed_paths=tuple(bytes.fromhex(path).decode(errors="replace") for path in missed),
-    )
 
 
 def repeat_warnings(results: Iterable[tuple[Result, JobLabels]]) -> bool:

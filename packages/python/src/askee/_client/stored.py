@@ -21,7 +21,7 @@ from .._errors import AskeeError, escape_controls
 from .answers import MissingClass, count_answers, has_answers, read_answers
 from .api import CampaignSummary, JobLabels
 from .confidence import sum_confidence
-from .path_label import extract_report, repeat_warnings
+from .path_label import repeat_warnings
 from .positions import Positions, parse_positions
 from .recorded import point_to_plain_values, read_record
 from .remote import select_socket
@@ -130,7 +130,7 @@ def _collect(
     for name, task, labels in tasks:
         positions = _find_positions(name, task, labels)
         if positions is None:
-            by_name[name] = _as_named_result(name, extract_report(task), labels)
+            by_name[name] = _as_named_result(name, task, labels)
             labels_by_key[name] = labels
         else:
             items = _read_items(task, positions, known_classes)
