@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, readFileSync } from 'node:fs'
+import { chmodSync, existsSync, readFileSync, utimesSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
-import { DEFAULT_RUN_OPTIONS, planJob, runJobOnMesh } from '@askee/jobs'
+import { DEFAULT_RUN_OPTIONS, planJob, type RunOptions, runJobOnMesh } from '@askee/jobs'
 import { describe, expect, it, vi } from 'vitest'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
@@ -144,6 +144,22 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     await runJobOnMesh(job, createControlClient(at('control.sock')))
     expect(readFileSync(at('b'), 'utf8')).toBe('2')
     expect(emit.mock.calls.map(([event]) => event.message).join()).toContain(expected)
+  })
+
+  it.runIf(hasPython)('WSM-12 gives a native script the real file times, and names them', async () => {
+    const { at, write } = await withNative('')
+    write('s.py', 'import os; print(int(os.path.getmtime("b")))')
+    utimesSync(at('b'), 1234, 1234)
+    const options: RunOptions = {
+      ...DEFAULT_RUN_OPTIONS,
+      runtime: at('p.wasm'),
+      compare: 'warn',
+      files: ['b'],
+    }
+    const emit = vi.fn()
+    const job = await planJob(at('s.py'), [], options, { emit, root: at('.'), usesStdio: false })
+    await runJobOnMesh(job, createControlClient(at('control.sock')))
+    expect(emit.mock.calls.map(([event]) => event.message).join()).toMatch(/1234.*same modification time/s)
   })
 
   it.runIf(hasPython)(

@@ -17,6 +17,7 @@ const CASES = {
   error: 'datetime.datetime.utcnow(); open("absent")',
   package: 'import stamp',
   absolute: `print(open(${JSON.stringify(join(root, 'sent/a.txt'))}).read(), (HERE / "sent/a.txt").read_text())`,
+  database: 'import sqlite3; sqlite3.connect("old.db").close(); os.remove("old.db")',
   home: 'open(os.path.expanduser("~/table.csv"), "w").close()',
 }
 const SCRIPT = `import datetime, glob, gzip, logging, os, pathlib, sys, tempfile, time
@@ -29,6 +30,7 @@ const FILES = {
   'stamp/__init__.py': 'import datetime\nTODAY = datetime.date.today()',
   'sent/a.txt': '7',
   'unsent/b.txt': '8',
+  'old.db': '',
 }
 const notices: string[] = []
 const results = new Map<string, { stdout: string; stderr: string; files: string[] }>()
@@ -58,7 +60,8 @@ afterAll(() => rmSync(root, { recursive: true }))
 it('WSM-12 a script reports an unsent folder, the date and a lost file, and nothing else', () => {
   expect(notices).toEqual([
     expect.stringMatching(/^case=glob looked for unsent, .* Add --files unsent$/),
-    expect.stringContaining('because case=glob found other files'),
+    expect.stringMatching(/^case=database looked for old.db, /),
+    expect.stringContaining('because case=glob and 1 other task lacked files'),
     expect.stringMatching(/^case=error and 1 other task read the date/),
     expect.stringMatching(/^case=home created .* \/tmp\/table.csv/),
   ])

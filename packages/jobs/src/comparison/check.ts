@@ -1,5 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { delimiter, extname, resolve } from 'node:path'
-import { systemClock, systemTimers } from '@askee/core'
+import { orUndefined, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ProgramOutput } from '@askee/wasi'
@@ -265,7 +266,11 @@ export class NativeCheck implements AsyncDisposable {
 
   #suggestChecks(task: JobDefinition, suggestions: readonly string[]): string {
     const versions = this.#isPython ? 'the versions of packages (askee runtime lists them)' : undefined
-    const all = [...this.reports.describe(task), ...suggestions, versions, HELP].filter(
+    const script = this.#isPython ? orUndefined(() => readFileSync(this.#job.program, 'utf8')) : undefined
+    const times = /\b(?:get|st_)[cm]time/.test(script ?? '')
+      ? 'all sent files have the same modification time in a task, so pass the times as arguments'
+      : undefined
+    const all = [...this.reports.describe(task), times, ...suggestions, versions, HELP].filter(
       (one) => one !== undefined,
     )
     return `The cause is not known. To check: ${all.join('; ')}`
@@ -305,7 +310,7 @@ export class NativeCheck implements AsyncDisposable {
     const linksShared = invocation.common.bytes > MAX_COPIED_BYTES
     if (linksShared && options.compareWith === undefined)
       throw new Error('the shared files are too large to copy. --compare-with python3 uses the originals')
-    const { args, env } = invocation.commandOf(task)
+    const { args, env, inputPaths } = invocation.commandOf(task)
     const { stdin, files = [], folders } = invocation.programInput(task, task.input.read())
     const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
     const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
@@ -319,6 +324,7 @@ export class NativeCheck implements AsyncDisposable {
       files,
       folders,
       shared: invocation.common.mounted,
+      sourceOf: (path) => (inputPaths.includes(path) && task.input.path) || invocation.common.sourceOf(path),
       outsideNames: [...new Set(outside.map(({ path }) => path.split('/')[0] ?? ''))],
       linksShared,
     }

@@ -42,6 +42,8 @@ export interface NativeCommand {
   readonly shared: readonly MountedFile[]
   /** The names of sent files and folders that lie outside the working directory. A task finds them at `../NAME` too. */
   readonly outsideNames?: readonly string[]
+  /** Returns the local file that a path in the task comes from. Its copy gets the same times. */
+  readonly sourceOf?: (path: string) => string | undefined
   /** Whether the shared files are linked. Otherwise they are copied, so that the program cannot change the originals. */
   readonly linksShared: boolean
 }
@@ -135,12 +137,13 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
     if ('bytes' in file) await writeFile(target, file.bytes, { flag: 'wx' })
     else if (command.linksShared) await symlink(file.source, target)
     else {
-      const { size, atimeMs, mtimeMs } = statSync(file.source)
-      assertDiskSpace(folder, size)
+      assertDiskSpace(folder, statSync(file.source).size)
       await copyFile(file.source, target, constants.COPYFILE_FICLONE)
-      // A program that depends on these times must differ from its task, whose files all have the same.
-      await utimes(target, atimeMs / 1000, mtimeMs / 1000)
     }
+    // A program that depends on the times must differ from its task, whose files all have the same.
+    const source = 'bytes' in file || !command.linksShared ? command.sourceOf?.(path) : undefined
+    const original = source === undefined ? undefined : statSync(source, { throwIfNoEntry: false })
+    if (original) await utimes(target, original.atime, original.mtime)
   }
   for (const path of command.folders ?? []) await mkdir(join(folder, path), { recursive: true })
   return new Set(files.keys())

@@ -36,7 +36,7 @@ from .callers import (
     is_source_lookup,
     settings_owner,
 )
-from .paths import MAX_PATHS, PathLog, absolute_paths, as_text, exists, intent_of_open, split_glob
+from .paths import PathLog, absolute_paths, as_text, exists, intent_of_open, limit_report, split_glob
 from .replacements import replace_class_method, replace_function
 
 # Importing `typing` would slow down the start of a small script.
@@ -153,8 +153,7 @@ class Observer:
         ]
         # Outputs that the code has tested for must not crowd out the paths that it still lacks.
         missed.sort(key=lambda path: exists(self._absolute(path)))
-        listed = list(lasting.listed | current.listed)
-        return _has_read_date(lasting, current), missed[:MAX_PATHS], listed[:MAX_PATHS]
+        return _has_read_date(lasting, current), *limit_report(missed, lasting.listed | current.listed)
 
     def _start(self, findings: Findings) -> None:
         self._current = findings

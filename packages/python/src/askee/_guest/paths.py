@@ -66,6 +66,13 @@ class PathLog:
         return parent in self.listed or any(_matches_glob(path, listing) for listing in self.listed)
 
 
+def limit_report(missed: list[str], listed: dict[str, None]) -> tuple[list[str], list[str]]:
+    """Returns the first paths of each kind. A folder that is reported as missed needs no listing."""
+    first_missed = missed[:MAX_PATHS]
+    existing = [one for one in listed if one.partition(PATTERN_SEPARATOR)[0] not in first_missed]
+    return first_missed, existing[:MAX_PATHS]
+
+
 def _matches_glob(path: str, listing: str) -> bool:
     folder, separator, pattern = listing.rpartition(PATTERN_SEPARATOR)
     prefix = "" if folder == os.curdir else os.path.join(folder, "")
