@@ -39,6 +39,12 @@ const READERS = [
   ['found = Path(path).read_text() if Path(path).is_file() else None'],
   ['found = os.path.getsize(path) if os.access(path, os.R_OK) else None'],
   ['try:', '    found = Path(path).read_text()', 'except OSError:', '    found = None'],
+  [
+    'found = os.path.exists(path)',
+    'if not found and not os.path.isabs(path) and not os.path.dirname(path):',
+    '    open(path, "w").close()',
+    '    os.remove(path)',
+  ],
 ]
 
 interface Lister {
