@@ -181,7 +181,7 @@ class Modules:
             self._check_code(tree, user)
 
     def exclude_package(self, name: str) -> None:
-        """Keeps a module that `exclude_modules=` names at home. Call this before any module is required."""
+        """Withholds a module that `exclude_modules=` names. Call this before any module is required."""
         self._packages.exclude(name)
 
     def add_package(self, name: str) -> None:

@@ -112,7 +112,7 @@ class Tracer:
         """
         #: The top-level modules that the researcher has named. They are sent even if the runtime has them.
         self.named: set[str] = set()
-        #: The top-level modules that the researcher keeps at home.
+        #: The top-level modules that the researcher has excluded.
         self.excluded: set[str] = set()
         #: The modules that are already sent with all that they load. A trace ends at them.
         self.sent: Sources = {}
