@@ -149,7 +149,7 @@ export class FolderJob {
     return `${summary} These figures include earlier results that this run replaced or did not use.`
   }
 
-  /** Leaves the warnings about each campaign's tasks with the agent, for whoever fetches the results later. */
+  /** Stores the warnings about each campaign's tasks with the agent, so that a later fetch repeats them. */
   async storeUnsentPaths(
     tasksByCampaign: ReadonlyMap<string, readonly { readonly job: JobDefinition }[]>,
     reports: TaskReports,

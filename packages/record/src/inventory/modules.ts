@@ -1,4 +1,4 @@
-/** Tells the installed packages that a Python job has sent from the researcher's own modules. */
+/** Distinguishes the installed packages that a Python job has sent from the researcher's own modules. */
 import { getOrInsert } from '@askee/core'
 import { asBuffer } from '../bytes.ts'
 import type { Described, NamedFile } from '../format/summary.ts'

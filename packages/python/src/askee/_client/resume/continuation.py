@@ -313,7 +313,7 @@ class Continuation:
         return selection
 
     def _announce_reuse(self, selection: Selection, group: Group) -> None:
-        """Says once what other jobs supply, although each group of an executor may reuse their results."""
+        """Logs once what other jobs supply, although each group of an executor may reuse their results."""
         unsent = set(group.unsent())
         chosen = (item.campaign for position, item in selection.items.items() if position not in unsent)
         sources = [earlier.job_id for earlier in chosen if earlier.is_foreign]

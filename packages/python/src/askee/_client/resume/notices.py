@@ -1,4 +1,4 @@
-"""Tells the user how a run relates to the jobs of earlier runs."""
+"""Logs how a run relates to the jobs of earlier runs."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def notify(text: str) -> None:
 
 
 def announce_continuation(job_id: str, group: Group, is_whole_job: bool) -> None:
-    """Says, for example, "Continuing job 3fa2...: 5 of the first 8 calls were sent before"."""
+    """Logs, for example, "Continuing job 3fa2...: 5 of the first 8 calls were sent before"."""
     total = len(group.keys)
     sent = total - len(group.unsent())
     which = "first" if 0 in group.keys else "next"

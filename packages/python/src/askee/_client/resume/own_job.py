@@ -168,7 +168,7 @@ class OwnJob:
             )
 
     def publish(self, agent: Agent) -> None:
-        """Tells the agent the items' new positions, and that this job has the script's last run."""
+        """Stores the items' new positions with the agent, and marks this job as the script's last run."""
         if self.is_following:
             return
         self._layout.publish(agent)
