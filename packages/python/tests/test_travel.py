@@ -16,7 +16,7 @@ class Travel(unittest.TestCase):
             import pathlib
 
             def read(path):
-                return path.name, path.read_text(), len(list(pathlib.Path().rglob("data.py")))
+                return path.name, path.read_text(), len(list(pathlib.Path(".askee-items").rglob("data.py")))
 
             a, b = askee.File("a/data.py"), askee.File("b/data.py")
             results = askee.map(read, [a, b, a], local=True, batch_size=1, compare="off")
