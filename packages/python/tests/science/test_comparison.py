@@ -188,7 +188,7 @@ class ScriptState(unittest.TestCase):
     def test_the_copy_leaves_the_files_and_the_logs_of_the_script_alone_and_ends(self):
         model = textwrap.dedent("""
             data = open('table.py', 'rb', 0)
-            log = open('log', 'ab', 0)
+            log = open('log', 'wb', 0)
             def f(n): return data.read(n), log.write(b'call')
         """)
         script = """
