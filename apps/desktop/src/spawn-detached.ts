@@ -2,6 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 
 const O_CLOEXEC = 0o2000000
+const MAX_ATTEMPTS = 5
+
+interface SpawnOptions {
+  readonly stdin?: 'pipe'
+  readonly stderr?: number
+  readonly env?: NodeJS.ProcessEnv
+}
 
 /**
  * Starts a process that outlives this one and inherits none of its files. On Linux, Chromium leaves the sockets to its helper
@@ -10,14 +17,25 @@ const O_CLOEXEC = 0o2000000
 export function spawnDetached(
   file: string,
   args: readonly string[],
-  {
-    stdin,
-    stderr,
-    env = process.env,
-  }: { readonly stdin?: 'pipe'; readonly stderr?: number; readonly env?: NodeJS.ProcessEnv } = {},
+  options: SpawnOptions = {},
+): ChildProcess {
+  for (let attempt = 1; ; attempt++) {
+    const inheritable = listInheritableDescriptors()
+    const child = spawnWithout(inheritable, file, args, options)
+    // Another thread of Chromium may have opened a socket since the listing, which the child then has.
+    const hasLeaked = listInheritableDescriptors().some((descriptor) => !inheritable.includes(descriptor))
+    if (!hasLeaked || child.pid === undefined || attempt === MAX_ATTEMPTS) return child
+    child.kill('SIGKILL')
+  }
+}
+
+function spawnWithout(
+  inheritable: readonly number[],
+  file: string,
+  args: readonly string[],
+  { stdin, stderr, env = process.env }: SpawnOptions,
 ): ChildProcess {
   const stdio: ('ignore' | 'pipe' | number)[] = [stdin ?? 'ignore', 'ignore', stderr ?? 'ignore']
-  const inheritable = listInheritableDescriptors()
   // Node cannot close a descriptor in the child, but it can replace one.
   const nothing = inheritable.length === 0 ? undefined : openSync('/dev/null', 'r')
   try {
