@@ -22,6 +22,8 @@ export function spawnDetached(
   for (let attempt = 1; ; attempt++) {
     const inheritable = listInheritableDescriptors()
     const child = spawnWithout(inheritable, file, args, options)
+    // The watchdog, which reads the pipe, ends soon after this process and so releases whatever it has inherited.
+    if (options.stdin === 'pipe') return child
     // Another thread of Chromium may have opened a socket since the listing, which the child then has.
     const hasLeaked = listInheritableDescriptors().some((descriptor) => !inheritable.includes(descriptor))
     if (!hasLeaked || child.pid === undefined || attempt === MAX_ATTEMPTS) return child
