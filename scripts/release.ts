@@ -73,7 +73,6 @@ async function main(): Promise<void> {
   const rings = await Promise.all(values.keys.map(open))
   const [first] = rings
   if (first === undefined) return usage()
-  if (command === 'publish') await warnOfNewerPatches()
   const workshop = { folder, keys: rings.flatMap(({ keys }) => keys), now: systemClock.now() }
   if (command === 'root') proposeRoot(workshop, first.publicKeys, values.place)
   else if (command === 'publish') proposeRelease(workshop, files, values.notes)
@@ -84,11 +83,14 @@ async function main(): Promise<void> {
       ? `${folder} is signed and up to date\n`
       : `${folder} waits for signatures of: ${waiting.join(', ')}. Whoever has such keys runs: npm run release -- sign\n`,
   )
+  if (command === 'publish') await warnOfNewerPatches()
 }
 
-/** Never stops a release, which may be urgent, or signed on a computer without a network. */
+/** Runs after signing, because the signing computer may be offline, and each lookup then waits for its timeout. */
 async function warnOfNewerPatches(): Promise<void> {
-  process.stderr.write('Checking the pinned dependencies for newer patches…\n')
+  process.stderr.write(
+    'Checking the pinned dependencies for newer patches. This needs a network; Ctrl+C skips it.\n',
+  )
   const { text } = await checkPinnedDependencies().catch((error: unknown) => ({
     text: `The pinned dependencies could not be checked: ${errorText(error)}\n`,
   }))
