@@ -1,3 +1,4 @@
+import { alarmsFeature } from './features/alarms/feature.ts'
 import { auditFeature } from './features/audit/feature.ts'
 import { behaviorFeature } from './features/behavior/feature.ts'
 import { campaignsFeature } from './features/campaigns/feature.ts'
@@ -54,5 +55,6 @@ export const FEATURES = [
   simulationFeature,
   practiceFeature,
   hardwareFeature,
+  alarmsFeature,
   nodeFeature,
 ] as const

@@ -1,6 +1,7 @@
 /** The exports that also load in a browser: routes, schemas, and the client over `fetch`. */
 
 export * from '../compat/index.ts'
+export * from './api/alarms.ts'
 export * from './api/audit.ts'
 export * from './api/behavior.ts'
 export * from './api/campaigns.ts'

@@ -40,6 +40,8 @@ export const AGENT_FEATURES = [
   'records',
   /** `POST /v1/campaigns/:id/record/listing`. Records have version 2 of the format. */
   'record-listing',
+  /** `/v1/alarms`, and `alarms` in the status. */
+  'alarms',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

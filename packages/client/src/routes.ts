@@ -1,3 +1,4 @@
+import { alarmRoutes } from './api/alarms.ts'
 import { auditRoutes } from './api/audit.ts'
 import { behaviorRoutes } from './api/behavior.ts'
 import { campaignRoutes } from './api/campaigns.ts'
@@ -33,6 +34,7 @@ import { workRoutes } from './api/work.ts'
 /** The route table of each feature, under its heading in the API reference. */
 export const ROUTES_BY_FEATURE = {
   Node: nodeRoutes,
+  Alarms: alarmRoutes,
   Network: networkRoutes,
   Work: workRoutes,
   Repair: damageRoutes,

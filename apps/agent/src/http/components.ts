@@ -9,6 +9,7 @@ import type { BackupHostingService, BackupService } from '@askee/recovery/node'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { TrustStore } from '@askee/trust'
+import type { AlarmList } from '../features/alarms/list.ts'
 import type { AuditService } from '../features/audit/service.ts'
 import type { ComputeService } from '../features/compute/service.ts'
 import type { ActivityRecorder } from '../features/governor/activity.ts'
@@ -37,6 +38,7 @@ export interface SharedComponents
     KeyServices {
   readonly mesh: Libp2pMesh
   readonly relaySettings: RelaySettings
+  readonly alarms: AlarmList
   readonly audit: AuditService
   readonly keyUsage: KeyUsageMonitor
   /** Null if behavioral markers are disabled. */

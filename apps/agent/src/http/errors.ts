@@ -6,6 +6,8 @@ import type { FastifyReply } from 'fastify'
 const STATUS: readonly [prefix: string, status: number][] = [
   ['compute/unknown-campaign', 404],
   ['control/not-found', 404],
+  ['alarms/unknown', 404],
+  ['alarms/', 422],
   ['behavior/no-alarm', 404],
   ['behavior/', 422],
   ['admission/unknown-volunteer', 404],

@@ -2,6 +2,7 @@ import { fromUtf8 } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { readServerSentEvents } from '../transport.ts'
+import { alarmSchema } from './alarms.ts'
 import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema, queryInteger } from './common.ts'
@@ -22,6 +23,8 @@ export const statusSchema = z.object({
   upgradedTo: z.string().optional(),
   /** The options that the agent was started with, typed or saved, each as `--name` or `--name=value`. Older agents omit it. */
   options: z.array(z.string()).optional(),
+  /** The open alarms, the most urgent first. Older agents omit it. */
+  alarms: z.array(alarmSchema).optional(),
   node: z.string(),
   owner: z.string(),
   /** The key that encrypts all other secrets on disk. */

@@ -20,6 +20,7 @@ export function summarizeBackups(backups: BackupService): NonNullable<NodeStatus
 
 export function createNodeHandlers(
   components: Uses<
+    | 'alarms'
     | 'audit'
     | 'backups'
     | 'blocks'
@@ -51,6 +52,7 @@ export function createNodeHandlers(
         features: [...AGENT_FEATURES],
         upgradedTo: detectPendingUpgrade(),
         options: init.options && [...init.options],
+        alarms: components.alarms.list(),
         node: mesh.self,
         owner: secrets.owner.id,
         deviceKey: toDeviceKeyView(secrets.deviceKey),
