@@ -60,10 +60,10 @@ export function openMarkerTestSession(
   from: MarkerTestNode,
   to: MarkerTestNode,
   time: VirtualTime,
-  { layers = 'single' as EncodingContext['layers'], isMutual = true, as = from.id } = {},
+  { layers = 'single' as EncodingContext['layers'], isMutual = true, as = from.id, conv = 'compute' } = {},
 ): MarkerTestSession {
   const secret = seededRandom(1000 + sessions++).bytes(32)
-  const session = { conv: 'compute', layers, secret, isMutual }
+  const session = { conv, layers, secret, isMutual }
   const own = from.markers.formOf({ ...session, peer: to.id, role: 'initiator' })
   const theirs = to.markers.formOf({ ...session, peer: as, role: 'responder' })
   let seq = 0

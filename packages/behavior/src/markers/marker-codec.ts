@@ -1,6 +1,7 @@
-import { hkdfSync } from 'node:crypto'
+import { hkdfSync, timingSafeEqual } from 'node:crypto'
 import { bytesEqual, type Clock, type Milliseconds, type Random } from '@askee/core'
 import { type EncodingContext, FRAME_KINDS, type MessageEncoding, PLAIN_ENCODING } from '@askee/keys'
+import { CloneDetector } from './clone-detector.ts'
 import { alarmThreshold, type MarkerVerificationResult, verifyMessageMarkers } from './evidence.ts'
 import {
   type AlarmCause,
@@ -21,6 +22,11 @@ export interface MarkerCodecComponents {
   readonly partner: PartnerMarkerState
   /** Whether this node, rather than its partner, generates the shared secret. */
   readonly makesSecret: boolean
+  /**
+   * This node's restore proof for the partner. It derives from a seed that every backup of the data contains, but no key
+   * backup, so it distinguishes a node whose backup predates the shared secret from a thief who has only the keys.
+   */
+  readonly restoreProof: Uint8Array
   /** Whether this node works with the peer. It stores state only for such peers. */
   readonly isKnown: () => boolean
   readonly traits: () => MarkerTraits
@@ -52,10 +58,8 @@ export interface PartnerSuspicion {
   lastLogged: { readonly at: Milliseconds; readonly cause: AlarmCause } | undefined
   /** When a message last raised an alarm. */
   alarmedAt: Milliseconds
-  /** When the partner last presented an unexpected session token, which is a sign of a cloned node. */
-  forkedAt: Milliseconds
-  /** The two session tokens accepted in each conversation: the next one, and the previous one in case a response was lost. */
-  readonly expectedTokens: Map<string, readonly [Uint8Array, Uint8Array]>
+  /** The clone detector of each conversation. */
+  readonly cloneDetectors: Map<string, CloneDetector>
 }
 
 /** How many sequence numbers a message may arrive out of order. No conversation accepts a message that is later than that. */
@@ -65,6 +69,11 @@ const MAX_SEQUENCE_GAP = 4096
 const SUSPICION_LIFETIME: Milliseconds = 86_400_000
 /** Session key renewal interval while this node is under attack. */
 const ATTACKED_RENEWAL: Milliseconds = 300_000
+/**
+ * The only conversation in which this node presents tokens. Agents up to 0.6.0 forgive one outdated token a day, so a restore
+ * that outdated a token in each of two conversations would raise their alarm.
+ */
+const TOKEN_CONVERSATION = 'compute'
 /** The verification result for a message that lacks the markers that it should have. */
 const UNMARKED: MarkerVerificationResult = { score: 0, evidence: 3 }
 const EMPTY = new Uint8Array(0)
@@ -86,10 +95,15 @@ export function createMarkerCodec(
   let pair: { own: MarkerKeyRatchet; theirs: MarkerKeyRatchet; secret: Uint8Array } | undefined
   let suspicion = isSuspicionFresh() ? shared.suspicion : 0
   /** The clone-detection token for this node's next session. It is saved once the current session gets a response. */
-  let nextToken = role === 'initiator' && partner.since !== null ? tokenOf(session) : undefined
-  /** Whether this session's clone-detection token was sent or received. */
-  let tokenExchanged = false
+  let nextToken =
+    role === 'initiator' && conv === TOKEN_CONVERSATION && partner.since !== null
+      ? tokenOf(session)
+      : undefined
+  /** The clone-detection token that was sent or received in this session. */
+  let presentedToken: Uint8Array | undefined
   let partnerLacksSecret = false
+  /** Whether the partner's last message lacked the markers, but proved that the partner was restored. */
+  let isPartnerRestored = false
   let highestSeq = 0
   let beat = 0
 
@@ -107,14 +121,17 @@ export function createMarkerCodec(
     return pair
   }
 
+  const storedToken = (): Uint8Array =>
+    partner.tokens.find((one) => one.conv === conv)?.token ?? new Uint8Array(CLONE_DETECTION_TOKEN_BYTES)
+
   /** Outgoing control data: the shared secret until the partner has it, then the token until a response arrives. */
   const controlData = (): Uint8Array => {
+    // The existing secret is sent again, so that the partnership stays active and tokens still expose a second copy.
+    if (isPartnerRestored) return partner.secret ?? EMPTY
     if (isSendingSecret()) return (makesSecret ? partner.secret : null) ?? EMPTY
     if (nextToken === undefined) return EMPTY
-    tokenExchanged = true
-    return (
-      partner.tokens.find((one) => one.conv === conv)?.token ?? new Uint8Array(CLONE_DETECTION_TOKEN_BYTES)
-    )
+    presentedToken ??= storedToken()
+    return presentedToken
   }
 
   /** Adds a message's evidence to a sum that never falls below zero, and raises an alarm when it reaches the threshold. */
@@ -136,36 +153,32 @@ export function createMarkerCodec(
   }
 
   const handleControl = (control: Uint8Array): void => {
-    if (nextToken !== undefined && tokenExchanged) {
-      // A response shows that the partner received the previous token and now expects this one.
-      partner.tokens = [...partner.tokens.filter((one) => one.conv !== conv), { conv, token: nextToken }]
+    const acceptsSecret = makesSecret ? partner.since === null : !isActive()
+    if (nextToken !== undefined && presentedToken !== undefined) {
+      // The partner now expects this session's token. If a concurrent session was answered first, the chain continues there.
+      if (bytesEqual(presentedToken, storedToken())) partner.tokens = [{ conv, token: nextToken }]
       nextToken = undefined
       changed()
     }
-    if (control.byteLength === PAIR_SECRET_BYTES && !makesSecret && !isActive() && isKnown()) {
+    if (control.byteLength === PAIR_SECRET_BYTES && acceptsSecret && isKnown()) {
       if (partner.secret !== null && bytesEqual(partner.secret, control)) return
       discardPairSecret(partner)
       partner.secret = Uint8Array.from(control)
-      shared.expectedTokens.clear()
+      shared.cloneDetectors.clear()
       changed()
     } else if (control.byteLength === CLONE_DETECTION_TOKEN_BYTES && role === 'responder') checkToken(control)
   }
 
-  /**
-   * Detects clones by the single-use token with which a partner opens a session. A genuine partner presents its latest
-   * token, or the previous one if it missed a response. Any other token suggests that two copies of the partner are running.
-   */
-  const checkToken = (control: Uint8Array): void => {
-    if (tokenExchanged || partner.since === null) return
-    tokenExchanged = true
-    const expected = shared.expectedTokens.get(conv)
-    shared.expectedTokens.set(conv, [Uint8Array.from(control), tokenOf(session)])
-    if (expected === undefined || expected.some((token) => bytesEqual(token, control))) return
-    const now = clock.monotonic()
-    // A single mismatch may come from a crash on both sides.
-    if (isActive() && now - shared.forkedAt < SUSPICION_LIFETIME) alarm('copy')
-    shared.forkedAt = now
+  const checkToken = (token: Uint8Array): void => {
+    if (presentedToken !== undefined || partner.since === null) return
+    presentedToken = Uint8Array.from(token)
+    const detector = shared.cloneDetectors.get(conv) ?? new CloneDetector()
+    shared.cloneDetectors.set(conv, detector)
+    if (detector.record(token, tokenOf(session)) && isActive()) alarm('copy')
   }
+
+  const isStoredProof = (proof: Uint8Array | undefined): boolean =>
+    proof !== undefined && partner.restoreProof !== undefined && timingSafeEqual(proof, partner.restoreProof)
 
   return {
     get renewAfter() {
@@ -187,7 +200,9 @@ export function createMarkerCodec(
       const style = deriveMessageStyle(seed, mode)
       // No marker depends on the seed's last byte.
       const pad = quirks && ((length: number) => quirkPadding(quirks(), mode, length, seed.at(-1) as number))
-      return encodeMessageSections({ content, mode, control: controlData() }, header.ts, style, traits(), pad)
+      const restoreProof = isActive() ? EMPTY : components.restoreProof
+      const message = { content, mode, control: controlData(), restoreProof }
+      return encodeMessageSections(message, header.ts, style, traits(), pad)
     },
     read(header, bytes) {
       const startedAt = clock.monotonic()
@@ -197,7 +212,7 @@ export function createMarkerCodec(
         if (isActive()) addEvidence(UNMARKED, startedAt)
         return content
       }
-      const { content, mode, control, style } = decodeMessageSections(bytes, header)
+      const { content, mode, control, restoreProof, style } = decodeMessageSections(bytes, header)
       const isAhead = header.seq - highestSeq > MAX_SEQUENCE_GAP
       if (partner.secret !== null) {
         components.received(content.typ, header.kind === FRAME_KINDS.refusal)
@@ -209,9 +224,14 @@ export function createMarkerCodec(
           partner.since = clock.now()
           changed()
         }
+        if (isGenuine && restoreProof !== undefined && !isStoredProof(restoreProof)) {
+          partner.restoreProof = Uint8Array.from(restoreProof)
+          changed()
+        }
+        isPartnerRestored = !isGenuine && isActive() && isStoredProof(restoreProof)
         // Before the `active` phase, a mismatch may mean that the partner missed or lost the secret.
         partnerLacksSecret = !isGenuine && !isActive()
-        if (isGenuine || isActive()) addEvidence(verification, startedAt)
+        if (isGenuine || (isActive() && !isPartnerRestored)) addEvidence(verification, startedAt)
       }
       if (!isAhead) highestSeq = Math.max(highestSeq, header.seq)
       handleControl(control)

@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto'
 import {
   AskeeError,
   type Clock,
@@ -11,6 +12,7 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
+import { exactBytes } from '@askee/core/schemas'
 import type { EncodingSelector } from '@askee/keys'
 import { z } from 'zod'
 import { demotedUntil, dismissDemotion } from '../monitor/demotion.ts'
@@ -26,14 +28,18 @@ import {
   type PartnershipPhase,
   partnerMarkerStateSchema,
   partnershipPhase,
+  RESTORE_PROOF_BYTES,
 } from './partner.ts'
 import type { MarkerQuirks } from './quirks.ts'
 import type { MarkerTraits } from './style.ts'
 
 /** Maximum number of partners whose state is stored. The partners whose messages were verified longest ago are dropped first. */
 const MAX_PARTNERS = 10_000
+const SEED_BYTES = 32
 export const storedPartnerListSchema = z.object({
   v: z.literal(1),
+  /** The source of this node's restore proofs. Versions up to 0.6.0 stored none. */
+  seed: exactBytes(SEED_BYTES).optional(),
   partners: z.array(partnerMarkerStateSchema).max(MAX_PARTNERS),
 })
 
@@ -133,6 +139,7 @@ export function createMarkerService(
   const shared = new Map<string, PartnerSuspicion>()
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
+  let seed = random.bytes(SEED_BYTES)
   const demotionListeners = new ListenerSet<[peer: NodeId, score: number]>()
   const workload = createBehaviorMonitor({
     onDemotion(peer, score) {
@@ -164,7 +171,7 @@ export function createMarkerService(
     cancelWrite?.()
     cancelWrite = undefined
     try {
-      memory.write({ v: 1, partners: partnersToRetain() })
+      memory.write({ v: 1, seed, partners: partnersToRetain() })
     } catch (error) {
       // The next change retries the write.
       logger.warn({ error: errorText(error) }, 'the behavior of partners could not be written')
@@ -222,6 +229,7 @@ export function createMarkerService(
       const codecComponents: MarkerCodecComponents = {
         partner,
         makesSecret: self < peer,
+        restoreProof: createHmac('sha256', seed).update(peer).digest().subarray(0, RESTORE_PROOF_BYTES),
         isKnown: () => isKnown(peer),
         traits,
         quirks: components.quirks,
@@ -277,7 +285,11 @@ export function createMarkerService(
     },
     counts: () => ({ ...counts }),
     async start() {
-      for (const partner of memory.read()?.partners ?? []) partners.set(partner.peer, partner)
+      const stored = memory.read()
+      for (const partner of stored?.partners ?? []) partners.set(partner.peer, partner)
+      // A new seed is written at once, so that it precedes every backup.
+      if (stored?.seed === undefined) write()
+      else seed = stored.seed
       cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge(clock.now()))
     },
     async stop() {
@@ -288,8 +300,13 @@ export function createMarkerService(
 }
 
 function emptyEvidence(): PartnerSuspicion {
-  const since = { suspectedAt: NEVER, alarmedAt: NEVER, forkedAt: NEVER }
-  return { suspicion: 0, ...since, lastLogged: undefined, expectedTokens: new Map() }
+  return {
+    suspicion: 0,
+    suspectedAt: NEVER,
+    alarmedAt: NEVER,
+    lastLogged: undefined,
+    cloneDetectors: new Map(),
+  }
 }
 
 function shouldPersist({ secret, alarm }: PartnerMarkerState): boolean {

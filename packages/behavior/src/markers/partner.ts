@@ -9,6 +9,7 @@ const BASELINE_PERIOD = DAY
 const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const CLONE_DETECTION_TOKEN_BYTES = 8
+export const RESTORE_PROOF_BYTES = 16
 
 /** Why an alarm was raised. `impostor`: the partner's messages have wrong markers. `copy`: two nodes use its secret. */
 const causeSchema = z.enum(['impostor', 'copy'])
@@ -21,10 +22,12 @@ export const partnerMarkerStateSchema = z.object({
   secret: exactBytes(PAIR_SECRET_BYTES).nullable(),
   /** When both sides were first known to have the secret. */
   since: z.number().nullable(),
+  /** The value by which the partner proves that it was restored from a backup that predates `secret`. */
+  restoreProof: exactBytes(RESTORE_PROOF_BYTES).optional(),
   /** When the last correctly marked message arrived. */
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
-  /** The single-use token with which this node opens its next session, for each conversation. Reuse reveals a clone. */
+  /** The single-use token with which this node opens its next session, for each conversation. See `CloneDetector`. */
   tokens: z
     .array(z.object({ conv: z.string().max(64), token: exactBytes(CLONE_DETECTION_TOKEN_BYTES) }))
     .max(16),
@@ -47,6 +50,7 @@ export function partnershipPhase({ since }: PartnerMarkerState, now: Timestamp):
 /** Discards the shared secret so that the partners exchange a new one. Any alarm is retained. */
 export function discardPairSecret(partner: PartnerMarkerState): void {
   Object.assign(partner, { secret: null, since: null, tokens: [] })
+  delete partner.restoreProof
 }
 
 /** Whether the partner has an open impostor alarm, and no correctly marked message has arrived since that alarm. */

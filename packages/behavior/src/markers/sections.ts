@@ -1,5 +1,6 @@
 import { AskeeError, concat, fromUtf8, type Timestamp, utf8 } from '@askee/core'
 import type { FrameContent, FrameMetadata } from '@askee/keys'
+import { RESTORE_PROOF_BYTES } from './partner.ts'
 import {
   MARKER_MODES,
   type MarkerMode,
@@ -12,13 +13,15 @@ import {
 /**
  * A message with markers. It is encoded as eight sections in any order, each as `u8 number | u32 length | bytes`.
  * The section numbers are: 0 message type, 1 session checkpoint, 2 that checkpoint's leaf hashes, 3 body, 4 time (six bytes),
- * 5 marker mode, 6 control data, 7 padding.
+ * 5 marker mode and restore proof, 6 control data, 7 padding.
  */
 export interface MarkedMessage {
   readonly content: FrameContent
   readonly mode: MarkerMode
   /** Control data: empty, the partners' shared secret, or a clone-detection token. Default: empty. */
   readonly control?: Uint8Array
+  /** The sender's restore proof for this partner. Default: none. */
+  readonly restoreProof?: Uint8Array
   /** @deprecated Use `control`. */
   readonly told?: Uint8Array
 }
@@ -37,7 +40,7 @@ const EMPTY = new Uint8Array(0)
 
 /** @param extraPadding returns the number of bytes to add to a message of a given length */
 export function encodeMessageSections(
-  { content, mode, told = EMPTY, control = told }: MarkedMessage,
+  { content, mode, told = EMPTY, control = told, restoreProof = EMPTY }: MarkedMessage,
   ts: Timestamp,
   style: MessageStyle,
   traits: MarkerTraits,
@@ -50,11 +53,11 @@ export function encodeMessageSections(
     checkpoint?.leaves ?? EMPTY,
     body,
     timeBytes(ts, style, mode, traits),
-    Uint8Array.of(MARKER_MODES.indexOf(mode)),
+    Uint8Array.of(MARKER_MODES.indexOf(mode), ...restoreProof),
     control,
     new Uint8Array(PADDING_LENGTHS[style.padding] ?? 0),
   ]
-  // The length of section 7 is a marker. Every version reads only the first byte of section 5, so extra padding goes there.
+  // The length of section 7 is a marker. Every version ignores zeros at the end of section 5, so extra padding goes there.
   const extra = extraPadding(sections.reduce((sum, { byteLength }) => sum + HEAD_BYTES + byteLength, 0))
   if (extra > 0) sections[5] = concat(sections[5] as Uint8Array, new Uint8Array(extra))
   return concat(
@@ -75,7 +78,7 @@ export function encodeMessageSections(
 export function decodeMessageSections(
   bytes: Uint8Array,
   header: FrameMetadata,
-): Required<MarkedMessage> & { readonly style: MessageStyle } {
+): MarkedMessage & Required<Pick<MarkedMessage, 'control' | 'told'>> & { readonly style: MessageStyle } {
   const order: number[] = []
   const sections: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -97,11 +100,14 @@ export function decodeMessageSections(
   const hasValidSizes = time.byteLength === TIME_BYTES && typ.byteLength <= MAX_TYPE_BYTES
   if (!hasValidSizes || mode === undefined || padding < 0) throw malformed()
   const markerTime = Buffer.from(time.buffer, time.byteOffset, TIME_BYTES).readUIntBE(0, TIME_BYTES)
+  const restoreProof = modeByte.subarray(1, 1 + RESTORE_PROOF_BYTES)
+  const hasProof = restoreProof.byteLength === RESTORE_PROOF_BYTES && restoreProof.some((byte) => byte !== 0)
   return {
     content: { typ: textOf(typ), checkpoint: header.checkpoint ? { document, leaves } : undefined, body },
     mode,
     control,
     told: control,
+    ...(hasProof && { restoreProof }),
     style: {
       order,
       padding,
