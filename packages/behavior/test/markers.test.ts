@@ -263,7 +263,7 @@ describe('impostor detection by markers', () => {
     expect(openMarkerTestSession(alice, bob, time).ask('me')).toBe('me')
   })
 
-  it('BEH-2 accepts a peer as a new partner after a week in which all its markers were wrong', async () => {
+  it('BEH-7 never accepts a suspect by itself, even if the real partner stays silent', async () => {
     bob = await createMarkerTestNode('bob', time, undefined, { policy: 'enforce' })
     await becomePartners()
     // Alice lost her disk and restored her keys from a backup.
@@ -282,7 +282,7 @@ describe('impostor detection by markers', () => {
       await time.advance(DAY)
       for (let i = 0; i < 10; i++) isAccepted()
     }
-    expect(isAccepted()).toBe(true)
+    expect(isAccepted()).toBe(false)
   })
 
   it.each(['lost', 'kept'])(

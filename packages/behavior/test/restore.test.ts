@@ -1,4 +1,4 @@
-import { utf8 } from '@askee/core'
+import { type NodeId, utf8 } from '@askee/core'
 import { seededRandom, VirtualTime } from '@askee/core/testing'
 import { FRAME_KINDS } from '@askee/keys'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -85,6 +85,26 @@ describe.each([
       return decodeMessageSections(own.write(content, header), header).control.byteLength
     })
     expect(tokenLengths).toEqual([8, 0])
+  })
+})
+
+describe('a stored alarm', () => {
+  const start = async (cause: 'copy' | 'impostor', seed: Uint8Array<ArrayBuffer> | undefined) => {
+    const partner = { peer: 'alice', secret: new Uint8Array(32), since: 1, right: 1, tokens: [] }
+    const kept = { v: 1 as const, seed, partners: [{ ...partner, alarm: { at: 2, cause } }] }
+    const { markers } = await createMarkerTestNode('bob', new VirtualTime(), { kept })
+    return markers.alarmOf('alice' as NodeId)?.cause
+  }
+
+  it('BEH-7 survives a restart', async () => {
+    expect(await start('copy', new Uint8Array(32))).toBe('copy')
+  })
+
+  it('BEH-7 survives an update from 0.6.0, unless a restore may have caused it', async () => {
+    expect([await start('impostor', undefined), await start('copy', undefined)]).toEqual([
+      'impostor',
+      undefined,
+    ])
   })
 })
 

@@ -7,7 +7,6 @@ import {
   type AlarmCause,
   CLONE_DETECTION_TOKEN_BYTES,
   discardPairSecret,
-  mayReplaceSilentPartner,
   PAIR_SECRET_BYTES,
   type PartnerMarkerState,
   partnershipPhase,
@@ -56,8 +55,6 @@ export interface PartnerSuspicion {
   suspectedAt: Milliseconds
   /** The time and cause of the last logged alarm. */
   lastLogged: { readonly at: Milliseconds; readonly cause: AlarmCause } | undefined
-  /** When a message last raised an alarm. */
-  alarmedAt: Milliseconds
   /** The clone detector of each conversation. */
   readonly cloneDetectors: Map<string, CloneDetector>
 }
@@ -136,20 +133,13 @@ export function createMarkerCodec(
 
   /** Adds a message's evidence to a sum that never falls below zero, and raises an alarm when it reaches the threshold. */
   const addEvidence = (verification: MarkerVerificationResult, readingSince: Milliseconds): void => {
-    const now = clock.now()
     components.verified(verification, clock.monotonic() - readingSince)
-    if (verification.evidence < 0) partner.right = now
+    if (verification.evidence < 0) partner.right = clock.now()
     suspicion = Math.max(0, suspicion + verification.evidence)
     if (verification.evidence <= 0) return
     shared.suspicion = isSuspicionFresh() ? Math.max(shared.suspicion, suspicion) : suspicion
     shared.suspectedAt = clock.monotonic()
-    if (suspicion < alarmThreshold(isAttacked() ? 'attacked' : ownMode())) return
-    if (mayReplaceSilentPartner(partner, now)) {
-      discardPairSecret(partner)
-      changed()
-      suspicion = 0
-      shared.suspicion = 0
-    } else alarm('impostor')
+    if (suspicion >= alarmThreshold(isAttacked() ? 'attacked' : ownMode())) alarm('impostor')
   }
 
   const handleControl = (control: Uint8Array): void => {

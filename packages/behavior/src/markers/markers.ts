@@ -93,7 +93,9 @@ export interface MarkerCounters {
 export interface MarkerService extends Startable {
   readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
-  /** A peer's risk tier: 3 for an hour after an impostor alarm or a demotion, 2 while its messages are unusual, otherwise 1. */
+  /** The open alarm about a peer. Only `accept` ends it. */
+  alarmOf(peer: NodeId): PartnerStatus['alarm']
+  /** A peer's risk tier: 3 while it is demoted, 2 while its messages are unusual, otherwise 1. */
   tierOf(peer: NodeId): RiskTier
   /**
    * Registers a listener that is called for each message from a detected impostor. An unknown peer cannot trigger the listener,
@@ -158,13 +160,13 @@ export function createMarkerService(
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
 
-  /** Selects the partners to persist. Established partners have priority, because new identities are cheap for an attacker. */
+  /** Selects the partners to persist. Suspected and established partners have priority, because new identities are cheap for an attacker. */
   const partnersToRetain = (): PartnerMarkerState[] => {
-    const isActive = (partner: PartnerMarkerState) =>
-      Number(partnershipPhase(partner, clock.now()) === 'active')
+    const priority = (partner: PartnerMarkerState) =>
+      partner.alarm === null ? Number(partnershipPhase(partner, clock.now()) === 'active') : 2
     return [...partners.values()]
       .filter(shouldPersist)
-      .sort((a, b) => isActive(b) - isActive(a) || b.right - a.right)
+      .sort((a, b) => priority(b) - priority(a) || b.right - a.right)
       .slice(0, MAX_PARTNERS)
   }
   const write = (): void => {
@@ -190,17 +192,17 @@ export function createMarkerService(
     }
     // Record only the first alarm since the genuine partner's last message.
     if (partner.alarm === null || partner.alarm.cause !== cause || partner.right > partner.alarm.at) {
+      const isNew = partner.alarm === null
       partner.alarm = { at, cause }
-      changed()
+      if (isNew) write()
+      else changed()
     }
     attackedUntil = now + ALERT_DURATION * 2 ** (2 * traits().paranoia - 1)
-    evidence.alarmedAt = now
     listeners.emit(partner.peer as NodeId)
     if (policy === 'enforce') throw new AskeeError('session/unusual', ALARM_MESSAGES[cause])
   }
   const tierOf = (peer: string): RiskTier => {
-    const alarmedAt = shared.get(peer)?.alarmedAt ?? NEVER
-    if (clock.monotonic() - alarmedAt < ALERT_DURATION || isDemoted(peer)) return 3
+    if (isDemoted(peer)) return 3
     return workload.tierOf(peer) > 1 ? 2 : 1
   }
   const evictPartners = (): void => {
@@ -259,6 +261,7 @@ export function createMarkerService(
         return { peer: peer as NodeId, phase, since, alarm, odd, tier: tierOf(peer) }
       })
     },
+    alarmOf: (peer) => partners.get(peer)?.alarm ?? null,
     tierOf,
     onAlarm: listeners.add,
     onDemotion: demotionListeners.add,
@@ -280,16 +283,18 @@ export function createMarkerService(
       const evidence = shared.get(partner.peer)
       if (evidence !== undefined) Object.assign(evidence, emptyEvidence())
       counts.falseAlarms++
-      changed()
+      write()
       return partner.peer as NodeId
     },
     counts: () => ({ ...counts }),
     async start() {
       const stored = memory.read()
       for (const partner of stored?.partners ?? []) partners.set(partner.peer, partner)
-      // A new seed is written at once, so that it precedes every backup.
-      if (stored?.seed === undefined) write()
-      else seed = stored.seed
+      if (stored?.seed === undefined) {
+        for (const partner of partners.values()) if (hasObsoleteAlarm(partner)) partner.alarm = null
+        // The new seed is written at once, so that it precedes every backup.
+        write()
+      } else seed = stored.seed
       cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge(clock.now()))
     },
     async stop() {
@@ -303,10 +308,15 @@ function emptyEvidence(): PartnerSuspicion {
   return {
     suspicion: 0,
     suspectedAt: NEVER,
-    alarmedAt: NEVER,
+
     lastLogged: undefined,
     cloneDetectors: new Map(),
   }
+}
+
+/** Versions up to 0.6.0 took a restore for a copy, and left an alarm open after they had accepted the suspect. */
+function hasObsoleteAlarm({ alarm, since }: PartnerMarkerState): boolean {
+  return alarm !== null && (alarm.cause === 'copy' || since === null || since > alarm.at)
 }
 
 function shouldPersist({ secret, alarm }: PartnerMarkerState): boolean {

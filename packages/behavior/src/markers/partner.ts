@@ -1,12 +1,10 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Timestamp } from '@askee/core'
 import { exactBytes } from '@askee/core/schemas'
 import { DAY } from '@askee/core/units'
 import { z } from 'zod'
 
 /** The grace period after partners first share a secret. If one loses it in this period, they exchange a new one silently. */
 const BASELINE_PERIOD = DAY
-/** If all messages in a partner's name have had wrong markers for this long, their sender is accepted as a new partner. */
-const REPLACEMENT_DELAY: Milliseconds = 7 * DAY
 export const PAIR_SECRET_BYTES = 32
 export const CLONE_DETECTION_TOKEN_BYTES = 8
 export const RESTORE_PROOF_BYTES = 16
@@ -56,9 +54,4 @@ export function discardPairSecret(partner: PartnerMarkerState): void {
 /** Whether the partner has an open impostor alarm, and no correctly marked message has arrived since that alarm. */
 export function isSilentSinceAlarm({ alarm, right }: PartnerMarkerState): boolean {
   return alarm !== null && alarm.cause === 'impostor' && right < alarm.at
-}
-
-/** Whether to accept the suspected impostor as the partner: no correct marker came for `REPLACEMENT_DELAY` after the alarm. */
-export function mayReplaceSilentPartner(partner: PartnerMarkerState, now: Timestamp): boolean {
-  return isSilentSinceAlarm(partner) && now - (partner.alarm?.at ?? now) > REPLACEMENT_DELAY
 }
