@@ -146,7 +146,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
       NOTHING,
       'a status key, `~`, the status list',
     ],
-    ['keys/documents/1', KEY_DOCUMENTS_LIMITS, NOTHING, keyDocumentsSchema],
+    ['keys/documents/1', KEY_DOCUMENTS_LIMITS, 'the time, or no bytes', keyDocumentsSchema],
     ['session/open/1', sessions.OPEN_LIMITS, 'a sealed hello', 'a sealed acceptance or refusal'],
     ['session/checkpoint/1', sessions.CHECKPOINT_LIMITS, 'a message of kind 4', 'a message of kind 5'],
   ],

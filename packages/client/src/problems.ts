@@ -20,7 +20,13 @@ const CAUSES = {
   browser: /^fault\/browser-limit$/,
   proofs: /^proofs\//,
   outdated: /^compute\/(needs|claims)$/,
-  clock: /^(compute\/future|consent\/not-yet-valid|(envelope|session)\/(future|stale))$/,
+  clock:
+    /^(compute\/future|consent\/not-yet-valid|(envelope|session)\/(future|stale)|keys\/(clock-skew|bundle-expired))$/,
+  /** A refusal carries the other computer's code, so the texts of the key errors blame neither side. */
+  'identity-revoked': /^keys\/identity-revoked$/,
+  'key-exchange':
+    /^keys\/(no-peer-key|unknown-key|(key-)?revoked|key-expired|not-started|bundle-.*|revocation-forged)$/,
+  'key-store': /^keys\//,
   /** `compute/journal`: the project's disk is full or fails, which no volunteer can mend. */
   rejected: /^compute\/(reputation|excluded|enough-nodes|journal)$/,
   network: /^(mesh|session|envelope)\//,

@@ -24,6 +24,7 @@ export const VOLUNTEER_STATES = [
   'not-admitted',
   'removed',
   'blocked',
+  'clock-differs',
   'no-offer',
   'consent-ended',
   'offline',

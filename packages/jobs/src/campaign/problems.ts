@@ -48,6 +48,15 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
   proofs: ['unable to prove answers', 'See: askee help researchers/checkers#proofs'],
   outdated: ['without a feature that the job needs', 'Ask its owner to update Askee.'],
   clock: ["with a clock that differs from this computer's", 'Check the date and time on both.'],
+  'identity-revoked': [
+    "stopped by a revoked identity, its own or this computer's",
+    'The computer whose identity was revoked needs a new one. See: askee help operators/keys',
+  ],
+  'key-exchange': [
+    'unable to agree on encryption keys with this computer',
+    'Askee tries again. If that lasts, check the date and time on both.',
+  ],
+  'key-store': ['stopped by a key that cannot be used', ASK_OWNER],
   rejected: ['turned away by this job', 'The job has enough machines, or does not trust this one.'],
   network: ["unable to transfer a task's data", 'If that lasts, check the connection with askee status.'],
   unknown: ['with an error', 'The volunteer sees its message with: askee why'],

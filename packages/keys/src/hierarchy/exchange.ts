@@ -13,8 +13,9 @@ import {
 } from '@askee/core'
 import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
-import { type KeyBundle, MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES } from './documents.ts'
+import { type KeyBundle, MAX_KEY_BUNDLE_BYTES, MAX_REVOCATION_BYTES, verifyKeyBundle } from './documents.ts'
 import type { KeyAnnouncer, KeyRing } from './key-ring.ts'
+import type { PeerClocks } from './peer-clocks.ts'
 import type { PeerKeyCache } from './peer-keys.ts'
 import type { RevocationRecordService } from './revocation-records.ts'
 import { decodeAnnouncement, encodeAnnouncement, KEYS_TOPIC, type KeyAnnouncement } from './topic.ts'
@@ -47,6 +48,8 @@ export interface KeyExchangeComponents {
   readonly documents: KeyRing['documents']
   /** Key revocations in the DHT. Without it, a revocation that gossip missed is learned only from the node that issued it. */
   readonly records?: RevocationRecordService
+  /** With it, each request for keys carries the time, so that the other node can name a wrong clock too. */
+  readonly peerClocks?: PeerClocks
   readonly logger: Logger
 }
 
@@ -54,7 +57,8 @@ export interface KeyExchangeComponents {
 export interface KeyExchange extends Startable, KeyAnnouncer {
   /**
    * Returns a node's current public key for the given purpose, fetching it if none is cached.
-   * @throws AskeeError as `PeerKeyCache.current`, or a MeshErrorCode if the node is unreachable
+   * @throws AskeeError as `PeerKeyCache.current`, `keys/clock-skew` if the node's current keys are expired or not yet valid
+   *   by this node's clock, or a MeshErrorCode if the node is unreachable
    */
   current(node: NodeId, use: RotatingKeyUse, signal?: AbortSignal): Promise<KeyBundle>
   /** Fetches a node's signed public keys and revocations, ignoring any that are expired or signed by another node. */
@@ -78,17 +82,24 @@ export function createKeyAnnouncer(
 }
 
 export function createKeyExchange(components: KeyExchangeComponents): KeyExchange {
-  const { mesh, peerKeys, logger } = components
+  const { mesh, peerKeys, peerClocks, logger } = components
   const cancels: (() => void)[] = []
 
-  const acceptDocument = (kind: KeyAnnouncement['kind'], document: Uint8Array, from: NodeId): void => {
+  /** Returns the error code if the document is refused. */
+  const acceptDocument = (
+    kind: KeyAnnouncement['kind'],
+    document: Uint8Array,
+    from: NodeId,
+  ): string | undefined => {
     try {
       if (kind === 'bundle') peerKeys.acceptBundle(document, from)
       else if (kind === 'void') peerKeys.acceptVoid(document)
       else peerKeys.acceptRevocation(document, from)
+      return undefined
     } catch (error) {
       if (!(error instanceof AskeeError)) throw error
       logger.debug({ from, kind, code: error.code }, 'a key document was refused')
+      return error.code
     }
   }
 
@@ -116,12 +127,17 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
     }
   }
 
-  const fetch = async (node: NodeId, signal?: AbortSignal): Promise<void> => {
+  /** Returns the bundles that were accepted, or refused only because they have expired. */
+  const fetch = async (node: NodeId, signal?: AbortSignal): Promise<Uint8Array[]> => {
     const options = { maxResponseBytes: MAX_RESPONSE_BYTES, ...(signal === undefined ? {} : { signal }) }
-    const bytes = await mesh.request(node, KEY_DOCUMENTS_PROTOCOL, new Uint8Array(0), options)
+    const time = peerClocks?.encodeTime() ?? new Uint8Array(0)
+    const bytes = await mesh.request(node, KEY_DOCUMENTS_PROTOCOL, time, options)
     const { revocations, bundles } = decode(bytes, keyDocumentsSchema, MAX_RESPONSE_BYTES)
     for (const document of revocations) acceptDocument('revocation', document, node)
-    for (const document of bundles) acceptDocument('bundle', document, node)
+    return bundles.filter((document) => {
+      const refusal = acceptDocument('bundle', document, node)
+      return refusal === undefined || refusal === 'keys/bundle-expired'
+    })
   }
 
   return {
@@ -132,7 +148,8 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
           const { kind, document } = decodeAnnouncement(body)
           acceptDocument(kind, document, from)
         }),
-        mesh.handle(KEY_DOCUMENTS_PROTOCOL, KEY_DOCUMENTS_LIMITS, async () => {
+        mesh.handle(KEY_DOCUMENTS_PROTOCOL, KEY_DOCUMENTS_LIMITS, async ({ from, body }) => {
+          peerClocks?.compare(from, body)
           const { revocations, bundles } = components.documents()
           return encode({
             revocations: revocations.slice(-MAX_DOCUMENTS),
@@ -154,9 +171,26 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
         if (code !== 'keys/no-peer-key' && code !== 'keys/revoked') throw error
         logger.debug({ node, use, error: errorText(error) }, 'asking for a key')
       }
-      await fetch(node, signal)
-      return peerKeys.current(node, use)
+      const served = await fetch(node, signal)
+      try {
+        return peerKeys.current(node, use)
+      } catch (error) {
+        if (errorCode(error) === 'keys/identity-revoked') throw error
+        // A node serves the keys that are current by its own clock.
+        const key = served.map((bytes) => verifyKeyBundle(bytes, node).bundle).find((one) => one.use === use)
+        throw key === undefined ? error : createClockSkewError(key)
+      }
     },
-    fetch,
+    async fetch(node, signal) {
+      await fetch(node, signal)
+    },
   }
+}
+
+function createClockSkewError({ notBefore, expires }: KeyBundle): AskeeError {
+  const [from, until] = [notBefore, expires].map((at) => new Date(at).toISOString().slice(0, 16))
+  return new AskeeError(
+    'keys/clock-skew',
+    `the other computer's current key is valid from ${from}Z until ${until}Z`,
+  )
 }

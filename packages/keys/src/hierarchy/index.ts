@@ -12,6 +12,7 @@ export {
 } from './documents.ts'
 export * from './exchange.ts'
 export * from './key-ring.ts'
+export { createPeerClocks, type PeerClocks } from './peer-clocks.ts'
 export { createPeerKeyCache, type PeerKeyCache, type PeerKeyErrorCode } from './peer-keys.ts'
 export * from './revocation-records.ts'
 export { KEY_TRANSITIONS, type KeyState } from './states.ts'

@@ -73,7 +73,7 @@ const MAX_NODES = 20_000
 /** Maximum cached keys per node and purpose: the active key, its successor, and two that arrive out of order. */
 const MAX_BUNDLES = 4
 /** Tolerated clock skew, the same as for envelopes. */
-const CLOCK_SKEW = 5 * 60_000
+export const CLOCK_SKEW = 5 * 60_000
 
 interface Chain {
   bundles: KeyBundle[]

@@ -10,6 +10,7 @@ import {
 } from '@askee/core'
 import type { KeyExchange } from '../hierarchy/exchange.ts'
 import type { KeyRing } from '../hierarchy/key-ring.ts'
+import type { PeerClocks } from '../hierarchy/peer-clocks.ts'
 import type { PeerKeyCache } from '../hierarchy/peer-keys.ts'
 import { KEY_GRACE_PERIOD } from '../hierarchy/uses.ts'
 import type { Identity } from '../identity.ts'
@@ -60,6 +61,8 @@ export interface HandshakeComponents {
   readonly keyRing: Pick<KeyRing, 'keys'>
   readonly peerKeys: Pick<PeerKeyCache, 'current'>
   readonly exchange: Pick<KeyExchange, 'fetch'>
+  /** Receives whether the timestamp of a peer's handshake was acceptable. */
+  readonly peerClocks?: Pick<PeerClocks, 'record'>
   readonly ages: SessionAgeLimits
   /** Returns how many messages of a conversation may arrive out of order, or undefined for an unknown conversation. */
   readonly windowOf: (conv: string) => number | undefined
@@ -194,10 +197,13 @@ export async function acceptSession(
     if (opened.from !== from) {
       throw new AskeeError('session/wrong-peer', `a hello from ${opened.from} was sent by ${from}`)
     }
+    components.peerClocks?.record(from, false)
     return await answer(components, opened, received, store).catch((error: unknown) => {
       throw withSender(error, opened)
     })
   } catch (error) {
+    const code = errorCode(error)
+    if (code === 'envelope/stale' || code === 'envelope/future') components.peerClocks?.record(from, true)
     const reply = await encryptErrorReply(components.sealer, error)
     if (reply === undefined) throw error
     return reply

@@ -21,6 +21,7 @@ import {
   createKeyExchange,
   createKeyRing,
   createKeyTopicRules,
+  createPeerClocks,
   createPeerKeyCache,
   createSealedMesh,
   createSessionService,
@@ -31,6 +32,7 @@ import {
   openKeyStore,
   openSecureMessaging,
   openSoftwareDeviceKey,
+  type PeerClocks,
   type PeerKeyCache,
   type SecureMessaging,
   type SessionService,
@@ -66,6 +68,7 @@ export interface SessionNode {
   readonly ring: KeyRing
   readonly exchange: KeyExchange
   readonly peerKeys: PeerKeyCache
+  readonly peerClocks: PeerClocks
   readonly sessions: SessionService
   readonly conversations: SecureMessaging
   stop(): Promise<void>
@@ -102,8 +105,10 @@ export async function startSessionNode(
   const store = await openKeyStore({ directory, deviceKey, random })
   const mesh = wrap(makeMesh(identity, createKeyTopicRules(clock)))
   const peerKeys = createPeerKeyCache(clock)
+  const peerClocks = createPeerClocks(clock)
   const exchange: KeyExchange = createKeyExchange({
     mesh,
+    peerClocks,
     peerKeys,
     documents: () => ring.documents(),
     logger,
@@ -127,6 +132,7 @@ export async function startSessionNode(
       sealer,
       keyRing: ring,
       peerKeys,
+      peerClocks,
       exchange,
       conversations: () => conversations,
       isKnown,
@@ -144,6 +150,7 @@ export async function startSessionNode(
   await sessions.start()
   return {
     id: identity.id,
+    peerClocks,
     identity,
     mesh,
     sealed: createSealedMesh(

@@ -12,6 +12,7 @@ import {
   type KeyRing,
   type KeyStore,
   openSecureMessaging,
+  type PeerClocks,
   type PeerKeyCache,
   type SecureMessaging,
 } from '@askee/keys'
@@ -34,6 +35,7 @@ export interface NodeConversationsComponents extends SystemPorts {
   readonly mesh: Mesh
   readonly keyRing: KeyRing
   readonly peerKeys: PeerKeyCache
+  readonly peerClocks: PeerClocks
   readonly exchange: KeyExchange
   readonly audit: AuditSink
   /**

@@ -3,6 +3,7 @@ import {
   createKeyAnnouncer,
   createKeyExchange,
   createKeyRing,
+  createPeerClocks,
   createPeerKeyCache,
   createRevocationPublisher,
   createRevocationRecordService,
@@ -11,6 +12,7 @@ import {
   type KeyBundle,
   type KeyRing,
   type KeyRingComponents,
+  type PeerClocks,
   type PeerKeyCache,
   type RevocationPublisher,
   ROTATING_KEY_USES,
@@ -25,7 +27,7 @@ import {
 import { createRotationLog } from './rotation-log.ts'
 
 export interface NodeKeyServiceComponents
-  extends Omit<NodeConversationsComponents, 'keyRing' | 'peerKeys' | 'exchange'> {
+  extends Omit<NodeConversationsComponents, 'keyRing' | 'peerKeys' | 'peerClocks' | 'exchange'> {
   readonly sealLog: NonNullable<KeyRingComponents['sealLog']>
   /**
    * Whether the ID belongs to a peer with a live consent, or to the user's owner root. Stored identity revocations of such IDs
@@ -38,6 +40,7 @@ export interface NodeKeyServiceComponents
 export interface NodeKeyService extends Startable {
   /** The encrypted sessions that use these keys. */
   readonly conversations: NodeConversations
+  readonly peerClocks: Pick<PeerClocks, 'isSkewed'>
   keys(): ReturnType<KeyRing['keys']>
   /** Rotates the keys now and logs the rotation in the audit log. The old keys still decrypt during their grace period. */
   rotate(uses?: readonly RotatingKeyUse[]): Promise<void>
@@ -62,17 +65,32 @@ export interface NodeKeyService extends Startable {
 export function createNodeKeyService(components: NodeKeyServiceComponents): NodeKeyService {
   const { mesh, clock, logger, audit } = components
   const peerKeys = createPeerKeyCache(clock, undefined, components.isAdmitted)
+  const peerClocks = createPeerClocks(clock)
   const records = createRevocationRecordService(components)
   const announcer = createKeyAnnouncer({ mesh, records })
   const rotations = createRotationLog(audit)
   const ring = createKeyRing({ ...components, audit: rotations.sink, announcer })
   rotations.follow(ring)
-  const exchange = createKeyExchange({ mesh, peerKeys, documents: () => ring.documents(), records, logger })
-  const conversations = createNodeConversations({ ...components, keyRing: ring, peerKeys, exchange })
+  const exchange = createKeyExchange({
+    mesh,
+    peerKeys,
+    peerClocks,
+    documents: () => ring.documents(),
+    records,
+    logger,
+  })
+  const conversations = createNodeConversations({
+    ...components,
+    keyRing: ring,
+    peerKeys,
+    peerClocks,
+    exchange,
+  })
   let stopAll = async (): Promise<void> => {}
 
   return {
     conversations,
+    peerClocks,
     async start(signal) {
       const revoked = createRevokedIdentityStore({ ...components, peerKeys })
       stopAll = await startAll([revoked, exchange, ring, conversations], signal)

@@ -11,6 +11,7 @@ import type { Member, Requester, Standing, VolunteerActivity } from '@askee/comp
 import type { Clock, Mesh, NodeId } from '@askee/core'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toTransfersField } from '../../http/transfer-views.ts'
+import type { NodeKeyService } from '../keys/service.ts'
 import type { VolunteerRoster } from './roster.ts'
 
 interface VolunteerComponents {
@@ -20,6 +21,7 @@ interface VolunteerComponents {
   }
   readonly mesh: Pick<Mesh, 'isConnected'>
   readonly clock: Clock
+  readonly nodeKeys?: Pick<NodeKeyService, 'peerClocks'>
 }
 
 const STATE_OF_ACTIVITY: Readonly<Record<VolunteerActivity, VolunteerState>> = {
@@ -68,6 +70,7 @@ const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set([
   'not-admitted',
   'removed',
   'blocked',
+  'clock-differs',
   'consent-ended',
   'offline',
 ])
@@ -94,7 +97,7 @@ export function createVolunteerHandlers(
   }
 }
 
-function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents): VolunteerView[] {
+function listVolunteers({ roster, requester, mesh, clock, nodeKeys }: VolunteerComponents): VolunteerView[] {
   const now = clock.now()
   const states = statesInCampaigns(requester)
   const transfers = Map.groupBy(requester.transfers(), ({ peer }) => peer)
@@ -114,6 +117,7 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
     const imposed = STATE_OF_STANDING[standing.status]
     if (imposed !== null) return imposed ?? 'not-admitted'
     const state = states.get(node) ?? (hasWork ? 'no-offer' : 'no-task')
+    if (isConnected && nodeKeys?.peerClocks.isSkewed(node)) return 'clock-differs'
     if (isConnected && state === 'working') return state
     if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
     return isConnected ? state : 'offline'
