@@ -18,7 +18,7 @@ export const WINDOW_AREAS = listAreas(`${source}i18n`)
 /** The areas that only the invitation page has. */
 export const PAGE_AREAS = listAreas(`${source}invitation-page/i18n`)
 /** The areas that the desktop app's own menus and notifications use. */
-const DESKTOP_AREAS = ['common', 'status', 'tray']
+const DESKTOP_AREAS = ['alarms', 'common', 'status', 'tray']
 /** The areas that have texts for the agent's codes. */
 const CODE_AREAS = ['machine', 'researcher', 'status', 'volunteer']
 

@@ -1,5 +1,8 @@
 /** The window's English texts for the agent's codes, which the command prints too. They need no message formatter. */
-import type { ContentGroupView, ReasonCode, StateReasonView } from '@askee/client'
+import type { AlarmView, ContentGroupView, ReasonCode, StateReasonView } from '@askee/client'
+import { shortNodeId } from '@askee/core/text'
+import { type AlarmText, selectAlarmTexts } from './alarm-text.ts'
+import alarms from './en/alarms.json' with { type: 'json' }
 import researcher from './en/researcher.json' with { type: 'json' }
 import status from './en/status.json' with { type: 'json' }
 import volunteer from './en/volunteer.json' with { type: 'json' }
@@ -45,4 +48,11 @@ export function nameRecordContent(kind: ContentGroupView['kind']): string {
 /** Says why a volunteer entered its zone. */
 export function explainZoneChange(cause: string): string {
   return explain(researcher.trust.causes, cause)
+}
+
+/** Describes an alarm. The title holds the computer's untrusted name, so escape it for a terminal. */
+export function describeAlarm({ kind, node, name }: AlarmView): AlarmText {
+  const texts = selectAlarmTexts(alarms.alarms.kinds, kind)
+  const shown = name === null ? `computer ${shortNodeId(node)}` : JSON.stringify(name)
+  return { ...texts, title: fill(texts.title, { name: shown }) }
 }

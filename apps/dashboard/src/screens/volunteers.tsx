@@ -12,7 +12,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, Fold, Headline, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
-import { bytes, computerName, count, duration, messages, moment, shortId } from '../i18n/index.ts'
+import { bytes, computerName, count, duration, lookUp, messages, moment, shortId } from '../i18n/index.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
 import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
@@ -178,9 +178,10 @@ function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.El
 const OPPOSITE = { upload: 'download', download: 'upload' } as const
 
 function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
-  const { columns, states } = messages.volunteers
+  const { columns, states, exclusions } = messages.volunteers
   const { node, state, cpus, taskTimeMs, lastSeen, transfers: [transfer] = [] } = volunteer
   const name = volunteerName(volunteer)
+  const exclusion = lookUp(exclusions, volunteer.standing?.status ?? '')
   return (
     <tr>
       <th scope="row">
@@ -189,6 +190,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
       </th>
       <td data-state={state}>
         {states[state][0]}
+        {exclusion !== undefined && <div class="quiet">{exclusion}</div>}
         {transfer && (
           <div class="quiet">
             {describeTransfer({ ...transfer, direction: OPPOSITE[transfer.direction] }, messages)}{' '}
