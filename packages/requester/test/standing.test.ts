@@ -284,6 +284,25 @@ describe('a replaced personality', () => {
     expect(apply(node, { personality: 'q', since: 5 })).toBe('admitted')
   })
 
+  it('BEH-7 is announced as a change once, so that it is backed up', () => {
+    const { admission } = createProject()
+    const changes: unknown[] = []
+    admission.onChange((node) => changes.push(node))
+    for (let i = 0; i < 2; i++)
+      expect(admission.replacePersonality(claim('p', A), claim('q', A))).toBe('voided')
+    expect(changes).toEqual([A])
+  })
+
+  it('BEH-7 moves no standing when its notice is repeated', () => {
+    const { admission, apply, decide, status } = createProject()
+    admission.replacePersonality(claim('p', A), claim('q', A))
+    decide(B, 'blocked')
+    const repeat = () => admission.replacePersonality(claim('p', A, 20), claim('q', A, 20), claim('p', B, 9))
+    expect([repeat(), status(A)]).toEqual(['voided', 'admitted'])
+    apply(C, { personality: 'q', since: 9 })
+    expect([repeat(), status(A), status(C)]).toEqual(['voided', 'retired', 'admitted'])
+  })
+
   it('PER-8 takes back a standing that a thief has merged with its own', () => {
     const { admission, apply, decide, status } = createProject()
     decide(C, 'approved')

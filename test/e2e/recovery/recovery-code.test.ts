@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestWithoutRecovery } from '@askee/consent'
@@ -119,6 +119,41 @@ function createNeighborhood() {
   })
   return { folder, computers }
 }
+
+it('BEH-7 a replaced code stays revoked after its project is restored from an earlier copy', async () => {
+  const { folder, computers } = createNeighborhood()
+  const [data, backup] = [join(folder, 'project'), join(folder, 'backup')]
+  const volunteer = await computers.start('volunteer')
+  const startProject = async (): Promise<Computer> => {
+    const started = await computers.start('project')
+    await volunteer.mesh.dial(started.mesh.addresses()[0] as string)
+    return started
+  }
+  const personalityAt = ({ requester }: Computer) =>
+    (requester.admission.lineageOf(volunteer.node) as { personality?: { id: string } }).personality?.id
+  let project = await startProject()
+  await computers.join(volunteer, 'project')
+  await expect.poll(() => project.requester.admission.members([volunteer.node])).toHaveLength(1)
+  await project.client.changeVolunteer(volunteer.node, { label: 'kitchen' })
+  await volunteer.client.recoveryCode()
+  // The project records a member's personality at its next application.
+  await computers.stop(['project'])
+  project = await startProject()
+  await expect.poll(() => personalityAt(project)).toBeDefined()
+  const stolen = personalityAt(project)
+  await computers.stop(['project'])
+  cpSync(data, backup, { recursive: true })
+  project = await startProject()
+  expect((await volunteer.client.replaceRecoveryCode()).oldCode).toBeNull()
+  const replacement = personalityAt(project)
+  expect(replacement).not.toBe(stolen)
+
+  await computers.stop(['project'])
+  rmSync(data, { recursive: true })
+  renameSync(backup, data)
+  project = await startProject()
+  await expect.poll(() => personalityAt(project)).toBe(replacement)
+})
 
 it('PER-8 a repair that finds no consents does not withdraw the fragment', async () => {
   const { folder, computers } = createNeighborhood()

@@ -30,6 +30,8 @@ export const replacementSchema = z.strictObject({
   v: z.literal(1),
   former: announcementField,
   next: announcementField,
+  /** Set once the project has confirmed. Version 0.6.0 refuses the field, because there a repetition could move a standing. */
+  isRepeat: z.literal(true).optional(),
 })
 
 const POLL_INTERVAL: Milliseconds = 5000
@@ -37,7 +39,10 @@ const MIN_RETRY_DELAY: Milliseconds = MINUTE
 const MAX_RETRY_DELAY: Milliseconds = 6 * HOUR
 
 const nodes = z.array(z.string().transform((id) => id as NodeId))
-/** Each replaced seed, with the projects and holders that have not confirmed the replacement, and those where it stays valid. */
+/**
+ * Each replaced seed, with the projects and holders that have not confirmed the replacement, and those where it stays valid.
+ * The projects in `revokedIn` are notified again after each new connection, because a restore may have undone the replacement.
+ */
 const stateSchema = z.array(
   z.object({
     seed: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
@@ -45,6 +50,7 @@ const stateSchema = z.array(
     projects: nodes,
     holders: nodes,
     validIn: nodes,
+    revokedIn: nodes.default([]),
   }),
 )
 type Replaced = z.output<typeof stateSchema>[number]
@@ -93,18 +99,27 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
 
   function save(next: readonly Replaced[]): void {
     state = next.filter(
-      ({ projects, holders, validIn }) => projects.length + holders.length + validIn.length > 0,
+      ({ projects, holders, validIn, revokedIn }) =>
+        [projects, holders, validIn, revokedIn].flat().length > 0,
     )
     file.write(state)
   }
 
   /** The former announcement is a claim to the standing, so it is sent only under a consent. */
-  async function notify(project: NodeId, { seed, at }: Replaced): Promise<'voided' | 'shared' | undefined> {
+  async function notify(
+    project: NodeId,
+    { seed, at, revokedIn }: Replaced,
+  ): Promise<'voided' | 'shared' | undefined> {
     if (!hasLiveConsent(project) || !mesh.isConnected(project) || !mayTry(`${at} ${project}`))
       return undefined
     const sign = (from: Uint8Array): Uint8Array =>
       signAnnouncement({ ...personality.genesis(), seed: from }, mesh.self, project, Math.floor(clock.now()))
-    const request = encode({ v: 1, former: sign(seed), next: sign(personality.genesis().seed) })
+    const request = encode({
+      v: 1,
+      former: sign(seed),
+      next: sign(personality.genesis().seed),
+      ...(revokedIn.includes(project) && { isRepeat: true }),
+    })
     return mesh.request(project, REPLACE, request, { maxResponseBytes: 1, signal }).then(
       (response) => (response.byteLength === 0 ? 'voided' : 'shared'),
       (error: unknown) => {
@@ -135,11 +150,19 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
 
   async function announce(isForUser: boolean): Promise<void> {
     for (const replaced of state.filter(isReplaced)) {
-      const outcomes = await Promise.all(replaced.projects.map((project) => notify(project, replaced)))
-      const projects = replaced.projects.filter((_, i) => !outcomes[i])
+      const notified = [...replaced.revokedIn, ...replaced.projects]
+      const outcomes = await Promise.all(
+        notified.map(
+          async (project) =>
+            (await notify(project, replaced)) ??
+            (replaced.revokedIn.includes(project) ? 'voided' : undefined),
+        ),
+      )
+      const having = (outcome: (typeof outcomes)[number]) =>
+        notified.filter((_, i) => outcomes[i] === outcome)
       const holders = await withdraw(replaced, isForUser)
-      const validIn = [...replaced.validIn, ...replaced.projects.filter((_, i) => outcomes[i] === 'shared')]
-      const next = { ...replaced, projects, holders, validIn }
+      const validIn = [...replaced.validIn, ...having('shared')]
+      const next = { ...replaced, projects: having(undefined), holders, validIn, revokedIn: having('voided') }
       if (!isDeepStrictEqual(next, replaced)) save(state.map((one) => (one === replaced ? next : one)))
     }
   }
@@ -149,7 +172,7 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
       const { seed } = personality.genesis()
       save([
         ...state.filter(isReplaced),
-        { seed, at: clock.now(), projects: [...projects], holders: [...holders], validIn: [] },
+        { seed, at: clock.now(), projects: [...projects], holders: [...holders], validIn: [], revokedIn: [] },
       ])
     },
     announce() {
@@ -176,8 +199,11 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
               'personality/not-replaced',
               'another computer has the standing of this personality',
             )
-          for (const announced of [former, next]) personality.recognize(announced)
+          if (!request.isRepeat) for (const announced of [former, next]) personality.recognize(announced)
           return outcome === 'shared' ? Uint8Array.of(1) : new Uint8Array(0)
+        }),
+        mesh.onPeer((peer) => {
+          for (const { at } of state) retries.delete(`${at} ${peer}`)
         }),
         timers.every(POLL_INTERVAL, () => {
           queue

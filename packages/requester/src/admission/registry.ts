@@ -31,7 +31,7 @@ import type {
   Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
-import { applyDecision, asApplicant, imposedStatus, type MemberRecord } from './member.ts'
+import { applyDecision, asApplicant, imposedStatus, type MemberRecord, personalitiesOf } from './member.ts'
 import { StandingMover } from './standing-mover.ts'
 import { AdmissionStore } from './store.ts'
 
@@ -264,8 +264,17 @@ export class AdmissionRegistry implements Admission {
     next: PersonalityClaim,
     previous?: PersonalityClaim,
   ): ReplacementOutcome {
+    // A volunteer repeats its notice in case this project was restored. A repetition must not move the standing.
+    let holder = this.#recordOf(former.node)
+    while (holder.successor !== undefined) holder = this.#recordOf(holder.successor)
+    const valid = personalitiesOf(holder)
+    if (valid.includes(next.personality) || holder.replaced?.includes(former.personality))
+      return valid.includes(former.personality) ? 'shared' : 'voided'
     this.identify(former, previous)
-    return this.#mover.replace(former, next, previous)
+    const outcome = this.#mover.replace(former, next, previous)
+    // The change triggers a backup.
+    if (outcome !== 'refused') this.#listeners.emit(former.node)
+    return outcome
   }
 
   setMoveHandler(handler: MoveHandler): void {
