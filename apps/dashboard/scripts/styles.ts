@@ -31,14 +31,15 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
     'consent/introduction.tsx',
     'volunteers/invitation.tsx',
   ],
+  alarms: ['status/alarms.tsx'],
   home: ['status/*', 'screens/{campaigns,status}.tsx'],
   audit: ['screens/audit.tsx'],
   help: ['help/*', 'screens/help.tsx'],
   prompt: ['prompt/*'],
 }
 
-/** The static invitation page has only one sheet of its own, so it needs no scopes. */
-const PAGE_SHEETS: readonly string[] = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
+/** The static invitation page has few sheets of its own, so it needs no scopes. */
+const PAGE_SHEETS: readonly string[] = ['tokens', 'text', 'controls', 'lists', 'invitation-page', 'downloads']
 
 /** @throws Error that lists the violations of the scopes */
 export function buildWindowStyles(): string {

@@ -2,7 +2,7 @@ import type { ControlClient } from '@askee/client'
 import type { DesktopBridge } from '@askee/dashboard/desktop'
 import { WORK_NOW } from '@askee/dashboard/work-now'
 import type { AgentMonitor } from './agent/monitor.ts'
-import type { TrayAction } from './tray/model.ts'
+import type { TrayAction } from './tray/items.ts'
 import type { AgentWindow } from './window.ts'
 
 export interface ActionComponents {
@@ -33,6 +33,8 @@ export async function performAction(components: ActionComponents, act: TrayActio
       return client.runAnyway(WORK_NOW)
     case 'finish':
       return client.finish()
+    case 'answer':
+      return client.answerAlarm(act.alarm, { answer: act.answer })
     case 'rules':
       return client.setRules(act.change)
     case 'revoke':

@@ -1,7 +1,7 @@
 import { systemTimers } from '@askee/core'
 import type { ElectronApi } from './electron.ts'
 import type { Notice } from './notifications.ts'
-import type { TrayAction } from './tray/model.ts'
+import type { TrayAction } from './tray/items.ts'
 
 /** Not every failure is reported, so a notification that has not appeared after this time counts as not shown. */
 const SHOW_TIMEOUT_MS = 10_000

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
-import type { DamageView, ProjectView } from '@askee/client'
+import type { AlarmView, DamageView, ProjectView } from '@askee/client'
 import { systemTimers } from '@askee/core'
 import { DAY, MINUTE } from '@askee/core/units'
 import type { Messages } from '@askee/dashboard/i18n'
 import type { SettingsStore } from './settings.ts'
-import type { TrayAction } from './tray/model.ts'
+import { describeTrayAlarm, summarizeAlarms } from './tray/alarms.ts'
+import type { TrayAction } from './tray/items.ts'
 import type { Question } from './tray/questions.ts'
 import { quoteRequesterName, sanitize } from './tray/status-text.ts'
 
@@ -28,6 +29,8 @@ export interface Notice {
 export interface Notifier {
   /** Announces new questions. Invitations that arrive together get one notification. */
   announceQuestions(questions: readonly Question[], messages: Messages): void
+  /** Announces new alarms. Those that open together get one notification. */
+  announceAlarms(alarms: readonly AlarmView[], messages: Messages): void
   /** Announces damaged files, unless the agent continues as before. */
   announceDamage(damage: readonly DamageView[], messages: Messages): void
   /** Asks about starting at login, for a consent from the command line or from an earlier version. */
@@ -80,6 +83,13 @@ export function createNotifier(
         const about = question.type === 'invitation' ? invitations : [question]
         announce({ title: question.text, body: explain(question, messages), act }, about)
       }
+    },
+    announceAlarms(alarms, messages) {
+      const fresh = alarms.map((alarm) => ({ ...alarm, key: `alarm/${alarm.id}/${alarm.at}` })).filter(isNew)
+      if (fresh[0] === undefined || !settings.get().notifications) return
+      const { title, text } = describeTrayAlarm(fresh[0], messages)
+      const notice = { title: summarizeAlarms(fresh, messages), body: fresh.length === 1 ? text : title }
+      announce({ ...notice, act: { type: 'open', screen: 'now' } }, fresh)
     },
     announceDamage(damage, { damage: text }) {
       const act = { type: 'open', screen: 'now' } as const

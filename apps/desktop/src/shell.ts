@@ -7,7 +7,7 @@ import { getMessages, type Language, type Messages, selectLanguage } from '@aske
 import { linkScreen, performAction } from './actions.ts'
 import { type AgentMonitor, monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
-import { listDamage, needsRepair } from './agent/status.ts'
+import { listAlarms, listDamage, needsRepair } from './agent/status.ts'
 import { buildApplicationMenu } from './app-menu.ts'
 import { serveBridge } from './bridge.ts'
 import { startWatchdog } from './crash-recovery.ts'
@@ -25,14 +25,15 @@ import { launchSelfTest } from './self-test/launch.ts'
 import { openSettings } from './settings.ts'
 import { spawnDetached } from './spawn-detached.ts'
 import { createTrayView, type TrayView } from './tray/icon.ts'
+import type { TrayAction } from './tray/items.ts'
 import { followLanguage } from './tray/language.ts'
-import { buildTrayModel, type TrayAction } from './tray/model.ts'
+import { buildTrayModel } from './tray/model.ts'
 import { listQuestions } from './tray/questions.ts'
 import { describeStatus } from './tray/status-text.ts'
 import { createUpgradeDetector } from './upgrade.ts'
 import { type AgentWindow, createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
-/** How often the app checks for alarms, thanks, news and an upgrade of its files. */
+/** How often the app checks for thanks, news and an upgrade of its files. */
 const CHECK_PERIOD_MS = 60_000
 const STOP_RETRY_MS = 3000
 /** The option that ends a running app and its agent. */
@@ -152,7 +153,6 @@ export async function runDesktopApp(
     return loaded
   }
   let messages = loadMessages()
-  let hasKeyAlarm = false
   let hasSession = false
   const followWindows = (): void => {
     const isOpen = window.isOpen() || prompt.isOpen()
@@ -241,13 +241,13 @@ export async function runDesktopApp(
         language: language(),
         settings: readSettings(),
         questions,
-        hasKeyAlarm,
         now,
       }),
     )
     // An invitation may be on screen in the prompt. It is announced if it is still unanswered when the prompt has closed.
     const unseen = questions.filter(({ type }) => type !== 'invitation' || !prompt.isOpen())
     notifier.announceQuestions(unseen, messages)
+    notifier.announceAlarms(listAlarms(status), messages)
     notifier.announceDamage(listDamage(status), messages)
   }
 
@@ -307,11 +307,11 @@ export async function runDesktopApp(
     draw()
     const status = agent.status()
     if (status.agent !== 'answers') return
-    hasKeyAlarm = Boolean((await client.status(undefined, 0)).keyAlarms?.length)
-    draw()
     if (atLogin?.isSet() === false && status.consents.some(({ live }) => live))
       notifier.askAboutLogin(messages)
     if (isUpgraded() && !window.isOpen() && !prompt.isOpen()) return restart()
+    // Thanks and news could be an impostor's.
+    if (listAlarms(status).length > 0) return
     notifier.announceStory(await client.projects(), messages, systemClock.now())
   }
   /** Restarts the agent and the app in the installed version. The agent first lets its tasks finish. */

@@ -11,7 +11,12 @@ import type { AgentStatus } from '../src/agent/status.ts'
 
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
-const OTHER_ROUTES = { practice: async () => null, expiringConsents: async () => [], rules: async () => ({}) }
+const OTHER_ROUTES = {
+  alarms: async () => [],
+  practice: async () => null,
+  expiringConsents: async () => [],
+  rules: async () => ({}),
+}
 
 it('DSK-1 shows the agent as idle without the usual delay when a consent ends', async () => {
   const working = { state: 'working', reasons: [], running: [] }

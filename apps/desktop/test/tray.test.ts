@@ -4,7 +4,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import { createLoginItemRelease } from '../src/login-release.ts'
-import { buildTrayModel, type TrayItem, type TrayModel } from '../src/tray/model.ts'
+import type { TrayItem } from '../src/tray/items.ts'
+import { buildTrayModel, type TrayModel } from '../src/tray/model.ts'
 import { listQuestions } from '../src/tray/questions.ts'
 
 const messages = getMessages('en')
@@ -47,10 +48,10 @@ function answers(
   }
 }
 
-function modelOf(status: AgentStatus, hasKeyAlarm = false): TrayModel {
+function modelOf(status: AgentStatus): TrayModel {
   const now = Date.now()
   const questions = listQuestions(status, messages, now)
-  return buildTrayModel(status, { messages, settings, questions, hasKeyAlarm, now })
+  return buildTrayModel(status, { messages, settings, questions, now })
 }
 
 function flatten(items: readonly TrayItem[]): TrayItem[] {
@@ -210,14 +211,6 @@ describe('the tray', () => {
         'Quit Askee',
       ])
     }
-  })
-
-  it('DSK-1 shows an alarm about keys before anything else, and leads to its answer', () => {
-    const { icon, items } = modelOf(answers({ state: 'working', running: [running] }, [consent]), true)
-    expect([icon, items[1]]).toMatchObject([
-      'problem',
-      { label: 'Somebody else may control this computer.', act: { type: 'open', screen: 'now' } },
-    ])
   })
 
   it('DSK-4 shows the two rule switches, and a click reverses one', () => {

@@ -85,7 +85,6 @@ describe('trust in volunteers', () => {
         await section('Quarantine notices')
           .getByText(`Computer ${liar.node.slice(-8)}`)
           .waitFor()
-        expect(await section('Alarms').count()).toBe(0)
         await requester.client.exchangeFragments({ setting: 'on' })
         await page.click('summary:has-text("Backup fragments")')
         await page.locator('.fold').getByText('2 of 5').waitFor()
@@ -94,17 +93,6 @@ describe('trust in volunteers', () => {
         await page.click('.plane [data-shape="quarantined"] button')
         expect(await page.textContent('.selected code')).toBe(liar.node)
         expect(await page.textContent('main')).toContain((await requester.client.personality()).id)
-        // A real alarm needs a day's partnership, which the design scenario covers.
-        const alarm = {
-          peer: liar.node,
-          phase: 'active',
-          since: 0,
-          alarm: { at: Date.now(), cause: 'copy' },
-          odd: null,
-          tier: 3,
-        }
-        await page.route('**/v1/behavior', (route) => route.fulfill({ json: [alarm] }))
-        await section('Alarms').getByText('Two computers use its keys.').waitFor()
         expect(await findProblemsInAllLooks(page, 'network')).toEqual([])
         await page.click(row)
         await page.waitForSelector('[data-screen=volunteer] h1')

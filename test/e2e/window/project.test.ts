@@ -283,20 +283,6 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
       await volunteer.client.refuseConsent(one.id, 'a test')
   })
 
-  it('DSH-1 lets the user answer an alarm about keys', async () => {
-    const page = await openDashboardPage(volunteer, browser, 'join', {})
-    await page.route('**/v1/status*', async (route) => {
-      const response = await route.fetch()
-      await route.fulfill({ response, json: { ...(await response.json()), keyAlarms: ['Many signatures.'] } })
-    })
-    await show(page, 'now')
-    await page.waitForSelector('.alarm')
-    expect(await findProblemsInAllLooks(page, 'alarm')).toEqual([])
-    const [response] = await Promise.all([page.waitForResponse(/alarms/), press(page, 'That was me')])
-    expect(response.ok()).toBe(true)
-    await page.unrouteAll({ behavior: 'ignoreErrors' })
-  })
-
   it('CMP-16 lets a researcher approve, label, remove and block a computer, whose name stays text', async () => {
     const page = researcher
     await show(page, 'volunteers')

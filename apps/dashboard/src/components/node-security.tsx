@@ -1,12 +1,10 @@
-import type { NodeStatusView, PersonalityView } from '@askee/client'
+import type { PersonalityView } from '@askee/client'
 import type { JSX } from 'preact'
-import { type AgentQuery, getControlClient } from '../agent/connection.ts'
+import type { AgentQuery } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { count, lookUp, messages, moment } from '../i18n/index.ts'
+import { count, lookUp, messages } from '../i18n/index.ts'
 import { describeHolders } from '../recovery/holders.tsx'
-import { useActionRunner } from './actions.tsx'
 import { ErrorAlert, Fold, ListRow, ListSection } from './basics.tsx'
-import { Button } from './controls.tsx'
 
 /** Maximum rows of a list. The rest are only counted. */
 const MAX_ROWS = 20
@@ -96,53 +94,8 @@ export function Notices({ nameOf }: { nameOf: NameOf }): JSX.Element | null {
   )
 }
 
-/** Alarms about this node and its partners. The user can dismiss those about a partner. */
-export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: NameOf }): JSX.Element | null {
-  const { value, error, reload } = usePolledQuery((agent) =>
-    Promise.all([agent.behavior(), agent.mode(), agent.telemetry()]),
-  )
-  const act = useActionRunner()
+export function ParanoidNotice(): JSX.Element | null {
+  const { value, error } = usePolledQuery((agent) => agent.mode())
   if (value === undefined) return <ErrorAlert error={error} />
-  const text = messages.node
-  const [partners, { mode }, { sources }] = value
-  const suspects = [
-    ...new Map([
-      ...sources.filter(({ demotedUntil }) => demotedUntil !== null).map(({ node }) => [node, null] as const),
-      ...partners
-        .filter(({ alarm, tier }) => alarm !== null || tier === 3)
-        .map(({ peer, alarm }) => [peer, alarm] as const),
-    ]),
-  ]
-  const own = [
-    ...(mode === 'paranoid' ? [text.paranoid] : []),
-    ...(status.audit.alarms.length > 0 ? [text.audit] : []),
-    ...(status.keyAlarms ?? []),
-  ]
-  if (own.length + suspects.length === 0) return null
-  const dismiss = (peer: string) => act.run(() => getControlClient().acceptBehavior(peer).then(reload))
-  return (
-    <>
-      <ListSection title={text.alarms}>
-        {own.map((alarm) => (
-          <ListRow key={alarm} name={alarm} />
-        ))}
-        {suspects.slice(0, MAX_ROWS).map(([peer, alarm]) => (
-          <ListRow
-            key={peer}
-            name={nameOf(peer)}
-            note={alarm === null ? text.causes.demoted : `${moment(alarm.at)}: ${text.causes[alarm.cause]}`}
-            value={
-              <Button
-                text={text.dismiss}
-                label={`${text.dismiss}: ${nameOf(peer)}`}
-                onClick={() => dismiss(peer)}
-              />
-            }
-          />
-        ))}
-        {suspects.length > MAX_ROWS && <ListRow name={messages.trust.more(suspects.length - MAX_ROWS)} />}
-      </ListSection>
-      <ErrorAlert error={act.error} />
-    </>
-  )
+  return value.mode === 'paranoid' ? <p role="status">{messages.node.paranoid}</p> : null
 }

@@ -24,7 +24,10 @@ export function describeWorkState(
   const { say, because } = describeActivity(work, messages, shown)
   const refusal = work.reasons.find(({ code, action }) => code.startsWith('admission/') && action === 'wait')
   const problem = work.reasons.find(({ code }) => code.startsWith('task/'))
-  const notices = [refusal, problem].map((reason) => reason && describeStanding(reason, messages, shown))
+  const unreachable = work.reasons.find(({ code }) => code === 'work/own-network')
+  const notices = [refusal, unreachable, problem].map(
+    (reason) => reason && describeStanding(reason, messages, shown),
+  )
   return { say, because: [because, ...notices].filter(Boolean).join(' ') }
 }
 
@@ -48,7 +51,7 @@ export function describeMeasurement(
 
 /** Whether the reason is shown in every state, as a notice of its own. */
 export function isNotice({ code }: StateReasonView): boolean {
-  return /^(admission|task)\//.test(code)
+  return /^(admission\/|task\/|work\/own-network$)/.test(code)
 }
 
 /** Describes why a project restricts this computer and until when, or why its tasks fail here. */

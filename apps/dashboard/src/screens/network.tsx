@@ -6,7 +6,7 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Fold, Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { formatStanding, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
-import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
+import { type NameOf, Notices, ParanoidNotice, Personality } from '../components/node-security.tsx'
 import { computerName, count, lookUp, messages, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { BlockedPeersAlert, PathList } from '../network/paths.tsx'
@@ -88,7 +88,7 @@ export function NetworkScreen(): JSX.Element {
           </>
         )}
       </p>
-      <Alarms status={value} nameOf={nameOf} />
+      <ParanoidNotice />
       {firstPeers.some(({ state }) => state !== 'connected') && <FirstPeers peers={firstPeers} />}
       <Notices nameOf={nameOf} />
       <div class="part">

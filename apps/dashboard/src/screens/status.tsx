@@ -8,12 +8,14 @@ import { ErrorAlert, Fold, Headline, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
 import { MeshFacts } from '../facts/mesh-facts.tsx'
+import { alarmMessages } from '../i18n/alarms.ts'
 import { messages } from '../i18n/index.ts'
 import { describeActivity, type StatusText } from '../i18n/status-text.ts'
 import { FormerProjects, ProjectHomes } from '../project/helped.tsx'
 import { RecoveryCodeSection } from '../recovery/code.tsx'
 import { RestoreOffer } from '../recovery/form.tsx'
 import { AdmissionNotices } from '../status/admission.tsx'
+import { Alarms } from '../status/alarms.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
 import { ConsentControls, EndedConsents, SuspendedConsents, WaitingInvitations } from '../status/consents.tsx'
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
@@ -32,11 +34,11 @@ import { Usage } from '../status/usage.tsx'
 import { Welcome } from '../status/welcome.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
-/** Loads the state together with the consents, so that the two never disagree about the situation. */
+/** Loads the state together with the consents and the alarms, so that they never disagree about the situation. */
 async function loadComputer(agent: ControlClient) {
-  const [work, consents] = await Promise.all([agent.state(), agent.consents('all')])
+  const [work, consents, alarms] = await Promise.all([agent.state(), agent.consents('all'), agent.alarms()])
   const isNew = consents.every(({ textDigest }) => textDigest === null)
-  return { work, consents, isNew, isRestored: isNew && (await agent.personality()).recovery !== null }
+  return { work, consents, alarms, isNew, isRestored: isNew && (await agent.personality()).recovery !== null }
 }
 
 /** Now, the home screen. @param props.id the fold to open: `why`, `impact` or `consents` */
@@ -52,10 +54,17 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   useEffect(() => {
     if (tick !== undefined) own.reload()
   }, [tick])
+  // Neither do most alarms.
+  const polledAlarms = status.value?.alarms?.map(({ id }) => id).join()
+  useEffect(() => {
+    if (value && polledAlarms !== undefined && polledAlarms !== value.alarms.map(({ id }) => id).join())
+      reload()
+  }, [status.value])
   if (value === undefined || (project === undefined && own.error === undefined))
     return <Loading error={error} />
 
-  const { work, consents, isNew } = value
+  const { work, consents, alarms, isNew } = value
+  const hasAlarm = alarms.length > 0
   const situation = findSituation({ ...value, hasProject: Boolean(project) })
   const live = consents.filter((consent) => consent.live)
   const waiting = consents.filter((consent) => isWaitingInvitation(consent, Date.now()))
@@ -63,7 +72,10 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   const helped = new Set([...live, ...suspended].map(({ requester }) => requester))
   const ended = consents.filter((consent) => !helped.has(consent.requester) && !waiting.includes(consent))
   const isVolunteer = situation === 'volunteer'
-  const needsConsent = ['newcomer', 'restored', 'inactive'].includes(situation)
+  // Only the answer to its alarm resumes the work for a suspected project.
+  const suspects = new Set(alarms.map(({ node }) => node))
+  const resumable = suspended.filter(({ requester }) => !suspects.has(requester))
+  const needsConsent = !hasAlarm && ['newcomer', 'restored', 'inactive'].includes(situation)
   const { say, because } = describe(situation, work, project, waiting.length > 0)
   const lists = project && <OwnProjectLists project={project} />
   const hasRunningJob = project?.jobs[0]?.state === 'running'
@@ -72,9 +84,14 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   const controls = { work, actions, reload }
   return (
     <>
-      <Headline say={say} because={because || undefined} />
+      {hasAlarm ? (
+        <Headline say={alarmMessages.alarms.say(alarms.length)} />
+      ) : (
+        <Headline say={say} because={because || undefined} />
+      )}
+      <Alarms alarms={alarms} reload={reload} />
       {work.damage && <DamageAlert damage={work.damage} actions={actions} reload={reload} />}
-      {status.value && <StatusAlerts status={status.value} actions={actions} reload={status.reload} />}
+      {status.value && <StatusAlerts status={status.value} />}
       {situation !== 'retired' && <AdmissionNotices reasons={work.reasons} />}
       {situation !== 'retired' && <ExpiryNotices actions={actions} />}
 
@@ -86,7 +103,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
       )}
       <ErrorAlert error={actions.error ?? own.error} />
       <NewVersionNotice />
-      <SuspendedConsents consents={suspended} isNextStep={needsConsent} actions={actions} reload={reload} />
+      <SuspendedConsents consents={resumable} isNextStep={needsConsent} actions={actions} reload={reload} />
       <WaitingInvitations consents={waiting} isNextStep={needsConsent && suspended.length === 0} />
       {situation === 'newcomer' && <Welcome isInvited={waiting.length > 0} />}
 

@@ -104,7 +104,7 @@ export function monitorAgent(
   let workedAt = Number.NEGATIVE_INFINITY
   const poll = async (): Promise<void> => {
     const sequence = ++pollCount
-    const [state, consents, expiring, { quiet, pluggedInOnly }, practice] = await Promise.all([
+    const [state, consents, expiring, { quiet, pluggedInOnly }, practice, alarms] = await Promise.all([
       client.state(),
       client.consents('all'),
       // An older agent, which may outlive an upgrade of the app, lacks this route.
@@ -113,9 +113,8 @@ export function monitorAgent(
         throw error
       }),
       client.rules(),
-      client
-        .practice()
-        .catch((error: unknown) => (errorCode(error) === 'control/not-found' ? null : Promise.reject(error))),
+      client.practice().catch(ignoreMissingRoute),
+      client.alarms().catch(ignoreMissingRoute),
     ])
     // This response is stale: the agent may have exited or been replaced since.
     if (sequence < minSequence) return poll()
@@ -130,6 +129,7 @@ export function monitorAgent(
       consents,
       expiring,
       switches: { quiet, pluggedInOnly },
+      ...(alarms !== null && alarms.length > 0 && { alarms }),
       ...(practice !== null &&
         practice.work !== 'none' && {
           practice: { name: practice.name, consent: practice.consent, work: practice.work },
@@ -216,6 +216,11 @@ export function monitorAgent(
       cancelRestart()
     },
   }
+}
+
+function ignoreMissingRoute(error: unknown): null {
+  if (errorCode(error) === 'control/not-found') return null
+  throw error
 }
 
 function isIdle({ state, reasons }: WorkStateView): boolean {

@@ -1,4 +1,5 @@
 import type {
+  AlarmView,
   ConsentView,
   DamageView,
   ExpiringConsentView,
@@ -15,6 +16,8 @@ export type AgentStatus =
       readonly state: WorkStateView
       readonly consents: readonly ConsentView[]
       readonly expiring: readonly ExpiringConsentView[]
+      /** Omitted while no alarm is open. */
+      readonly alarms?: readonly AlarmView[]
       /** The practice project, while its consent is live. */
       readonly practice?: Pick<PracticeView, 'name' | 'consent' | 'work'>
       readonly switches: Pick<RulesView, 'quiet' | 'pluggedInOnly'>
@@ -38,4 +41,8 @@ export function needsRepair(status: AgentStatus): boolean {
 
 export function listDamage(status: AgentStatus): readonly DamageView[] {
   return (status.agent === 'answers' && status.state.damage) || []
+}
+
+export function listAlarms(status: AgentStatus): readonly AlarmView[] {
+  return (status.agent === 'answers' && status.alarms) || []
 }

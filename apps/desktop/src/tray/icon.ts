@@ -1,7 +1,8 @@
 import { join } from 'node:path'
 import type { Menu, MenuItemConstructorOptions, Point } from 'electron'
 import type { ElectronApi } from '../electron.ts'
-import type { TrayAction, TrayItem, TrayModel } from './model.ts'
+import type { TrayAction, TrayItem } from './items.ts'
+import type { TrayModel } from './model.ts'
 import { hasPanel, waitForPanel } from './panel.ts'
 
 /** The icon in the system's tray. */

@@ -1,6 +1,6 @@
 import type { PauseRequest } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
-import type { DesktopSettings, DesktopSettingsChange } from '@askee/dashboard/desktop'
+import type { DesktopSettings } from '@askee/dashboard/desktop'
 import {
   createFormatters,
   describeTransfer,
@@ -10,29 +10,14 @@ import {
   type StatusText,
 } from '@askee/dashboard/i18n'
 import { canWorkNow } from '@askee/dashboard/work-now'
-import { type AgentStatus, listDamage, needsRepair } from '../agent/status.ts'
+import { type AgentStatus, listAlarms, listDamage, needsRepair } from '../agent/status.ts'
+import { listAlarmItems, summarizeAlarms } from './alarms.ts'
+import type { TrayAction, TrayItem } from './items.ts'
 import type { Question } from './questions.ts'
-import { describeStatus, quoteRequesterName } from './status-text.ts'
+import { describeStatus, quoteRequesterName, splitSentences } from './status-text.ts'
 
 /** The tray icons. Each has its own shape, so that users can tell them apart without color. */
 export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'asking' | 'problem' | 'stopped'
-
-/** An action that a menu item triggers. */
-export type TrayAction =
-  | { readonly type: 'pause'; readonly request: PauseRequest }
-  /** `quit` closes the agent and the app, and `hide` only the app. */
-  | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'repair' | 'scan' | 'quit' | 'hide' }
-  /** Shows a screen in the main window, or in the small window at the tray. */
-  | { readonly type: 'open' | 'prompt'; readonly screen: string }
-  | { readonly type: 'revoke' | 'continue' | 'dismiss' | 'decline'; readonly consent: string }
-  | { readonly type: 'rules'; readonly change: { quiet: boolean } | { pluggedInOnly: boolean } }
-  | { readonly type: 'settings'; readonly change: DesktopSettingsChange }
-
-export type TrayItem =
-  | { readonly type: 'line' }
-  | { readonly type: 'text'; readonly label: string }
-  | { readonly type: 'act'; readonly label: string; readonly act: TrayAction; readonly isChecked?: boolean }
-  | { readonly type: 'more'; readonly label: string; readonly items: readonly TrayItem[] }
 
 export interface TrayModel {
   readonly icon: TrayIcon
@@ -47,8 +32,6 @@ export interface TrayContext {
   readonly language?: Language
   readonly settings: DesktopSettings
   readonly questions: readonly Question[]
-  /** Whether the owner has yet to answer an alarm about the use of this computer's keys. */
-  readonly hasKeyAlarm?: boolean
   readonly now: number
 }
 
@@ -85,12 +68,10 @@ export function buildTrayModel(own: AgentStatus, context: TrayContext): TrayMode
   const { tray } = messages
   const isUp = status.agent === 'answers'
   const whileUp = (label: string, act: TrayAction): TrayItem => (isUp ? item(label, act) : text(label))
-  const hasKeyAlarm = isUp && context.hasKeyAlarm === true
-  const isAlarmed = hasKeyAlarm || listDamage(status).length > 0
-  const alarm = hasKeyAlarm ? tray.keyAlarm : messages.damage.title
+  const urgent = urgentItem(status, messages)
   const items = [
     text(say),
-    isAlarmed ? item(alarm, { type: 'open', screen: 'now' }) : detailItem(because, context),
+    urgent ?? detailItem(because, context),
     LINE,
     submenu(messages.now.pause, pauseItems(status, messages)),
     resumeItem(status, messages),
@@ -103,12 +84,24 @@ export function buildTrayModel(own: AgentStatus, context: TrayContext): TrayMode
     whileUp(tray.help, { type: 'open', screen: 'help' }),
     item(tray.quit, { type: 'quit' }),
   ]
-  if (isAlarmed) return { icon: 'problem', tip: `${alarm}\n${say}`, items }
+  if (urgent !== undefined) return { icon: 'problem', tip: `${urgent.label}\n${say}`, items }
   const asked = questions.find(({ type }) => type !== 'trial')
   const icon = iconOf(status)
   if (asked === undefined || icon === 'problem')
     return { icon, tip: `${say}\n${transferTip(status, context) ?? because}`, items }
   return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
+}
+
+/** The second row while an alarm is open or data is damaged. */
+function urgentItem(
+  status: AgentStatus,
+  messages: Messages,
+): Exclude<TrayItem, { type: 'line' }> | undefined {
+  const alarms = listAlarms(status)
+  if (alarms.length > 0)
+    return { type: 'more', label: summarizeAlarms(alarms, messages), items: listAlarmItems(alarms, messages) }
+  if (listDamage(status).length === 0) return undefined
+  return { type: 'act', label: messages.damage.title, act: { type: 'open', screen: 'now' } }
 }
 
 /**
@@ -142,7 +135,7 @@ function transferTip(status: AgentStatus, { messages, language = 'en' }: TrayCon
 
 /** The second row: the first open question, or else the reason for the state. What does not fit is in its submenu. */
 function detailItem(because: string, { questions, messages, now }: TrayContext): TrayItem {
-  const sentences = because.split(/(?<=\D\.) (?=\p{Lu}|\p{Pi}|„)|(?<=。) ?(?=.)/u)
+  const sentences = splitSentences(because)
   if (questions[0] !== undefined) {
     const all = questions
       .slice(0, MAX_QUESTIONS)

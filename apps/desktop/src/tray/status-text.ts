@@ -27,6 +27,11 @@ export function quoteRequesterName(name: string, messages: Messages): string {
   return messages.quoted(sanitize(name, MAX_NAME))
 }
 
+/** Splits a text into rows, because a menu cannot wrap a label. */
+export function splitSentences(text: string): string[] {
+  return text.split(/(?<=\D\.) (?=\p{Lu}|\p{Pi}|„)|(?<=。) ?(?=.)/u)
+}
+
 /** Removes control and bidirectional characters, and truncates the text. */
 export function sanitize(text: string, maxLength: number): string {
   const line = replaceInvisible(text, () => ' ')
