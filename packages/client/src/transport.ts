@@ -65,7 +65,8 @@ export async function* decodeLines(parts: AsyncIterable<Uint8Array>): AsyncGener
 export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   try {
     const problem = problemDetailsSchema.parse(JSON.parse(fromUtf8(body)))
-    return new AskeeError(problem.code, explainVersionMismatch(problem.detail), { status })
+    const { code, detail, reason } = problem
+    return new AskeeError(code, explainVersionMismatch(detail), { status, ...(reason && { reason }) })
   } catch {
     return new AskeeError('client/answer', `the agent answered with status ${status}`, { status })
   }

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import { isPublicWssAddress, mayBePrivate } from '@askee/network'
+import { isLocalHost, isPublicWssAddress, mayBePrivate } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 
 /** How widely an address is reachable: from the internet, the local network or only this machine. */
@@ -11,6 +11,12 @@ const LOOPBACK = /^\/(ip4\/127\.|ip6\/::1\/)/
 export function getAddressScope(address: string): AddressScope {
   if (!mayBePrivate(multiaddr(address))) return 'internet'
   return LOOPBACK.test(address) ? 'machine' : 'network'
+}
+
+/** Whether the addresses lead to a private network and nowhere else. A public DNS name may lead anywhere. */
+export function isForOwnNetwork(addresses: readonly string[]): boolean {
+  const remote = addresses.filter((address) => !LOOPBACK.test(address))
+  return remote.length > 0 && remote.every((address) => isLocalHost(getHost(address)))
 }
 
 /**

@@ -30,6 +30,9 @@ export type InvitationErrorCode =
   /** The volunteer's inbox has reached one of its limits. */
   | 'invitation/inbox-full'
 
+/** For volunteers and researchers, wherever an invitation has only private addresses. */
+export const OWN_NETWORK_TEXT = "This invitation works only in the project's own network."
+
 export function invitationError(
   code: InvitationErrorCode,
   text: string,

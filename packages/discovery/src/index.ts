@@ -5,7 +5,7 @@
  */
 
 export * from '../compat/index.ts'
-export { type AddressScope, getPeerId, listRelayHosts } from './addresses.ts'
+export { type AddressScope, getHost, getPeerId, isForOwnNetwork, listRelayHosts } from './addresses.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'
 export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'
@@ -15,6 +15,7 @@ export { WELL_KNOWN_PATH } from './domains/website.ts'
 export {
   type InvitationErrorCode,
   invitationError as refuseInvitation,
+  OWN_NETWORK_TEXT,
   ownInvitationError,
 } from './errors.ts'
 export { findInvitationLink, listLinkWarnings } from './find-link.ts'

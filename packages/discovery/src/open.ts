@@ -1,13 +1,6 @@
-import {
-  type AskeeError,
-  errorCode,
-  fromUtf8,
-  type Mesh,
-  stunServerSchema,
-  type Timers,
-  utf8,
-} from '@askee/core'
-import { invitationError, ownInvitationError } from './errors.ts'
+import { AskeeError, errorCode, fromUtf8, type Mesh, stunServerSchema, type Timers, utf8 } from '@askee/core'
+import { isForOwnNetwork } from './addresses.ts'
+import { invitationError, OWN_NETWORK_TEXT, ownInvitationError } from './errors.ts'
 import { findInvitationLink } from './find-link.ts'
 import { parseInvitationLink } from './link.ts'
 import { type downloadPage, findInvitationPageUrl } from './page.ts'
@@ -58,7 +51,7 @@ export function createInvitationOpener(
       )
     } catch (error) {
       signal?.throwIfAborted()
-      throw notFetched(error)
+      throw notFetched(error, link.peer)
     }
     if (hasDigest(answer, link.digest))
       return { manifest: fromUtf8(answer), peers: [link.peer], ...(stun && { stun }) }
@@ -100,13 +93,18 @@ export function createInvitationOpener(
   }
 }
 
-function notFetched(error: unknown): Error {
+function notFetched(error: unknown, peer: string): Error {
   const details: { code?: string; error?: string; remedy?: string } = (error as AskeeError).details ?? {}
   if (details.code === 'invitation/unknown') {
     const text = 'This invitation is no longer open. Ask whoever gave you the code for a new one.'
     return invitationError('invitation/unknown', text, error)
   }
   const { error: why = errorCode(error), remedy = 'It may be switched off.' } = details
-  const text = `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`
-  return invitationError('invitation/unreachable', text, error)
+  const failure = `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy}`
+  if (!isForOwnNetwork([peer])) {
+    const text = `${failure} Try again later, or ask for the invitation as a link.`
+    return invitationError('invitation/unreachable', text, error)
+  }
+  const text = `${OWN_NETWORK_TEXT} If you are elsewhere, ask the sender for a web link. ${failure}`
+  return new AskeeError('invitation/unreachable', text, { reason: 'own-network' }, { cause: error })
 }

@@ -14,7 +14,7 @@ export type GovernorReasonCode =
   | `safety/${'log-held' | 'data-damaged' | 'felt-late' | 'felt-memory'}`
   | `rules/${'looking' | 'away' | 'beside-you'}`
   | `work/${'running' | 'transferring' | 'none' | 'uncovered' | 'reputation'}`
-  | `work/${'requester-away' | 'requester-isolated' | 'limited-relay'}`
+  | `work/${'requester-away' | 'requester-isolated' | 'limited-relay' | 'own-network'}`
 
 /** One reason why this machine is working, is not working, or is restricted (GOV-4). */
 export interface GovernorReason {

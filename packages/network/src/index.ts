@@ -18,12 +18,19 @@ export type {
   RelayTest,
   TlsCertificate,
 } from './init.ts'
+export { isInLocalSubnet } from './interfaces.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
 export { explainPath, type PeerPath } from './reach/paths.ts'
 export { parseRelayAddress } from './reach/relay-address.ts'
 export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
-export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
+export {
+  hasPublicAddress,
+  isLocalHost,
+  isPrivateHost,
+  isPublicWssAddress,
+  mayBePrivate,
+} from './special-addresses.ts'
 export { connectTcpWithFallback, connectTls } from './transports/connect.ts'
 export { applyProxyToFetch, proxyFromEnvironment } from './transports/proxy-settings.ts'

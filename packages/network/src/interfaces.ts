@@ -63,6 +63,11 @@ export function findInterface(
   return interfaces[matches.indexOf(Math.max(1, ...matches))]
 }
 
+/** Whether an IP address lies in the subnet of one of this machine's interfaces. */
+export function isInLocalSubnet(host: string): boolean {
+  return findInterface(listInterfaces(), host) !== undefined
+}
+
 function classify(name: string, info: NetworkInterfaceInfo | undefined): InterfaceKind {
   if (info === undefined || info.internal) return 'loopback'
   const { address, mac, netmask } = info

@@ -79,6 +79,9 @@ class JournalingRequester implements Requester {
   readonly #loadListeners = new ListenerSet<[VolunteerLoad]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of volunteer loads failed'),
   )
+  readonly #applicationListeners = new ListenerSet<[NodeId]>((error) =>
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of applications failed'),
+  )
   /** Lets only one module be validated at a time, because validation may take a thread and much memory. */
   readonly #validations = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
@@ -137,7 +140,10 @@ class JournalingRequester implements Requester {
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
       ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes }),
-      admissions.open(() => monitor.peerCount),
+      admissions.open(
+        () => monitor.peerCount,
+        (node) => this.#applicationListeners.emit(node),
+      ),
       registerCampaignStatusHandler(ctx),
       registerImageTracker(ctx, (campaign, node) => admissions.addSource(campaign, node)),
       registerLostWorkHandler(ctx),
@@ -338,6 +344,14 @@ class JournalingRequester implements Requester {
 
   onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void {
     return this.#loadListeners.add(listener)
+  }
+
+  onApplication(listener: (node: NodeId) => void): () => void {
+    return this.#applicationListeners.add(listener)
+  }
+
+  requestApplication(node: NodeId): void {
+    this.#services?.admissions.askToReapply(node)
   }
 
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]> {

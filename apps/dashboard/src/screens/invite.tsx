@@ -1,4 +1,4 @@
-import type { ConsentView, ControlClient } from '@askee/client'
+import type { ConsentView, ControlClient, OwnProjectView } from '@askee/client'
 import {
   INVITATION_LIFETIME_MS,
   INVITATION_LIMITS,
@@ -15,9 +15,12 @@ import { ActionForm } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
 import { Checkbox, Checkboxes, Choice, optionsOf, TextField } from '../components/controls.tsx'
 import { messages, span } from '../i18n/index.ts'
+import { invitingMessages } from '../i18n/inviting.ts'
 import { formatLimit } from '../invitation/choices.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
+import { Arrivals } from '../volunteers/arrivals.tsx'
+import { type Audience, AudienceChoice } from '../volunteers/audience.tsx'
 import { OwnInvitation } from '../volunteers/invitation.tsx'
 
 type Kind = ConsentView['kinds'][number]
@@ -38,10 +41,16 @@ function defaultBandwidth(isOwn: boolean): number {
   return isOwn ? OWN_BANDWIDTH_MBPS : INVITATION_LIMITS.bandwidthMbpsMax
 }
 
-/** Lets a researcher create invitations, hand them out and withdraw them. */
-export function InviteScreen(): JSX.Element {
+/** Lets a researcher create invitations, hand them out and withdraw them. @param props.id `elsewhere` selects that audience */
+export function InviteScreen({ id }: { id: string }): JSX.Element {
   // A code changes without an event when a relay is gained or lost.
   const { value: invitations = [], error, reload } = usePolledQuery((agent) => agent.invitations())
+  const project = useAgentQuery((agent) => agent.ownProject()).value
+  const [chosen, setChosen] = useState<Audience | undefined>(id === 'elsewhere' ? id : undefined)
+  const isReachable = invitations.some(({ reach, route }) => reach === 'internet' && route !== 'direct')
+  const audience = chosen ?? (isReachable ? 'elsewhere' : 'here')
+  // A server's link works everywhere.
+  const asksForAudience = project !== undefined && project.domain === undefined
   const text = messages.invite
   const showNewest = (): void => {
     reload()
@@ -53,22 +62,36 @@ export function InviteScreen(): JSX.Element {
       <Headline say={text.say} because={text.because} />
       <ErrorAlert error={error} />
       <BlockedPeersAlert />
+      {asksForAudience && (
+        <AudienceChoice audience={audience} isReachable={isReachable} onChange={setChosen} />
+      )}
       {invitations.length > 0 && (
-        <Section title={text.standing} note={<a href="#project">{text.addProfile}</a>}>
-          {invitations.map((invitation) => (
-            <OwnInvitation key={invitation.id} invitation={invitation} onWithdrawn={reload} />
-          ))}
-        </Section>
+        <>
+          <Section title={text.standing} note={project && <MissingProfile profile={project.profile} />}>
+            {invitations.map((invitation) => (
+              <OwnInvitation
+                key={invitation.id}
+                invitation={invitation}
+                profile={project?.profile}
+                isForElsewhere={asksForAudience && audience === 'elsewhere'}
+                onWithdrawn={reload}
+              />
+            ))}
+          </Section>
+          <Arrivals />
+          <h2 class="part">{text.another}</h2>
+        </>
       )}
-      {invitations.length > 0 && <h2 class="part">{text.another}</h2>}
       <InvitationForm version={String(invitations.length)} onCreated={showNewest} />
-      {invitations.length === 0 && (
-        <p class="part">
-          <a href="#settings/relay">{text.addRelay}</a>
-        </p>
-      )}
     </>
   )
+}
+
+/** Asks for those parts of the profile that do not exist yet. */
+function MissingProfile({ profile }: Pick<OwnProjectView, 'profile'>): JSX.Element | null {
+  const { addPicture, addDescription } = invitingMessages
+  if (profile?.picture) return profile.about ? null : <a href="#project">{addDescription}</a>
+  return <a href="#project">{profile?.about ? addPicture : messages.invite.addProfile}</a>
 }
 
 /** @param version changes with the invitations, because the first one for own computers may close the project */

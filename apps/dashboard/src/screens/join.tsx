@@ -8,6 +8,7 @@ import { Button, LinkButton, PictureButton } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
+import { invitingMessages } from '../i18n/inviting.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
 import { practiceMessages } from '../i18n/practice.ts'
 import { invitationWarnings } from '../invitation/copy-warnings.tsx'
@@ -42,7 +43,12 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       )
       .catch((error: unknown) => {
         if (errorCode(error) === 'invitation/own') return location.replace('#practice/own')
-        setFault(explainError(error) ?? [messages.failed, messageOf(error)])
+        const isOwnNetwork = error instanceof AskeeError && error.details.reason === 'own-network'
+        setFault(
+          isOwnNetwork
+            ? invitingMessages.ownNetwork
+            : (explainError(error) ?? [messages.failed, messageOf(error)]),
+        )
         setDoing('nothing')
       })
   }

@@ -32,6 +32,7 @@ import {
 import { findSituation, type Situation } from '../status/situation.ts'
 import { Usage } from '../status/usage.tsx'
 import { Welcome } from '../status/welcome.tsx'
+import { useReloadOnArrival } from '../volunteers/arrivals.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
 /** Loads the state together with the consents and the alarms, so that they never disagree about the situation. */
@@ -49,6 +50,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   const actions = useActionRunner()
   const [hasJustRestored, setJustRestored] = useState(false)
   const project = own.value
+  useReloadOnArrival(project, own.reload)
   // A job that begins or stalls, and a volunteer that leaves, cause no event.
   const tick = project ? status.value : status.value?.campaigns.running.length || undefined
   useEffect(() => {

@@ -1,27 +1,49 @@
-import type { ControlClient, OwnInvitationView } from '@askee/client'
+import { type ControlClient, hasFreePlace, type OwnInvitationView, type OwnProjectView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { usePolledQuery } from '../agent/polling.ts'
-import { ActionButton, ActionForm, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, ShellCommand, saveFile } from '../components/basics.tsx'
-import { Button, TextField } from '../components/controls.tsx'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, saveFile } from '../components/basics.tsx'
+import { Button } from '../components/controls.tsx'
 import { drawCode, QrCode } from '../components/qr-code.tsx'
 import { count, megabytes, messages } from '../i18n/index.ts'
+import { invitingMessages } from '../i18n/inviting.ts'
+import { OwnWebsite, PagePreview } from './web-page.tsx'
 
 /** The width of the saved image: sharp in print, and scannable from two meters. */
 const SAVED_PIXELS = 800
 
+interface OwnInvitationProps {
+  readonly invitation: OwnInvitationView
+  readonly profile: OwnProjectView['profile'] | undefined
+  /** Whether the volunteers are in other networks. A code that cannot reach them is then not offered. */
+  readonly isForElsewhere: boolean
+  onWithdrawn(): void
+}
+
 /** An invitation on the Invite screen, with everything that a researcher can do with it. */
-export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdrawn(): void }): JSX.Element {
-  const { invitation, onWithdrawn } = props
-  const { id, purpose, page, limits, private: secret } = invitation
+export function OwnInvitation(props: OwnInvitationProps): JSX.Element {
+  const { invitation, profile, isForElsewhere, onWithdrawn } = props
+  const { id, purpose, page, reach, limits, private: secret } = invitation
   const text = messages.invite
   const act = useActionRunner()
-  const [typed, setTyped] = useState('')
   const [poster, setPoster] = usePoster(invitation)
   const withdraw = async (agent: ControlClient): Promise<void> => {
     if (confirm(text.confirmWithdraw(messages.quoted(purpose))))
       await agent.withdrawInvitation(id).then(onWithdrawn)
+  }
+  const withdrawal = <ActionButton text={text.withdraw} class="link" actions={act} act={withdraw} />
+  if (!hasFreePlace(invitation) || (isForElsewhere && reach !== 'internet')) {
+    const quoted = messages.quoted(purpose)
+    return (
+      <div class="unusable-invitation">
+        <p>
+          {hasFreePlace(invitation) ? `${quoted}: ${text.reach[reach]}` : invitingMessages.usedUp(quoted)}{' '}
+          {withdrawal}
+        </p>
+        <ErrorAlert error={act.error} />
+      </div>
+    )
   }
   return (
     <div class="own-invitation">
@@ -50,31 +72,17 @@ export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdraw
               onClick={() => saveFile('askee-poster.html', poster.posterHtml, 'text/html')}
             />
           )}
-          <ActionButton text={text.withdraw} class="link" actions={act} act={withdraw} />
+          {withdrawal}
         </div>
         <ErrorAlert error={act.error} />
         {page === undefined && (
-          <details>
-            <summary>{text.forPhones}</summary>
-            <div>
-              <p>{text.pageNeeded}</p>
-              <ShellCommand>{`askee invite page ${id.slice(0, 8)} --page DIR --url URL`}</ShellCommand>
-              <ActionForm
-                submit={text.makeCode}
-                class="plain"
-                act={(agent) => agent.invitationPoster(id, { url: typed.trim() }).then(setPoster)}
-              >
-                <TextField
-                  id={`page-${id}`}
-                  label={text.pageAddress}
-                  maxLength={200}
-                  value={typed}
-                  onInput={setTyped}
-                />
-              </ActionForm>
-            </div>
-          </details>
+          <OwnWebsite
+            invitation={invitation}
+            url={poster && pageOf(poster.url)}
+            onAddress={(agent, url) => agent.invitationPoster(id, { url }).then(setPoster)}
+          />
         )}
+        {poster !== undefined && <PagePreview invitation={invitation} profile={profile} />}
       </div>
     </div>
   )
@@ -98,6 +106,11 @@ export function InvitationCard({ invitation }: { invitation: OwnInvitationView }
 
 type Poster = Awaited<ReturnType<ControlClient['invitationPoster']>>
 
+/** The address of a page, without the code that follows it. */
+function pageOf(url: string): string {
+  return url.replace(/#.*/, '')
+}
+
 /** The poster of the page that this node serves, unless the setter has replaced it. */
 function usePoster({ id, page }: OwnInvitationView): [Poster | undefined, (poster: Poster) => void] {
   const [chosen, setChosen] = useState<Poster>()
@@ -118,9 +131,11 @@ function Code({ invitation, url }: { invitation: OwnInvitationView; url: string 
   const text = messages.invite
   const code = url ?? invitation.code
   const isSecret = invitation.private !== undefined
+  // A private invitation's page needs the secret, which is in the code after its address.
+  const webLink = url === undefined || isSecret ? url : pageOf(url)
   const [isShown, setShown] = useState(!isSecret)
   const copy = async (): Promise<void> => {
-    await navigator.clipboard.writeText(url ?? invitation.link)
+    await navigator.clipboard.writeText(webLink ?? invitation.link)
     setCopied(true)
   }
   return (
@@ -131,22 +146,31 @@ function Code({ invitation, url }: { invitation: OwnInvitationView; url: string 
       ) : (
         <Button text={text.reveal} onClick={() => setShown(true)} />
       )}
-      {isShown && url !== undefined && <p class="website small">{url}</p>}
+      {isShown && webLink !== undefined && <p class="website small">{webLink}</p>}
       <Button text={isCopied ? text.copied : text.copy} class="button" onClick={() => void copy()} />
       <Button text={text.save} onClick={() => savePicture(code)} />
     </div>
   )
 }
 
-function Validity({ invitation: { expires, reach, route } }: { invitation: OwnInvitationView }): JSX.Element {
+function Validity({ invitation }: { invitation: OwnInvitationView }): JSX.Element {
+  const { expires, reach, route, page } = invitation
   const text = messages.invite
   const audience = reach === 'internet' && route === 'direct' ? 'firewall' : reach
   return (
     <>
-      <p>
-        {text.reach[audience]}{' '}
-        {audience === 'internet' ? text.handOut : <a href="#settings/relay">{text.addRelay}</a>}
-      </p>
+      {page !== undefined && audience === 'internet' ? (
+        <p>{invitingMessages.sendLink}</p>
+      ) : (
+        <p>
+          {text.reach[audience]}{' '}
+          {audience === 'internet' ? (
+            text.handOut
+          ) : (
+            <a href="#invite/elsewhere">{invitingMessages.inviteElsewhere}</a>
+          )}
+        </p>
+      )}
       <p class="quiet small">{text.until(expires)}</p>
     </>
   )

@@ -99,6 +99,8 @@ const volunteerChangeSchema = z.strictObject({
   decision: z.enum(['approved', 'removed', 'blocked', 'forgotten']).nullable().exactOptional(),
   /** Ends an exclusion. After a wrong result, the machine is then on probation. */
   readmit: z.literal(true).exactOptional(),
+  /** A stolen volunteer, whose standing this machine receives. That one is retired, and its recovery codes are revoked. */
+  replaces: z.string().min(1).max(255).exactOptional(),
   label: nameSchema.nullable().exactOptional(),
   /** Whether the machine is the researcher's own, so that its results need no second replica. */
   own: z.boolean().exactOptional(),

@@ -24,6 +24,8 @@ export const problemDetailsSchema = z.object({
   status: z.number().int(),
   code: z.string(),
   detail: z.string(),
+  /** Narrows the code down. `invitation/unreachable` has `own-network` if the invitation's address is private. */
+  reason: z.string().optional(),
 })
 
 /** A query parameter that is a decimal integer within bounds. */

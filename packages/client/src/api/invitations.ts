@@ -71,6 +71,11 @@ export const ownInvitationSchema = z.object({
 })
 export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 
+/** Whether another computer can still join with the invitation. A pairing code, for example, has one place. */
+export function hasFreePlace({ private: places }: Pick<OwnInvitationView, 'private'>): boolean {
+  return places === undefined || places.maxMachines === null || places.machines < places.maxMachines
+}
+
 /** A request to open an invitation, given as a pasted link or a scanned QR code's text. */
 export const joinRequestSchema = z.strictObject({ link: z.string().min(1).max(MAX_LINK_LENGTH) })
 

@@ -22,6 +22,8 @@ const ownProjectSchema = z.object({
   signedProfile: z.string().nullable(),
   /** Newest first. */
   news: z.array(newsItemSchema),
+  /** The domain at which this node serves its invitations' pages. Only a server has one, and agents up to 0.6.0 omit it. */
+  domain: z.string().optional(),
 })
 export type OwnProjectView = z.output<typeof ownProjectSchema>
 
@@ -41,6 +43,8 @@ const helpedJobSchema = z.object({
   contributed: z.int(),
   /** As the project last reported it. Null if it never did, as with older versions. */
   progress: jobProgressSchema.nullable(),
+  /** When this computer first worked for the job. Agents up to 0.6.0 omit it. */
+  began: z.number().optional(),
   /** When this computer learned that the job had ended: the moment for thanks. */
   ended: z.number().nullable(),
   /** This computer's latest tasks, a few hundred at most. Agents up to 0.5.0 omit it. */
@@ -122,6 +126,15 @@ export const projectRoutes = {
     body: z.strictObject({ url: z.string().max(200).optional() }),
     /** `url` is the text of the code. `posterHtml` is a complete file that loads nothing. */
     response: z.object({ url: z.string(), codeSvg: z.string(), posterHtml: z.string() }),
+  }),
+  /** @throws AskeeError `invitation/unknown`, `project/no-page` if `url` is not an https address */
+  invitationPage: post('/v1/invitations/:id/page', {
+    summary: "A ZIP archive of an invitation's web page, without installers",
+    /** `url` is the address at which the archive will be unpacked. */
+    body: z.strictObject({ url: z.string().max(200) }),
+    response: 'bytes',
+    client: (send) => async (id: string, body: { url: string }) =>
+      (await send({ params: { id }, body })).parts(),
   }),
   projects: get('/v1/projects', {
     summary: 'The projects that this computer helps or helped, with totals, progress and news',

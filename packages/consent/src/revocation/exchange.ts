@@ -2,6 +2,7 @@ import {
   type Clock,
   errorCode,
   errorText,
+  ListenerSet,
   type Logger,
   type Mesh,
   type Milliseconds,
@@ -69,6 +70,8 @@ const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
 export interface RevocationExchange extends Startable, StatusListSource, RevocationSource {
   /** The same lookups at a limited rate, for tokens that are checked in the background. */
   readonly paced: RevocationSource
+  /** Subscribes to the peers that deliver a valid revocation directly, as volunteers do. Returns a function that unsubscribes. */
+  onDelivered(listener: (peer: NodeId) => void): () => void
 }
 
 type Verdict = ReturnType<RevocationStore['take']>
@@ -96,6 +99,7 @@ export function createRevocationExchange(
   const publications = new Map<string, Publication>()
   const rebroadcaster = new RevocationRebroadcaster(components, firstDelay)
   const records = new RevocationDhtRecords(components)
+  const deliveries = new ListenerSet<[NodeId]>()
   const cleanup: (() => void)[] = []
   let abort = new AbortController()
   const isExpired = ({ revocation }: Publication): boolean => clock.now() >= revocation.until
@@ -249,9 +253,11 @@ export function createRevocationExchange(
       const delays = OWN_LOOKUP_DELAYS_MS.slice(registry.list().length === 0 ? -1 : 0)
       cleanup.push(
         mesh.subscribe(REVOCATION_TOPIC, ({ body }) => receiveGossip(body)),
-        mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
-          utf8(receive(decodeLatin1(body))),
-        ),
+        mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ from, body }) => {
+          const verdict = receive(decodeLatin1(body))
+          deliveries.emit(from)
+          return utf8(verdict)
+        }),
         mesh.handle(STATUS_PROTOCOL, STATUS_PROTOCOL_LIMITS, async () => utf8(registry.statusList())),
         mesh.handle(DELEGATED_STATUS_PROTOCOL, DELEGATED_STATUS_PROTOCOL_LIMITS, async () =>
           utf8(registry.statusList(await statusKey())),
@@ -288,6 +294,7 @@ export function createRevocationExchange(
     },
 
     find,
+    onDelivered: deliveries.add,
     paced: paceRevocationSource({ find }, components, () => abort.signal),
   }
 }

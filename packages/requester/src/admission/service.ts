@@ -36,8 +36,11 @@ export class AdmissionService {
     this.#campaigns = campaigns
   }
 
-  /** Handles requests and changes until the returned function is called. */
-  open(peerCount: () => number): () => void {
+  /**
+   * Handles requests and changes until the returned function is called.
+   * @param onAdmitted receives each connected node whose application is accepted
+   */
+  open(peerCount: () => number, onAdmitted: (node: NodeId) => void): () => void {
     const { mesh, admission, identity, random, clock, timers, restrictions } = this.#ctx
     const listing = (manifests: Uint8Array[]) => ({
       manifests: manifests.slice(0, MAX_LISTED_CAMPAIGNS),
@@ -51,7 +54,9 @@ export class AdmissionService {
     }
     const apply: typeof admission.apply = (node, application) => {
       try {
-        return admission.apply(node, application)
+        const status = admission.apply(node, application)
+        if (status === 'admitted' && mesh.isConnected(node)) onAdmitted(node)
+        return status
       } catch (error) {
         throw toRefusal(error)
       }
@@ -77,7 +82,7 @@ export class AdmissionService {
         const { inherited = null } = admission.lineageOf(from)
         return encode({ ...listingFor(from), status, standing, inherited })
       }),
-      restrictions?.onRestrictionChange((node) => this.#askToReapply(node)) ?? (() => {}),
+      restrictions?.onRestrictionChange((node) => this.askToReapply(node)) ?? (() => {}),
       mesh.onPeer((peer, state) => state === 'disconnected' && this.#applied.delete(peer)),
       admission.onChange((node) => this.#enforce(node)),
       timers.every(PRUNE_PERIOD, () => this.#pruneSiteNodes()),
@@ -135,10 +140,11 @@ export class AdmissionService {
   #enforce(changed: NodeId | undefined): void {
     for (const campaign of this.#campaigns.running())
       this.expel(campaign, changed === undefined ? nodesOf(campaign) : [changed])
-    for (const node of changed === undefined ? this.#applied : [changed]) this.#askToReapply(node)
+    for (const node of changed === undefined ? this.#applied : [changed]) this.askToReapply(node)
   }
 
-  #askToReapply(node: NodeId): void {
+  /** Does nothing unless the node has applied since it connected. */
+  askToReapply(node: NodeId): void {
     if (this.#applied.has(node)) void this.#notify(node, { v: 1, tickets: null })
   }
 

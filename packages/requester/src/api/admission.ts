@@ -85,6 +85,13 @@ export interface Admission {
   invitations(): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
   change(node: NodeId, change: MemberChange): void
   /**
+   * Gives the standing that `former` has or had to `node`, and lifts its block. No earlier recovery code moves it again.
+   * @throws AskeeError `admission/not-moved`
+   */
+  transfer(former: NodeId, node: NodeId): void
+  /** The node that has this node's standing now, which is the node itself unless it is retired. */
+  holderOf(node: NodeId): NodeId
+  /**
    * Moves a personality's standing to the node of a claim that is newer than the known one, and retires its previous node.
    * @param previous the last claim of that personality that is known from elsewhere
    */

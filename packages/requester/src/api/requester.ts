@@ -129,6 +129,10 @@ export interface Requester extends Startable {
   onEvent(listener: (event: CampaignEvent) => void): () => void
   /** Calls the listener whenever a volunteer's offer or number of tasks may have changed, and for each one at a restart. */
   onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void
+  /** Calls the listener whenever an admitted node applies for work, which it does once it has a consent and is connected. */
+  onApplication(listener: (node: NodeId) => void): () => void
+  /** Asks a connected node that has applied before to apply again. It does so only if it still has a consent. */
+  requestApplication(node: NodeId): void
   /** What the volunteers do now, with one entry for each volunteer of each running campaign. Unknown while the journal cannot be written. */
   volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]>
   /**

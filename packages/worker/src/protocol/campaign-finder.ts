@@ -170,6 +170,8 @@ export class CampaignFinder {
     if (checksCredentials) this.#credentialsCheckedAt = now
     this.#recent.clear()
     for (const [peer, listing] of this.#listed) {
+      // The requester learns of a new consent from the next application, which waits until there is one.
+      if (checksCredentials && !hasLiveConsent?.(peer)) this.#unasked.add(peer)
       const isStale = checksCredentials && (this.#isOutdated(peer, listing) || this.#hasEnded(listing))
       if (now < listing.refreshAt && !isStale) continue
       listing.refreshAt = now + MAX_LISTING_REFRESH

@@ -4,6 +4,7 @@ import { isBlockedPath } from '@askee/client'
 import { calculateSlotLimits, type Standing } from '@askee/compute'
 import type { Mesh, Milliseconds, NodeId, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
+import type { InvitationService } from '@askee/discovery'
 import type { Freezer } from '@askee/freezer'
 import {
   computeTransferAllowance,
@@ -26,6 +27,7 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
 import { usableMemoryBytes } from '../compute/slots.ts'
+import { addOwnNetworkReasons } from '../invitations/own-network.ts'
 import {
   addProblem,
   addStandings,
@@ -76,7 +78,7 @@ export interface GovernorService extends Startable {
 }
 
 export interface GovernorServiceComponents {
-  readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes' | 'pathTo'>
+  readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes' | 'pathTo' | 'firstPeers'>
   readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'health'>
   /** Returns the current mode. No tasks run in paranoid mode. */
@@ -91,7 +93,10 @@ export function createGovernorService(
     worker,
     workProblems,
     requesterReputation,
-  }: Pick<ComputeService, 'worker' | 'workProblems' | 'requesterReputation'>,
+    invitations,
+  }: Pick<ComputeService, 'worker' | 'workProblems' | 'requesterReputation'> & {
+    readonly invitations: Pick<InvitationService, 'peersOf'>
+  },
   { mesh, freezer, watch, mode }: GovernorServiceComponents,
 ): GovernorService {
   const { clock, timers, init } = base
@@ -218,7 +223,13 @@ export function createGovernorService(
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     const standingWith = (requester: NodeId): Standing | undefined => worker.restrictionBy(requester)
-    const explained = addStandings(reasons, entries, standingWith).map((reason) =>
+    const withOwnNetwork = addOwnNetworkReasons(reasons, {
+      entries,
+      mesh,
+      peersOf: (invitation) => invitations.peersOf(invitation),
+      hasWorkedFor: (requester) => worker.status().worked.has(requester),
+    })
+    const explained = addStandings(withOwnNetwork, entries, standingWith).map((reason) =>
       addUncoveredCause(reason, entries, (requester) => worker.uncoveredWork(requester)),
     )
     return {
@@ -226,7 +237,9 @@ export function createGovernorService(
       ...toTransfersField(transfers),
       damage: base.secrets.damage.view(),
       next:
-        next === null || explained[0]?.code.startsWith('admission/')
+        next === null ||
+        explained[0]?.code.startsWith('admission/') ||
+        explained[0]?.code === 'work/own-network'
           ? null
           : rulesService.nextAllowedTime(next),
       reasons: addProblem(explained, workProblems.list(), {

@@ -14,6 +14,7 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { createInvitationIssuer } from './issuer.ts'
+import { listOwnNetworkWarnings } from './own-network.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
@@ -50,7 +51,11 @@ export function createInvitationHandlers(
       invitations.remember(entry.id, peers, entry.manifest.until, secret)
       invitations.remember(entry.id, found.peers, entry.manifest.until)
       invitations.rememberStun(entry.id, stun)
-      const warnings = listLinkWarnings(link)
+      const isReached = components.mesh.isConnected(entry.manifest.requester)
+      const warnings = [
+        ...listLinkWarnings(link),
+        ...(isReached ? [] : listOwnNetworkWarnings(invitations.peersOf(entry.id))),
+      ]
       return { ...toConsentView(entry), manifest, ...(warnings.length > 0 && { warnings }) }
     },
   }

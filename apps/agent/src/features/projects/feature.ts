@@ -13,7 +13,7 @@ import {
 } from '@askee/projects'
 import { defineFeature } from '../../runtime/feature.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
-import { computeFeature } from '../compute/feature.ts'
+import { invitationsFeature } from '../invitations/feature.ts'
 import { createJobFinder } from './jobs.ts'
 import { findPublicCode } from './public-code.ts'
 import { createProjectHandlers } from './routes.ts'
@@ -23,7 +23,7 @@ const UNFINISHED = new Set(['queued', 'fetching', 'running'])
 
 /** The profile and news of this node's project, and this computer's totals, progress and news of the projects that it helps. */
 export const projectsFeature = defineFeature({
-  needs: [computeFeature],
+  needs: [invitationsFeature],
   create(context, { mesh, consents, invitations, requester, trust, worker }) {
     const projectPublisher = new ProjectPublisher({
       ...context,

@@ -1,5 +1,4 @@
-import type { ProjectView, projectRoutes } from '@askee/client'
-import { verifyConsentManifest } from '@askee/consent'
+import type { OwnInvitationView, ProjectView, projectRoutes } from '@askee/client'
 import { AskeeError, fromBase64, type NodeId, toBase64 } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
 import {
@@ -15,8 +14,11 @@ import { toPictureDataUrl } from '@askee/projects/content'
 import { normalizePageUrl } from '@askee/projects/page-address'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { PageProfile } from '../invitation-page/files.ts'
+import { createInvitationIssuer } from '../invitations/issuer.ts'
 
-interface ProjectComponents extends Uses<'consents' | 'invitations' | 'requester' | 'worker'> {
+interface ProjectComponents
+  extends Uses<'consents' | 'invitations' | 'recoveryTerms' | 'requester' | 'trust' | 'worker'> {
   readonly projectPublisher: ProjectPublisher
   readonly projectReader: ProjectReader
   readonly projectFollower: ProjectFollower
@@ -50,8 +52,20 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
     return picture && toPictureDataUrl(toBase64(picture))
   }
 
+  const issuer = createInvitationIssuer(components)
+  const findInvitation = (id: string): OwnInvitationView => {
+    const found = issuer.list().find((one) => one.id === id)
+    if (found !== undefined) return found
+    throw new AskeeError('invitation/unknown', `No valid invitation has the id ${id}.`)
+  }
+  const pageProfile = (): PageProfile | undefined => {
+    const { profile, signedProfile: signed } = publisher.show()
+    if (profile === null || signed === null) return undefined
+    return { signed, about: profile.about, picture: findPicture(profile.picture ?? '') }
+  }
+
   return {
-    ownProject: () => publisher.show(),
+    ownProject: () => ({ ...publisher.show(), ...(init.domain && { domain: init.domain }) }),
     async setProfile({ body: { picture, ...texts } }) {
       await publisher.setProfile({
         ...texts,
@@ -66,31 +80,20 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
       return publisher.show()
     },
     async invitationPoster({ params, body }) {
-      const isRestricted = (components.requester.admission.policy().mode ?? 'anyone') !== 'anyone'
-      const own = invitations.own({ includesPrivate: true, isRestricted }).find(({ id }) => id === params.id)
-      if (own === undefined)
-        throw new AskeeError('invitation/unknown', `No valid invitation has the id ${params.id}.`)
-      const { name, domain, terms } = verifyConsentManifest(own.manifest).manifest
-      const page =
-        body.url ?? (domain === init.domain ? `https://${domain}/${own.id.slice(0, 8)}/` : undefined)
+      const invitation = findInvitation(params.id)
+      const page = body.url ?? invitation.page
       if (page === undefined)
         throw new AskeeError(
           'project/no-page',
           "This agent serves no page. Name the address of the invitation's page.",
         )
       const { renderPoster } = await import('@askee/projects/poster')
-      const { profile } = publisher.show()
-      const invitation = {
-        name,
-        purpose: terms.purposes.join('; '),
-        expires: own.until,
-        code: own.code,
-        private: own.link !== own.publicLink,
-      }
-      return renderPoster(invitation, normalizePageUrl(page), {
-        about: profile?.about,
-        picture: findPicture(profile?.picture ?? ''),
-      })
+      return renderPoster(invitation, normalizePageUrl(page), pageProfile() ?? {})
+    },
+    async invitationPage({ params, body }, reply) {
+      const { archivePage } = await import('../invitation-page/archive.ts')
+      const archive = await archivePage(findInvitation(params.id), normalizePageUrl(body.url), pageProfile())
+      return reply.type('application/zip').send(archive)
     },
     projects: () => listProjects(components),
     async refreshProjects() {

@@ -20,7 +20,7 @@ export interface AdmissionComponents {
   readonly roster: Pick<VolunteerRoster, 'list'>
   readonly requester: Pick<Requester, 'admission'>
   readonly worker: Pick<Worker, 'admissionOf' | 'standingWith'>
-  readonly trust: Pick<TrustStore, 'readmit'>
+  readonly trust: Pick<TrustStore, 'acquit' | 'readmit'>
   readonly mesh: Pick<Mesh, 'isConnected'>
   readonly consents: Pick<ConsentRegistry, 'list'>
   readonly credentials: Pick<MachineCredentials, 'name' | 'setName'>
@@ -58,8 +58,13 @@ export function createAdmissionHandlers(
       if (mode) components.secrets.damage.remove(({ outcome }) => outcome === 'admission-closed')
       return view()
     },
-    changeVolunteer: ({ params, body: { own, readmit, ...rest } }) => {
+    changeVolunteer: ({ params, body: { own, readmit, replaces, ...rest } }) => {
       const node = findVolunteer(components, params.node)
+      if (replaces !== undefined) {
+        requester.admission.transfer(findVolunteer(components, replaces), node)
+        // An impostor's quarantine has moved with the standing.
+        trust.acquit(node)
+      }
       const change = { ...rest, ...(own !== undefined && { isOwn: own }) }
       if (Object.keys(change).length > 0) requester.admission.change(node, change)
       if (readmit) trust.readmit(node)

@@ -3,6 +3,7 @@ import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { networkFeature } from '../network/feature.ts'
 import { createAdmissionHandlers } from './admission-routes.ts'
+import { createAgreementTracker } from './agreements.ts'
 import { createVolunteerRoster } from './roster.ts'
 import { createVolunteerHandlers } from './routes.ts'
 
@@ -10,7 +11,7 @@ import { createVolunteerHandlers } from './routes.ts'
 export const volunteersFeature = defineFeature({
   needs: [networkFeature],
   observes: [computeFeature],
-  create(context, { revocations, trust, requester, mesh, personality }) {
+  create(context, { revocations, revocationExchange, invitations, trust, requester, mesh, personality }) {
     const roster = createVolunteerRoster({
       ...context,
       revocations,
@@ -26,9 +27,10 @@ export const volunteersFeature = defineFeature({
     personality.onPartnerMove((announced, previous) =>
       requester.admission.recordGreeting(announced, previous),
     )
-    return { roster }
+    const parts = { roster, requester, revocationExchange, invitations, mesh }
+    return { roster, agreementTracker: createAgreementTracker({ ...context, ...parts }) }
   },
-  services: ({ roster }) => [roster],
+  services: ({ roster, agreementTracker }) => [roster, agreementTracker],
   routes: volunteerRoutes,
   handlers: (components) => ({
     ...createVolunteerHandlers(components),

@@ -24,8 +24,10 @@ const MAX_INTERVAL: Milliseconds = 2 * SAVE_PERIOD
 const IDLE_SAVE_PERIOD: Milliseconds = HOUR
 const DEFAULT_CAPACITY = 100_000
 
-/** In place of the consent of a restored computer that has not yet offered work. */
+/** In place of the consent of a computer that has agreed or was restored, and has not offered work since. */
 const UNKNOWN_CONSENT = ''
+/** In place of such a consent once it has ended. */
+const ENDED_CONSENT = 'ended'
 
 export interface Volunteer extends Readonly<Omit<VolunteerRecord, 'consentEnds'>> {
   /** Null while the consent is unknown. */
@@ -35,13 +37,19 @@ export interface Volunteer extends Readonly<Omit<VolunteerRecord, 'consentEnds'>
   readonly busySlots: number
 }
 
-/** The nodes that offered to work for this one, across campaigns and restarts. */
+/** The nodes that agreed or offered to work for this one, across campaigns and restarts. */
 export interface VolunteerRoster extends Startable {
   /** All volunteers, with their time counted up to now. */
   list(): Volunteer[]
   count(): number
   /** When the consent of a node's last offer ends. Undefined if the node has made no offer. */
   consentEndOf(node: NodeId): Timestamp | undefined
+  /** Records that a connected node has a live consent, whose token it has not presented. */
+  recordAgreement(node: NodeId): void
+  /** Whether the node is listed without a token, and is not known to have ended its consent. */
+  isConsentUnknown(node: NodeId): boolean
+  /** Marks such a node's consent as ended. */
+  endAgreement(node: NodeId): void
   /** Adds a volunteer's time to that of its successor, and returns the successor's total. */
   move(from: NodeId, to: NodeId): Milliseconds
 }
@@ -89,6 +97,12 @@ export function createVolunteerRoster(
     return entry
   }
 
+  function addNewcomer(offer: Pick<VolunteerRecord, 'node' | 'slots' | 'consent' | 'consentEnds'>): Entry {
+    if (entries.size >= capacity) evict()
+    const now = clock.now()
+    return add({ ...offer, taskTime: 0, lastActive: now, lastSeen: now })
+  }
+
   function remove({ record }: Entry): void {
     entries.delete(record.node)
     changed.delete(record)
@@ -124,9 +138,7 @@ export function createVolunteerRoster(
     if (entry === undefined) {
       // A restarted campaign reports all of its volunteers, including those that left long ago and were deleted here.
       if (!isConnected && tasks === 0) return
-      if (entries.size >= capacity) evict()
-      const times = { taskTime: 0, lastActive: now, lastSeen: now }
-      entry = add({ node, slots, consent, consentEnds: consentExpires, ...times })
+      entry = addNewcomer({ node, slots, consent, consentEnds: consentExpires })
     }
     const { record } = entry
     if (isConnected) {
@@ -180,7 +192,32 @@ export function createVolunteerRoster(
 
   return {
     count: () => entries.size,
-    consentEndOf: (node) => entries.get(node)?.record.consentEnds,
+    isConsentUnknown: (node) => entries.get(node)?.record.consent === UNKNOWN_CONSENT,
+
+    consentEndOf(node) {
+      const record = entries.get(node)?.record
+      if (record === undefined || record.slots === 0) return undefined
+      return record.consentEnds
+    },
+
+    recordAgreement(node) {
+      const now = clock.now()
+      const entry =
+        entries.get(node) ?? addNewcomer({ node, slots: 0, consent: UNKNOWN_CONSENT, consentEnds: now })
+      // The token of the last offer is more precise while it lasts.
+      if (entry.record.consentEnds > now) return
+      entry.record.consent = UNKNOWN_CONSENT
+      entry.record.lastActive = now
+      update(entry)
+    },
+
+    endAgreement(node) {
+      const entry = entries.get(node)
+      if (entry?.record.consent !== UNKNOWN_CONSENT) return
+      entry.record.consent = ENDED_CONSENT
+      entry.record.consentEnds = clock.now()
+      update(entry)
+    },
 
     list() {
       const [now, monotonic] = [clock.now(), clock.monotonic()]

@@ -14,6 +14,9 @@ export interface ConsentPrompt extends Pick<ConsentPreviewView, 'text' | 'differ
   readonly declined: string
 }
 
+const SEEN_AT_ONCE =
+  'Once you agree, the project sees this computer in its list: its id, any name you gave it, and when it is online.'
+
 /** Builds the consent text and notes to show for a stored invitation, applying any lower limits that the user chose. */
 export async function buildConsentPrompt(
   client: ControlClient,
@@ -30,6 +33,7 @@ export async function buildConsentPrompt(
     replaces,
     notes: [
       ...(processors === undefined ? [] : [describeProcessors(processors)]),
+      SEEN_AT_ONCE,
       ...(domain === null || domainConfirmed ? [] : [unconfirmed]),
       // A choice above the reviewed limit was capped by the offer.
       ...excessLimitWarnings(choices, limits),

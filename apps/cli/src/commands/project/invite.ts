@@ -3,7 +3,7 @@ import {
   type ControlClient,
   describeAdmission,
   hasAgentFeature,
-  type NodeStatusView,
+  hasFreePlace,
   type OwnInvitationView,
 } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
@@ -23,7 +23,6 @@ import {
 import { ask } from '../../terminal/prompt.ts'
 import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-import { formatBootstrapPeers } from '../agent/bootstrap-peers.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import {
   addConsentTermOptions,
@@ -40,6 +39,7 @@ import {
 } from '../invitation-page/index.ts'
 import { collectOptionValues, createDecimalParser, createIntegerParser } from '../options.ts'
 import { describeProjectFragments } from './fragments-note.ts'
+import { reachWarning } from './invite-reach.ts'
 import { createInviteSendCommand } from './invite-send.ts'
 import { readAdmissionMode, warnOfRefusedVolunteers } from './volunteers-admit.ts'
 
@@ -163,7 +163,7 @@ async function create(options: CreateOptions): Promise<void> {
   const poster = site?.poster === undefined ? '' : `, and print ${site.poster}`
   const next =
     site === undefined && invitation.page !== undefined && invitation.private === undefined
-      ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
+      ? `Send the short link ${invitation.page} to your volunteers. Print its poster from ${invitation.page}poster.html`
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   // A relay that the user has set up, and that fails, is worth its explanation.
   const hasRelayProblem =
@@ -207,7 +207,7 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   ].map((note) => makeCommandsPasteable(note))
 }
 
-const REACH_HELP = 'To change that: askee help operators/reaching-each-other'
+const REACH_HELP = 'To invite people elsewhere: askee help researchers/inviting'
 const FULL_LINK = 'A longer link opens even while this computer is off: askee invite list --links'
 const NO_NAME = 'Without --name, volunteers read that a project without a name asks for their idle computer.'
 const MAX_NAME_LENGTH = 100
@@ -225,39 +225,6 @@ async function askForName({ json }: CreateOptions): Promise<string | undefined> 
   }
 }
 
-const REACH_NOTES = {
-  internet:
-    'The code names no relay, so it fails for volunteers outside a firewall. If this port is open to all, name it with --announce.',
-  network: 'Only computers in your own network can reach this one. Volunteers elsewhere cannot use the code.',
-  machine: 'Only this computer can reach the address in the code. Volunteers elsewhere cannot use it.',
-}
-
-/** Explains how to become reachable from the internet, if this node is not. */
-function reachWarning(
-  { reach, route }: OwnInvitationView,
-  { firstPeers = [], peers }: NodeStatusView,
-): string[] {
-  if (reach === 'internet' && route !== 'direct') return []
-  if (reach === 'network' && route === 'relay') {
-    return [
-      'warning: Your relay has only a private address. Volunteers outside its network cannot use the code.',
-      '  If a public address leads to the relay, start the relay with --announce and that address.',
-    ]
-  }
-  const failed = firstPeers.filter(({ state }) => state === 'failed')
-  return [
-    `warning: ${REACH_NOTES[reach]}`,
-    ...(failed.length === 0 ? [] : formatBootstrapPeers(failed, peers.length, 9)),
-    '  To be reached from anywhere you need a relay. Ask a colleague for the address of theirs, or run one.',
-    withNpxPrefix(
-      '  On any machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
-    ),
-    '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
-    makeCommandsPasteable('  Or enter that address in the window, under Settings: askee ui'),
-    '  For firewalls, port 443 and forwarded ports, see askee help operators/reaching-each-other',
-  ]
-}
-
 function listCommand(): Command {
   return createClientCommand('list')
     .description('list your valid invitations')
@@ -267,7 +234,11 @@ function listCommand(): Command {
       if (options.json === true) return printJson(invitations)
       if (invitations.length === 0) return printToStdout('no valid invitations')
       if (options.links === undefined) return printToStdout(invitationTable(invitations))
-      for (const { id, link } of invitations) printToStdout(`${id.slice(0, 8)}\n${link}`)
+      for (const invitation of invitations) {
+        const id = invitation.id.slice(0, 8)
+        if (hasFreePlace(invitation)) printToStdout(`${id}\n${invitation.link}`)
+        else printNote(`${id} has no free place, so its link admits nobody else.`)
+      }
     })
 }
 

@@ -29,8 +29,8 @@ type Options = ClientOptions &
 const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   working: 'has tasks, or transfers their data',
   'in-use': 'its owner is using it, so its tasks are frozen',
-  paused: 'paused by its owner or its rules',
-  'no-task': 'ready, but there is no task for it',
+  paused: 'paused or in use',
+  'no-task': 'has agreed, but there is no task for it',
   backoff: 'waits briefly after losing a task',
   'consent-ending': 'its consent ends before a task could',
   'low-disk': 'its consent allows too little disk',
@@ -79,7 +79,7 @@ export function createVolunteersCommand(): Command {
 function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, offset: number): string {
   if (totals.volunteers === 0)
     return makeCommandsPasteable(
-      'nobody has offered to work yet. Volunteers appear here once a job runs; to find some: askee invite create',
+      'nobody has agreed to help yet. Volunteers appear here as soon as they do; to find some: askee invite create',
     )
   const summary = makeCommandsPasteable(formatTotals(totals))
   if (matches === 0) return `${summary}\n\nno volunteer matches`
@@ -97,7 +97,7 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
       ...(hasNotes ? ['notes'] : []),
     ],
     volunteers.map(({ node, state, busyCpus, cpus, taskTimeMs, lastSeen }, i) => [
-      ...[node, state, String(busyCpus), String(cpus)],
+      ...[node, state, String(busyCpus), cpus > 0 ? String(cpus) : '-'],
       ...[formatHours(taskTimeMs), formatUtcMinute(lastSeen)],
       ...(hasNotes ? notes.slice(i, i + 1) : []),
     ]),
@@ -135,9 +135,14 @@ function describeMachine({ label, own, approved, name, siteNodes }: VolunteerVie
 
 function formatTotals({ volunteers, states, cpus, busyCpus, taskTimeMs }: VolunteerTotalsView): string {
   const present = VOLUNTEER_STATES.filter((state) => states[state] !== undefined)
+  // A volunteer states its CPUs only when it offers to work on a job.
+  const load =
+    cpus + taskTimeMs === 0
+      ? 'no work given yet'
+      : `${busyCpus} of ${formatCount(cpus, 'CPU')} busy, ${formatHours(taskTimeMs)} hours given`
   const width = Math.max(...present.map((state) => state.length))
   return [
-    `${formatCount(volunteers, 'volunteer')}, ${busyCpus} of ${formatCount(cpus, 'CPU')} busy, ${formatHours(taskTimeMs)} hours given`,
+    `${formatCount(volunteers, 'volunteer')}, ${load}`,
     ...present.map(
       (state) => `${String(states[state]).padStart(8)}  ${state.padEnd(width)}  ${MEANINGS[state]}`,
     ),

@@ -27,10 +27,10 @@ const REMEDIES = {
   'work/requester-away':
     'It keeps trying. If a project has moved, open a new invitation from it: askee join LINK',
   'work/limited-relay': 'See the cause with: askee status',
+  'work/own-network': 'Open it with: askee join LINK',
   'work/requester-isolated': 'See which with: askee trust',
   'admission/retired': 'Agree with: askee consent renew, or askee join.',
-  'admission/stopped':
-    'If its disk is a copy, give it an id of its own: askee leave --erase, and join again.',
+  'admission/stopped': 'See why, and what to do, with: askee alarms',
   'task/consent-storage': JOIN,
   'task/consent-time': JOIN,
   'task/consent-memory': JOIN,
