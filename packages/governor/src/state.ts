@@ -8,7 +8,7 @@ export type ReasonSource = (typeof REASON_SOURCES)[number]
 /** The stable identifier of a reason, of the form `source/cause`. */
 export type GovernorReasonCode =
   | RuleReasonCode
-  | `consent/${'none' | 'expired' | 'suspended'}`
+  | `consent/${'none' | 'expired' | 'suspended' | 'impostor'}`
   | `stop/${'paranoid' | 'restart'}`
   | `person/${'paused' | 'finishing' | 'finished' | 'run-anyway'}`
   | `safety/${'log-held' | 'data-damaged' | 'felt-late' | 'felt-memory'}`

@@ -58,11 +58,13 @@ const REMEDIES: Readonly<Record<StandingStatusView, string | null>> = {
   blocked: 'unblock',
   quarantined: 'readmit',
   isolated: 'readmit',
-  suspected: 'readmit',
+  suspected: null,
   reported: 'readmit',
 }
 
 export function toStandingView(node: string, { status, until }: Omit<StandingView, 'command'>): StandingView {
+  // An alarm has two answers, which its own command lists.
+  if (status === 'suspected') return { status, until, command: 'askee alarms' }
   return { status, until, command: REMEDIES[status] && `askee volunteers ${REMEDIES[status]} ${node}` }
 }
 

@@ -16,8 +16,14 @@ export function createIdleReason<Code extends ReasonCode>(
 }
 
 /** Explains why this node has no live consent. Returns an empty list if a consent is live. */
-export function explainMissingConsent(entries: readonly ConsentEntry[], now: number): ReportedReason[] {
+export function explainMissingConsent(
+  entries: readonly ConsentEntry[],
+  now: number,
+  isSuspected: (project: NodeId) => boolean = () => false,
+): ReportedReason[] {
   if (entries.some(({ live }) => live)) return []
+  if (entries.some(({ phase, manifest }) => phase === 'suspended' && isSuspected(manifest.requester)))
+    return [createIdleReason('consent/impostor')]
   if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>
     claims === null ? [] : [{ phase, at: phase === 'revoked' ? changed : claims.expires }],

@@ -83,6 +83,8 @@ export interface GovernorServiceComponents {
   readonly watch: Pick<AuditMonitor, 'health'>
   /** Returns the current mode. No tasks run in paranoid mode. */
   readonly mode: () => 'normal' | 'paranoid'
+  /** Whether an impostor alarm about the project is open. */
+  readonly isSuspected: (project: NodeId) => boolean
 }
 
 /** Connects the governor to its inputs, and applies its verdict to the worker. */
@@ -97,7 +99,7 @@ export function createGovernorService(
   }: Pick<ComputeService, 'worker' | 'workProblems' | 'requesterReputation'> & {
     readonly invitations: Pick<InvitationService, 'peersOf'>
   },
-  { mesh, freezer, watch, mode }: GovernorServiceComponents,
+  { mesh, freezer, watch, mode, isSuspected }: GovernorServiceComponents,
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false
@@ -205,7 +207,7 @@ export function createGovernorService(
       .leases.filter((lease) => lease.state === 'running' || lease.state === 'fetching')
     const entries = consents.list()
     base.secrets.damage.remove((one) => isRepairSettled(one, entries, governor.override()?.type === 'pause'))
-    governor.report('consent', explainMissingConsent(entries, clock.now()))
+    governor.report('consent', explainMissingConsent(entries, clock.now(), isSuspected))
     governor.report('stop', [
       ...(mode() === 'paranoid' ? [createIdleReason('stop/paranoid')] : []),
       ...(isDraining ? [{ ...createIdleReason('stop/restart'), action: 'finish' as const }] : []),

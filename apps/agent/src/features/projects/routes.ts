@@ -18,7 +18,9 @@ import type { PageProfile } from '../invitation-page/files.ts'
 import { createInvitationIssuer } from '../invitations/issuer.ts'
 
 interface ProjectComponents
-  extends Uses<'consents' | 'invitations' | 'recoveryTerms' | 'requester' | 'trust' | 'worker'> {
+  extends Uses<
+    'consents' | 'invitations' | 'recoveryTerms' | 'requester' | 'suspectedProjects' | 'trust' | 'worker'
+  > {
   readonly projectPublisher: ProjectPublisher
   readonly projectReader: ProjectReader
   readonly projectFollower: ProjectFollower
@@ -152,6 +154,8 @@ function listProjects(components: ProjectComponents, isLive = false): ProjectVie
     // A restored computer's totals arrive with its standing, soon after the consent and without an event.
     const awaitsStanding =
       isLive && consent?.live && !worker.standingWith(node) && clock.now() - consent.changed < MINUTE
+    // An impostor's jobs earn no thanks, and its news is not the project's.
+    const isSuspected = components.suspectedProjects.has(node)
     const staleInMs = awaitsStanding ? SECOND : staleIn?.get(node)
     return {
       node,
@@ -159,7 +163,8 @@ function listProjects(components: ProjectComponents, isLive = false): ProjectVie
       consent: consent?.id ?? null,
       live: consent?.live ?? false,
       ...projectReader.get(node),
-      jobs: jobs
+      ...(isSuspected && { news: [] }),
+      jobs: (isSuspected ? [] : jobs)
         .filter(({ contributed }) => isLive || contributed > 0)
         .map(({ campaign, ...job }) => ({
           ...job,

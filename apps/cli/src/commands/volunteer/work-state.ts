@@ -8,6 +8,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, type JsonOption, printResult } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
+import { explainWithAlarms } from '../alarms/why.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
 import { formatReason } from './reasons.ts'
@@ -15,7 +16,9 @@ import { formatReason } from './reasons.ts'
 export function createWhyCommand(): Command {
   return createClientCommand('why')
     .description('say whether this computer works now, for whom, and why or why not')
-    .action(async (options: ClientOptions) => printWorkState(await createClient(options).state(), options))
+    .action(async (options: ClientOptions) =>
+      explainWithAlarms(createClient(options), options, formatWorkState),
+    )
 }
 
 function printWorkState(state: WorkStateView, options: JsonOption): void {
