@@ -18,6 +18,7 @@ export type ZoneChangeCause =
   | 'first-seen'
   | 'right-results'
   | 'time'
+  | 'expired'
   | 'wrong-result'
   | 'broken-commitment'
   | 'unlike-itself'
@@ -39,6 +40,14 @@ export interface ZoneChange {
   readonly task: TaskId | null
   /** How many nodes outvoted the wrong result. 0 if the referee disproved the result, and null if a proof convicted the node. */
   readonly against: number | null
+}
+
+/** The cause `time` is stored both for decayed trust and for an expired restriction. Renames the latter to `expired`. */
+export function markExpiries(changes: readonly ZoneChange[]): ZoneChange[] {
+  return changes.map((change, i) => {
+    const hasDecayed = change.zone === 'monitored' && (changes[i - 1]?.zone ?? 'trusted') === 'trusted'
+    return change.cause === 'time' && !hasDecayed ? { ...change, cause: 'expired' } : change
+  })
 }
 
 /** Database access to node records and their zone changes. */

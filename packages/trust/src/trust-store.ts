@@ -19,6 +19,7 @@ import { applyMisbehavior, isProvenMisbehavior } from './fault.ts'
 import {
   createMemoryNodeTable,
   type KnownNode,
+  markExpiries,
   type NodeTable,
   openNodeTable,
   type ZoneChange,
@@ -468,9 +469,9 @@ function createTableTrustStore<Reports extends { snapshot(): Pick<ReportSnapshot
       if (known === undefined) return []
       const { zone, since, probation, demotedUntil = 0 } = effectiveState(known)
       const written = nodes.changes(node)
-      if (zone === (written.at(-1) ?? known.standing).zone) return written
+      if (zone === (written.at(-1) ?? known.standing).zone) return markExpiries(written)
       const at = Math.max(since, ...[demotedUntil, probation?.until ?? 0].filter((end) => end <= clock.now()))
-      return [...written, { at, zone, cause: 'time', task: null, against: null }]
+      return markExpiries([...written, { at, zone, cause: 'time', task: null, against: null }])
     },
   }
 }

@@ -44,7 +44,7 @@ describe('the trust store', () => {
       'first-seen: monitored',
       'right-results: trusted',
       'wrong-result: quarantined',
-      'time: monitored',
+      'expired: monitored',
     ])
     expect(store.history(ANNA)[2]).toMatchObject({ task: WRONG.task, against: 2 })
     for (let i = 0; i < 14; i++) store.observe(ANNA, 'right')
@@ -125,8 +125,16 @@ describe('the trust store', () => {
       'first-seen',
       'right-results',
       'unlike-itself',
-      'time',
+      'expired',
     ])
+  })
+
+  it('TRU-2 distinguishes decayed trust from an expired quarantine', async () => {
+    const store = await open()
+    for (let i = 0; i < 11; i++) store.observe(ANNA, 'right')
+    store.accuse(BERT, WRONG)
+    await time.advance(365 * DAY)
+    expect([ANNA, BERT].map((node) => store.history(node).at(-1)?.cause)).toEqual(['time', 'expired'])
   })
 
   it('TRU-2 MON-3 ignores an impostor alarm about an unknown node or about a node in a longer quarantine', async () => {

@@ -50,8 +50,8 @@ const changeSchema = z.object({
   at: z.number(),
   zone,
   /**
-   * Why the zone changed: `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`,
-   * `accepted`, `pardoned`, `notice`, `notice-ended`, `audits-passed`, `behavior` or `telemetry`.
+   * Why the zone changed: `first-seen`, `right-results`, `time`, `expired`, `wrong-result`, `broken-commitment`,
+   * `unlike-itself`, `accepted`, `pardoned`, `notice`, `notice-ended`, `audits-passed`, `behavior` or `telemetry`.
    * Clients display unknown codes unchanged.
    */
   cause: z.string(),
