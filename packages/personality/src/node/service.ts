@@ -169,6 +169,10 @@ export async function openPersonalityService(
     if (isActive()) own.refresh()
     holder.enforcePermission()
   }
+  const greetingOf: PersonalityService['greetingOf'] = (partner) => {
+    const bytes = relationships.get(partner)?.announcement
+    return bytes ? verifyAnnouncement(bytes) : undefined
+  }
   let subscriptions: readonly (() => void)[] = []
 
   return {
@@ -189,10 +193,7 @@ export async function openPersonalityService(
       const previous = relationships.of(announced.personality)?.announcement
       return [announced, previous ? verifyAnnouncement(previous) : undefined]
     },
-    greetingOf(partner) {
-      const bytes = relationships.get(partner)?.announcement
-      return bytes ? verifyAnnouncement(bytes) : undefined
-    },
+    greetingOf,
     onPartnerMove: relationships.onMove,
     recognize: relationships.recognise,
     traits: () => habits.traits,
@@ -204,11 +205,13 @@ export async function openPersonalityService(
       return { ...own.view(), recovery: recovery.view(), fragments: toFragmentsView(sources) }
     },
     async of(node) {
-      const found = await own.announcementOf(node)
+      // A project normally publishes no announcement, but gives one to each partner.
+      const found = (await own.announcementOf(node)) ?? greetingOf(node)
       if (found === undefined) {
+        const state = mesh.peers().includes(node) ? 'is connected, but has' : 'is not connected, and has'
         throw new AskeeError(
           'personality/unknown',
-          `${node} has announced no personality: it runs an older version, exchanges no fragments, or does not exist`,
+          `${node} ${state} shown no personality to this computer. A computer shows it to those that it has worked with, and to others only while it exchanges fragments`,
         )
       }
       const { personality: id, hash, birth } = found

@@ -63,3 +63,13 @@ it('PER-5 retries a failed greeting with exponential backoff until it succeeds',
   volunteer.personality.observe(requester.node, 'asked')
   expect(volunteer.greetings.count).toBe(7)
 })
+
+it('PER-1 shows the personality of a project that publishes none, once the two have worked together', async () => {
+  const [volunteer, project] = [await started('helper'), await started('project')]
+  const show = () => time.run(volunteer.personality.of(project.node))
+  await expect(show()).rejects.toThrow('is connected, but has shown no personality to this computer')
+  project.personality.observe(volunteer.node, 'asked')
+  volunteer.personality.observe(project.node, 'asked')
+  await time.advance(MINUTE)
+  expect(await show()).toMatchObject({ id: project.personality.view().id, node: project.node })
+})
