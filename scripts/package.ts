@@ -29,7 +29,11 @@ const IN_WORKSPACE = /^(?:apps|packages)\/[^/]+\/./
 /** Matches the sources and intermediate files of a native addon, which the package does not need. */
 const NATIVE_SOURCES = /[\\/](?:deps|src|includes|obj\.target)$/
 
-const assets = new Set(['apps/cli/bin'])
+const assets = new Set([
+  'apps/cli/bin',
+  'installers/monitoring/alerts.yml',
+  'installers/monitoring/dashboard.json',
+])
 rmSync(STAGING_FOLDER, { recursive: true, force: true })
 process.once('exit', () => rmSync(STAGING_FOLDER, { recursive: true, force: true }))
 const programs = listProgramEntryFiles().map((path) => [bundled(path).replace(/\.mjs$/, ''), path])

@@ -4,20 +4,35 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
-      - { series: 'askee_behavior_alarms_total{instance="lab"}', values: '0x30 1x60' }
+      - { series: 'askee_alarms{instance="lab",kind="project-impostor"}', values: '0x30 1x80 0x20' }
+      - { series: 'askee_alarms{instance="lab",kind="demotion"}', values: '0x30 1x100' }
       - { series: 'askee_behavior_messages_unusual_total{instance="lab"}', values: '0+1x90 91+20x40' }
       - { series: 'askee_behavior_messages_verified_total{instance="lab"}', values: '0+1000x130' }
       - { series: 'askee_tasks_failed_total{instance="lab"}', values: '0x30 1x30 2+1x70' }
       - { series: 'askee_tasks_completed_total{instance="lab"}', values: '0+1x60 60x70' }
       - { series: 'askee_storage_bytes{instance="lab"}', values: '90x60 96x70' }
       - { series: 'askee_storage_limit_bytes{instance="lab"}', values: '100x130' }
-      - { series: 'askee_backup_alarms{instance="lab"}', values: '0x30 1x60' }
-      - { series: 'askee_key_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_peers{instance="lab"}', values: '3x30 0x60' }
       - { series: 'askee_peers_refused_total{instance="lab"}', values: '0x30 5x60' }
       - { series: 'node_textfile_mtime_seconds{file="/var/lib/node/askee.prom"}', values: '0+60x30 1800x60' }
       - { series: 'askee_certificate_alarms{instance="lab"}', values: '0x30 1x60' }
     alert_rule_test:
+      - { eval_time: 30m, alertname: AskeeAlarm, exp_alerts: [] }
+      - eval_time: 110m
+        alertname: AskeeAlarm
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lab, kind: project-impostor }
+            exp_annotations:
+              summary: An alarm of the kind project-impostor is open on lab
+              description: "'askee alarms' explains it, and takes your answer."
+      - { eval_time: 115m, alertname: AskeeAlarm, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeDemotion
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: lab, kind: demotion }
+            exp_annotations:
+              summary: lab has demoted a computer
+              description: "'askee alarms' explains it, and takes your answer."
       - { eval_time: 55m, alertname: AskeeCertificate, exp_alerts: [] }
       - eval_time: 65m
         alertname: AskeeCertificate
@@ -34,14 +49,6 @@ tests:
             exp_annotations:
               summary: lab has turned peers away because it is full
               description: "'askee status' names the limit and how to raise it."
-      - { eval_time: 30m, alertname: AskeeImpostor, exp_alerts: [] }
-      - eval_time: 35m
-        alertname: AskeeImpostor
-        exp_alerts:
-          - exp_labels: { severity: critical, instance: lab }
-            exp_annotations:
-              summary: An impostor uses the keys of a node that lab works with
-              description: "'askee monitor partners' names it. Ask its owner through another channel whether the machine is still theirs."
       - { eval_time: 80m, alertname: AskeeUnusualMessages, exp_alerts: [] }
       - eval_time: 125m
         alertname: AskeeUnusualMessages
@@ -57,22 +64,6 @@ tests:
             exp_annotations:
               summary: Most tasks fail on lab
               description: "'askee doctor' says what is missing there."
-      - { eval_time: 30m, alertname: AskeeBackup, exp_alerts: [] }
-      - eval_time: 35m
-        alertname: AskeeBackup
-        exp_alerts:
-          - exp_labels: { severity: critical, instance: lab }
-            exp_annotations:
-              summary: A backup of lab is too old or cannot be restored
-              description: "'askee recovery status' says which and why."
-      - { eval_time: 30m, alertname: AskeeKeys, exp_alerts: [] }
-      - eval_time: 35m
-        alertname: AskeeKeys
-        exp_alerts:
-          - exp_labels: { severity: critical, instance: lab }
-            exp_annotations:
-              summary: The keys of lab were used in an unusual way
-              description: "'askee status' says when and how."
       - { eval_time: 70m, alertname: AskeeStorageFull, exp_alerts: [] }
       - eval_time: 80m
         alertname: AskeeStorageFull

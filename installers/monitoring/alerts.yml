@@ -2,12 +2,18 @@
 groups:
   - name: askee
     rules:
-      - alert: AskeeImpostor
-        expr: increase(askee_behavior_alarms_total[1h]) > 0
+      - alert: AskeeAlarm
+        expr: askee_alarms{kind!="demotion"} > 0
         labels: { severity: critical }
         annotations:
-          summary: An impostor uses the keys of a node that {{ $labels.instance }} works with
-          description: "'askee monitor partners' names it. Ask its owner through another channel whether the machine is still theirs."
+          summary: An alarm of the kind {{ $labels.kind }} is open on {{ $labels.instance }}
+          description: "'askee alarms' explains it, and takes your answer."
+      - alert: AskeeDemotion
+        expr: askee_alarms{kind="demotion"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has demoted a computer"
+          description: "'askee alarms' explains it, and takes your answer."
       - alert: AskeeUnusualMessages
         expr: >-
           rate(askee_behavior_messages_unusual_total[15m]) > 0.01 * rate(askee_behavior_messages_verified_total[15m])
@@ -41,12 +47,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The storage that {{ $labels.instance }} gives is nearly used up
-      - alert: AskeeBackup
-        expr: askee_backup_alarms > 0
-        labels: { severity: critical }
-        annotations:
-          summary: A backup of {{ $labels.instance }} is too old or cannot be restored
-          description: "'askee recovery status' says which and why."
       - alert: AskeeCertificate
         expr: askee_certificate_alarms > 0
         for: 30m
@@ -54,12 +54,6 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} was not renewed
           description: "'askee status' says why."
-      - alert: AskeeKeys
-        expr: askee_key_alarms > 0
-        labels: { severity: critical }
-        annotations:
-          summary: The keys of {{ $labels.instance }} were used in an unusual way
-          description: "'askee status' says when and how."
       - alert: AskeeSilent
         expr: time() - node_textfile_mtime_seconds{file=~".*askee[^/]*[.]prom"} > 600
         labels: { severity: critical }
