@@ -6,6 +6,7 @@ import { createStatusCommand } from './commands/agent/status.ts'
 import { createDialStdioCommand, createTunnelCommand } from './commands/agent/tunnel.ts'
 import { createUiCommand } from './commands/agent/ui.ts'
 import { createUpdateCommand } from './commands/agent/update.ts'
+import { createAlarmsCommand } from './commands/alarms/index.ts'
 import { auditCommand } from './commands/audit/index.ts'
 import { completionCommand } from './commands/completion/index.ts'
 import { consentCommand } from './commands/consent/index.ts'
@@ -67,6 +68,7 @@ function addCommands(program: Command): void {
       createAgentCommand(),
       createUiCommand(),
       createStatusCommand(),
+      createAlarmsCommand(),
       createDoctorCommand(),
       createSelfTestCommand(),
       createUpdateCommand(),

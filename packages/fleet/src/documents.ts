@@ -149,6 +149,8 @@ export const machineReportSchema = z.object({
   policyAt: z.number().optional(),
   /** The signing time of the last alert that the machine has applied, or 0. Absent if its version knows no alerts. */
   alertAt: z.number().optional(),
+  /** Whether an alarm about a project is open, so that the machine needs the operator's dismissals. */
+  hasAlarm: z.boolean().optional(),
   /** The number of running tasks. */
   tasks: z.number().int().min(0).optional(),
   /** The agent's process: a random ID, and the time since its first successful report, or null before that. */
@@ -159,6 +161,8 @@ export const checkInResponseSchema = z.object({
   policy: base64.nullable(),
   /** The fleet's newest alert, unless the machine has applied it. */
   alert: base64.optional(),
+  /** The operator's signed dismissals of alarms, if the machine has reported an alarm. */
+  dismissals: base64.optional(),
   /** The server's new address, if it has moved. */
   at: addressSchema.optional(),
   /** The host name of another machine that is running with the same key. */

@@ -20,6 +20,7 @@ import { HOUR } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
+import { type FleetDismissal, signDismissals, verifyDismissals } from './dismissals.ts'
 import {
   encodeJoinCode,
   type FleetAlert,
@@ -76,6 +77,8 @@ export interface FleetFolder {
   policy(): { readonly bytes: Uint8Array; readonly policy: FleetPolicy } | undefined
   /** The newest alert in signed and parsed form. Undefined until one is published. */
   alert(): { readonly bytes: Uint8Array; readonly alert: FleetAlert } | undefined
+  /** The dismissals of alarms in signed and parsed form. Undefined until one is published. */
+  dismissals(): { readonly bytes: Uint8Array; readonly dismissals: FleetDismissal[] } | undefined
   machines(): FleetMachine[]
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
@@ -186,6 +189,16 @@ export function openFleetFolder(directory: string): FleetFolder {
       } catch (cause) {
         const message = `${paths.alert} is not an alert of this fleet. Remove it, and publish the alert again.`
         throw new AskeeError('fleet/damaged', message, { path: paths.alert }, { cause })
+      }
+    },
+    dismissals() {
+      if (!existsSync(paths.dismissals)) return undefined
+      const bytes = new Uint8Array(readFileSync(paths.dismissals))
+      try {
+        return { bytes, dismissals: verifyDismissals(bytes, service) }
+      } catch (cause) {
+        const message = `${paths.dismissals} was not signed by this fleet. Remove it, and dismiss the alarm again.`
+        throw new AskeeError('fleet/damaged', message, { path: paths.dismissals }, { cause })
       }
     },
     machines: () => listJsonFiles(paths.machines).flatMap((node) => machine(node) ?? []),
@@ -321,6 +334,17 @@ export async function publishAlert(
   })
 }
 
+/** Signs and stores the decision that the present alarms about a project are false. The server then distributes it. */
+export async function publishDismissal(init: AuthorityInit, project: NodeId): Promise<FleetDismissal> {
+  const fleet = openFleetFolder(init.directory)
+  return withServerIdentity(init, async (service) => {
+    const others = fleet.dismissals()?.dismissals.filter((one) => one.project !== project) ?? []
+    const dismissal = { project, at: systemClock.now() }
+    writeDurably(fleetPaths(init.directory).dismissals, signDismissals(service, [...others, dismissal]))
+    return dismissal
+  })
+}
+
 /**
  * Removes a machine. It receives no more policies or certificates, and leaves the fleet at its next check-in.
  * @param node the machine's host name, or a suffix of its ID
@@ -355,6 +379,7 @@ function fleetPaths(directory: string) {
     settings: path('fleet.json'),
     policy: path('policy.signed'),
     alert: path('alert.signed'),
+    dismissals: path('dismissals.signed'),
     machines: path('machines'),
     machine: (node: string) => path('machines', `${node}.json`),
     report: (node: string) => path('reports', `${node}.json`),

@@ -10,6 +10,7 @@ export {
   listJoinCodes,
   openFleetFolder,
   publishAlert,
+  publishDismissal,
   publishPolicy,
   removeMachine,
   revokeJoinCode,

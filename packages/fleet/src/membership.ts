@@ -19,6 +19,7 @@ import { markAsCloned, type NodeContext, openStateFile } from '@askee/data-direc
 import { formatRulesFile, type GovernorReasonCode, parseRulesFile, type Rules } from '@askee/governor/rules'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
+import { isDismissed, type ProjectAlarm, verifyDismissals } from './dismissals.ts'
 import {
   certificateResponseSchema,
   checkInResponseSchema,
@@ -74,6 +75,8 @@ export interface FleetMembershipComponents extends PolicyConsentComponents, Memb
   }
   /** Whether this node has campaigns, invitations or other nodes' backups, which depend on its identity. */
   readonly hasOwnData: () => boolean
+  /** Answers an open alarm as false. */
+  readonly dismissAlarm: (id: string) => Promise<void>
   /** Restarts the agent, which a cloned machine needs to become a new node. */
   readonly restart: () => void
 }
@@ -98,7 +101,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     file.write(next)
   }
   const record = (
-    action: 'fleet.joined' | 'fleet.left' | 'fleet.policy',
+    action: 'fleet.joined' | 'fleet.left' | 'fleet.policy' | 'fleet.dismissed',
     content: Record<string, string | number>,
   ) => audit.append({ action, subject: 'system', outcome: 'done', content })
 
@@ -163,6 +166,26 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       .map((peer) => `It cannot reach the peer ${peer}.`),
   ]
 
+  const requestersOf = (fleet: Membership | null): NodeId[] => {
+    const given = new Set(fleet?.given.map(({ consent }) => consent))
+    if (given.size === 0) return []
+    return parts.consents.list().flatMap(({ id, manifest }) => (given.has(id) ? [manifest.requester] : []))
+  }
+
+  /** The open alarms about the policy's projects. The operator does not decide about the user's own projects. */
+  const alarmsOf = (fleet: Membership): ProjectAlarm[] => {
+    const projects = new Set<string>(requestersOf(fleet))
+    return parts.projectAlarms().filter(({ node }) => projects.has(node))
+  }
+
+  const applyDismissals = async (fleet: Membership, bytes: Uint8Array): Promise<void> => {
+    const dismissals = verifyDismissals(bytes, fleet.service as NodeId)
+    for (const alarm of alarmsOf(fleet).filter((one) => isDismissed(one, dismissals))) {
+      await parts.dismissAlarm(alarm.id)
+      await record('fleet.dismissed', { fleet: fleet.service, project: alarm.node })
+    }
+  }
+
   const report = (fleet: Membership): MachineReport => {
     const { state, reasons, running } = governorService.state()
     return {
@@ -177,6 +200,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       // A policy that was stored without its rules is requested again.
       policyAt: fleet.policy?.rules === undefined ? 0 : fleet.policy.at,
       alertAt: alerts.applied(fleet.service)?.at ?? 0,
+      hasAlarm: alarmsOf(fleet).length > 0,
       tasks: running.length,
       process: {
         id: processId,
@@ -202,7 +226,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
 
   const checkIn = async (start: Membership, secret?: Uint8Array): Promise<void> => {
     let fleet = await ensureCertificate(start, secret)
-    const { policy: bytes, alert, at, copyOn } = await sendReport(fleet)
+    const { policy: bytes, alert, dismissals, at, copyOn } = await sendReport(fleet)
     firstReportAt ??= clock.monotonic()
     if (alert !== undefined) await alerts.apply(fleet.service, alert)
     if (copyOn !== undefined && (await shouldSeparate(fleet, copyOn))) return separate(fleet)
@@ -212,6 +236,11 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     if (isNew) fleet = await applyPolicy(fleet, policy)
     else if (policy !== null && policy.at === fleet.policy?.at)
       fleet = { ...fleet, policy: { ...fleet.policy, rules: policy.rules } }
+    // A failure must not keep the policy from ending consents.
+    if (dismissals !== undefined)
+      await applyDismissals(fleet, dismissals).catch((error: unknown) =>
+        logger.warn({ error: errorText(error) }, "the operator's dismissal of an alarm could not be applied"),
+      )
     void dialPeers(fleet.policy?.peers ?? [])
     fleet = { ...(await policyConsents.reconcile(fleet, stopping.signal)), seen: clock.now() }
     if (at !== undefined && at !== fleet.at) fleet = await followMove(fleet, at)
@@ -326,11 +355,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
         },
       }
     },
-    requesters() {
-      const given = new Set(current?.given.map(({ consent }) => consent))
-      if (given.size === 0) return []
-      return parts.consents.list().flatMap(({ id, manifest }) => (given.has(id) ? [manifest.requester] : []))
-    },
+    requesters: () => requestersOf(current),
     join: (code) => queue.run(() => join(code)),
     sync: () =>
       queue.run(async () => {

@@ -1,10 +1,11 @@
 import { type ConsentEntry, type ConsentRegistry, diffTerms, verifyConsentManifest } from '@askee/consent'
-import { AskeeError, errorText, type Milliseconds } from '@askee/core'
+import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import type { InvitationService } from '@askee/discovery'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
+import type { ProjectAlarm } from './dismissals.ts'
 import type { Membership } from './membership-state.ts'
 
 /** How long before its expiry a renewable consent that the fleet's policy granted is renewed. */
@@ -28,9 +29,10 @@ export interface PolicyConsentComponents {
   readonly revoke: (consent: string, reason: string) => Promise<unknown>
   /**
    * Called before a consent is granted.
-   * @throws AskeeError if this node's data is known to have been rolled back
+   * @throws AskeeError if this node's data is known to have been rolled back, or the project's key may be stolen
    */
-  readonly assertMayGrant: () => void
+  readonly assertMayGrant: (project: NodeId) => void
+  readonly projectAlarms: () => readonly ProjectAlarm[]
 }
 
 /** The consents that a fleet's policy grants on this machine. */
@@ -93,7 +95,7 @@ export function openPolicyConsents(
     invitations.remember(entry.id, peers, entry.manifest.until, secret)
     invitations.rememberStun(entry.id, stun)
     await invitations.assertNotWithdrawn(entry.id, manifest, entry.manifest.requester)
-    parts.assertMayGrant()
+    parts.assertMayGrant(entry.manifest.requester)
     const sandbox = executor.describe()
     const processor = enforcesCpuLimit(sandbox) ? 'held' : 'not-held'
     const intermediaries = invitations.intermediariesOf(entry.id)
@@ -128,6 +130,7 @@ export function openPolicyConsents(
       if (links.includes(link)) given.set(link, consent)
       else await revokeGranted(consent, `policy ${number} of ${fleet.name}`)
     }
+    const suspects = new Set(parts.projectAlarms().map(({ node }) => node))
     for (const link of links) {
       try {
         // The requester may be offline, so it is not contacted while the consent is live.
@@ -135,7 +138,8 @@ export function openPolicyConsents(
         const entry = active ?? (await accept(link, signal))
         given.set(link, entry.id)
         if (entry.live) renew(entry)
-        problems.push(...(entry.live ? narrowedConsentMessages(entry) : [inactiveConsentMessage(entry)]))
+        if (suspects.has(entry.manifest.requester)) problems.push(suspectedProjectMessage(entry))
+        else problems.push(...(entry.live ? narrowedConsentMessages(entry) : [inactiveConsentMessage(entry)]))
       } catch (error) {
         problems.push(
           error instanceof AskeeError ? error.message : 'An invitation cannot be used: see the log.',
@@ -178,6 +182,10 @@ function narrowedConsentMessages({ id, manifest, terms }: ConsentEntry): string[
   return changes.length === 0
     ? []
     : [`The consent ${id.slice(0, 8)} was narrowed here: ${changes.join(', ')}.`]
+}
+
+function suspectedProjectMessage({ manifest: { id, requester } }: ConsentEntry): string {
+  return `ALARM: another computer may be using the key of project ${requester}, so it does no work for it. If that is real: askee fleet policy DIRECTORY --remove-invitation ${id.slice(0, 8)}. If it is a false alarm: askee fleet dismiss DIRECTORY ${requester}`
 }
 
 /** Explains to the fleet's operator why a consent is inactive on this machine. */

@@ -111,7 +111,9 @@ export async function serveFleet(
     const isNewPolicy = policy !== undefined && !hasApplied(report, policy.policy)
     const alert = fleet.alert()
     const isNewAlert = alert !== undefined && alert.alert.at > (report.alertAt ?? 0)
+    const dismissed = report.hasAlarm ? fleet.dismissals() : undefined
     return {
+      dismissals: dismissed && Buffer.from(dismissed.bytes).toString('base64'),
       policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null,
       alert: isNewAlert ? Buffer.from(alert.bytes).toString('base64') : undefined,
       at: fleet.movedTo(),

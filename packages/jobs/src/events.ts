@@ -25,6 +25,7 @@ export type NoticeCode =
   | 'integer-width'
   | 'legacy-results'
   | 'lost-work'
+  | 'open-alarm'
   | 'lost-campaign'
   | 'lowered-verification'
   | 'replaced-campaign'

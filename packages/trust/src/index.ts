@@ -56,6 +56,7 @@ export {
   isolateAfterProof,
   mayWork,
   resetAccuracy,
+  SUSPICION_PERIOD,
   type TrustState,
   trustStateAt,
 } from './trust-state.ts'

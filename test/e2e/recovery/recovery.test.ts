@@ -53,7 +53,9 @@ describe('askee recovery', () => {
       bytes[100]! ^= 1
       writeFileSync(piece, bytes)
       expect((await recovery('drill', ...own)).alarms).toEqual([expect.stringContaining(disk)])
-      expect((await askee(['status', ...own])).stdout).toMatch(/^ALARM .*lost or changed 1 of the pieces/m)
+      expect((await askee(['status', ...own])).stdout).toMatch(
+        /^ALARM .*backups.*(\n {10}.*)*lost or changed 1 of the pieces/m,
+      )
       const { entries } = await lost.client.auditLog({ limit: 1000 })
       expect(entries.filter(({ action }) => action === 'recovery.drilled')).toMatchObject([
         { outcome: 'done', content: { place: disk, damaged: 0 } },

@@ -10,6 +10,7 @@ import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { TrustStore } from '@askee/trust'
 import type { AlarmList } from '../features/alarms/list.ts'
+import type { SuspectedProjects } from '../features/alarms/suspected-projects.ts'
 import type { AuditService } from '../features/audit/service.ts'
 import type { ComputeService } from '../features/compute/service.ts'
 import type { ActivityRecorder } from '../features/governor/activity.ts'
@@ -39,6 +40,7 @@ export interface SharedComponents
   readonly mesh: Libp2pMesh
   readonly relaySettings: RelaySettings
   readonly alarms: AlarmList
+  readonly suspectedProjects: SuspectedProjects
   readonly audit: AuditService
   readonly keyUsage: KeyUsageMonitor
   /** Null if behavioral markers are disabled. */

@@ -69,10 +69,13 @@ export function sendProblemResponse(reply: FastifyReply, thrown: unknown): Fasti
       ? String(failure.message)
       : 'an unforeseen error; see the agent log'
   const { phrase } = (code.startsWith('job/') ? (error as AskeeError).details : {}) as { phrase?: Phrase }
+  const { reason } = (code === 'invitation/unreachable' ? (error as AskeeError).details : {}) as {
+    reason?: string
+  }
   return reply
     .status(status)
     .type('application/problem+json')
-    .send({ type: 'about:blank', title: code, status, code, detail, phrase })
+    .send({ type: 'about:blank', title: code, status, code, detail, phrase, reason })
 }
 
 function isClientError(status: number | undefined): boolean {

@@ -15,7 +15,9 @@ const HOST = /^(?:ssh:\/\/)?(\w[\w.@\\-]*@)?(?:(\w[\w.-]*)|\[([\da-f:.]+)\])(?::
 
 /** The researcher's commands. Those that grant consent or handle keys always use this machine's agent. */
 const REMOTE_COMMANDS: ReadonlySet<string> = new Set(
-  'announce invite jobs project record results run runtime status submit trust ui volunteers'.split(' '),
+  'alarms announce invite jobs project record results run runtime status submit trust ui volunteers'.split(
+    ' ',
+  ),
 )
 
 /** Parses `[ssh://][user@]server[:port][/data/directory]`. @throws AskeeError `cli/usage` */

@@ -49,6 +49,7 @@ export const alarmRoutes = {
   alarms: get('/v1/alarms', {
     summary: 'The open alarms, the most urgent first',
     response: z.array(alarmSchema),
+    client: (send) => (signal?: AbortSignal) => send({ signal }),
   }),
   /** Returns the alarms that remain open. @throws AskeeError `alarms/unknown`, `alarms/no-answer` */
   answerAlarm: post('/v1/alarms/:id/answer', {

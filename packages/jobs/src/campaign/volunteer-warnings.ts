@@ -1,26 +1,34 @@
-import type { ControlClient } from '@askee/client'
+import type { AlarmView, ControlClient } from '@askee/client'
 import { type Milliseconds, systemTimers } from '@askee/core'
+import { escapeTerminalText, shortNodeId } from '@askee/core/text'
 import { type Emit, warning } from '../events.ts'
 
 const POLL_PERIOD: Milliseconds = 2000
 /** Anybody can issue notices under ever new identities. */
 const MAX_WARNINGS = 3
+const MAX_ALARMS = 5
 
 /**
- * Until it is disposed, emits other projects' warnings about this project's volunteers (TRU-6). It polls once more at the end,
- * because a volunteer may first become known during a short job.
+ * Until it is disposed, emits the open alarms, and other projects' warnings about this project's volunteers (TRU-6). It polls once
+ * more at the end, because a volunteer may first become known during a short job.
  * @param reported the issuers whose warning the job has emitted
  */
 export function reportVolunteerWarnings(
-  client: Pick<ControlClient, 'volunteerWarnings'>,
+  client: Pick<ControlClient, 'volunteerWarnings'> & Partial<Pick<ControlClient, 'alarms'>>,
   emit: Emit,
   reported = new Set<string>(),
 ): AsyncDisposable {
   let polling: Promise<void> | undefined
-  const report = async (): Promise<void> => {
-    const timeout = new AbortController()
-    const cancel = systemTimers.after(POLL_PERIOD, () => timeout.abort())
-    const { warnings } = await client.volunteerWarnings(timeout.signal).finally(cancel)
+  const reportedAlarms = new Set<string>()
+  const reportAlarms = async (signal: AbortSignal): Promise<void> => {
+    for (const alarm of (await client.alarms?.(signal)) ?? []) {
+      if (reportedAlarms.has(alarm.id) || reportedAlarms.size >= MAX_ALARMS) continue
+      reportedAlarms.add(alarm.id)
+      emit(warning('open-alarm', describeAlarm(alarm)))
+    }
+  }
+  const reportWarnings = async (signal: AbortSignal): Promise<void> => {
+    const { warnings } = await client.volunteerWarnings(signal)
     for (const { issuer, message } of warnings) {
       if (reported.has(issuer) || reported.size >= MAX_WARNINGS) continue
       reported.add(issuer)
@@ -28,12 +36,14 @@ export function reportVolunteerWarnings(
     }
   }
   const poll = (): Promise<void> => {
-    // An older agent lacks the route, and the job itself reports an agent that has stopped.
-    polling ??= report()
-      .catch(() => undefined)
-      .finally(() => {
-        polling = undefined
-      })
+    if (polling !== undefined) return polling
+    const timeout = new AbortController()
+    const cancel = systemTimers.after(POLL_PERIOD, () => timeout.abort())
+    // An older agent lacks the routes, and the job itself reports an agent that has stopped.
+    polling = Promise.allSettled([reportAlarms(timeout.signal), reportWarnings(timeout.signal)]).then(() => {
+      cancel()
+      polling = undefined
+    })
     return polling
   }
   void poll()
@@ -45,4 +55,12 @@ export function reportVolunteerWarnings(
       await poll()
     },
   }
+}
+
+function describeAlarm({ kind, node, name, details: [evidence = ''] }: AlarmView): string {
+  const computer = `${name === null ? 'computer' : JSON.stringify(name)} ${shortNodeId(node)}`
+  const headline = kind.endsWith('-impostor')
+    ? `another computer may be posing as ${computer}`
+    : `an alarm about ${computer} is open`
+  return escapeTerminalText(`${headline}. ${evidence.replace(/\.?$/, '.')} Decide with: askee alarms`)
 }

@@ -1,28 +1,30 @@
-import { alarmRoutes } from '@askee/client'
-import type { NodeId } from '@askee/core'
+import { alarmRoutes, behaviorRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
-import { computeFeature } from '../compute/feature.ts'
+import { createBehaviorHandlers } from '../behavior/routes.ts'
+import { keysFeature } from '../keys/feature.ts'
+import { recoveryFeature } from '../recovery/feature.ts'
+import { volunteersFeature } from '../volunteers/feature.ts'
 import { createAlarmList } from './list.ts'
+import { createNameLookup } from './names.ts'
+import { createBackupAlarms, createKeyUseAlarms } from './own.ts'
+import { createPartnerAlarms } from './partners.ts'
 import { alarmSourcesFeature } from './sources.ts'
 
-/** The one list of open alarms, and their answers. */
+/** The one list of open alarms and their answers, and the state of each partner. */
 export const alarmsFeature = defineFeature({
-  needs: [alarmSourcesFeature, computeFeature],
-  create(_context, { alarmSources, consents, requester }) {
-    const namesOf = (nodes: readonly NodeId[]): Map<NodeId, string> => {
-      const volunteers = requester.admission
-        .members(nodes)
-        .map(({ node, label, name }) => [node, label || name])
-      const projects = consents.list().map(({ manifest }) => [manifest.requester, manifest.name])
-      return new Map(
-        [...projects, ...volunteers].filter((pair): pair is [NodeId, string] => Boolean(pair[1])),
-      )
-    }
-    return { alarms: createAlarmList(alarmSources, namesOf) }
+  needs: [alarmSourcesFeature, keysFeature, recoveryFeature, volunteersFeature],
+  create(context, components) {
+    const all = { ...context, ...components }
+    const { alarmSources } = components
+    alarmSources.add(createPartnerAlarms(all)).add(createKeyUseAlarms(all)).add(createBackupAlarms(all))
+    const namesOf = createNameLookup(components.consents, components.requester)
+    return { namesOf, alarms: createAlarmList(alarmSources, namesOf) }
   },
-  routes: alarmRoutes,
-  handlers: ({ alarms }) => ({
-    alarms: () => alarms.list(),
-    answerAlarm: ({ params, body }) => alarms.answer(params.id, body.answer).then(alarms.list),
+  routes: { ...alarmRoutes, ...behaviorRoutes },
+  handlers: (components) => ({
+    ...createBehaviorHandlers(components),
+    alarms: () => components.alarms.list(),
+    answerAlarm: ({ params, body }) =>
+      components.alarms.answer(params.id, body.answer).then(components.alarms.list),
   }),
 })

@@ -1,5 +1,6 @@
 import { ALARM_KINDS, type AlarmAnswer, type AlarmView } from '@askee/client'
-import { AskeeError, type NodeId } from '@askee/core'
+import { AskeeError } from '@askee/core'
+import type { NameLookup } from './names.ts'
 import type { Alarm, AlarmSource } from './sources.ts'
 
 /** The open alarms of all features. It stores nothing. */
@@ -10,11 +11,7 @@ export interface AlarmList {
   answer(id: string, answer: AlarmAnswer): Promise<void>
 }
 
-/** @param namesOf looks up the names of the given nodes */
-export function createAlarmList(
-  sources: Iterable<AlarmSource>,
-  namesOf: (nodes: readonly NodeId[]) => ReadonlyMap<NodeId, string>,
-): AlarmList {
+export function createAlarmList(sources: Iterable<AlarmSource>, namesOf: NameLookup): AlarmList {
   const collect = (): Alarm[] => [...sources].flatMap((source) => source())
   return {
     list() {

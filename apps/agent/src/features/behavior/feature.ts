@@ -1,21 +1,33 @@
-import { behaviorRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
+import { suspectedProjectsFeature } from '../alarms/suspected-projects.ts'
 import { personalityFeature } from '../personality/feature.ts'
 import { openBehavioralMarkers } from './markers.ts'
-import { createBehaviorHandlers } from './routes.ts'
 import { openSentinel } from './sentinel.ts'
 
-/** Markers that expose impostors, and the sentinel that watches telemetry. */
+/** Markers that expose impostors, and the sentinel that watches telemetry. The alarms feature serves their routes. */
 export const behaviorFeature = defineFeature({
-  needs: [personalityFeature],
-  create(context, { knownPeers, personality, trust }) {
+  needs: [personalityFeature, suspectedProjectsFeature],
+  create(context, { knownPeers, personality, suspectedProjects, trust }) {
     const { traits: manner, quirks } = personality
     const markers = openBehavioralMarkers(context, { isKnown: knownPeers.isKnown, manner, quirks })
-    markers?.onAlarm((peer) => trust.suspect(peer))
+    if (markers !== null) suspectedProjects.addDetector((peer) => markers.alarmOf(peer) !== null)
+    markers?.onAlarm((peer) => {
+      suspectedProjects.suspend(peer)
+      trust.suspect(peer)
+    })
     markers?.onDemotion((peer, score) => trust.reportBehavior(peer, score, 'behavior'))
     return { markers, sentinel: openSentinel(context, trust) }
   },
-  services: ({ markers, sentinel }) => [markers, sentinel],
-  routes: behaviorRoutes,
-  handlers: createBehaviorHandlers,
+  services: ({ markers, sentinel, suspectedProjects }) => [
+    markers,
+    sentinel,
+    {
+      // An earlier version, or a crash, may have left an alarm without its suspension.
+      async start() {
+        for (const { peer, alarm } of markers?.partners() ?? [])
+          if (alarm !== null) suspectedProjects.suspend(peer)
+      },
+      stop: async () => {},
+    },
+  ],
 })

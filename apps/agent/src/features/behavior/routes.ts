@@ -2,21 +2,25 @@ import { isAbsolute } from 'node:path'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
-import type { SharedComponents } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { NameLookup } from '../alarms/names.ts'
+import { type DismissalComponents, dismissBehaviorAlarm } from './dismissal.ts'
 import { highestTier } from './tiers.ts'
 
-export function createBehaviorHandlers({
-  markers,
-  sentinel,
-  trust,
-}: Pick<SharedComponents, 'markers' | 'sentinel' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
-  const behavior = (): BehaviorView[] =>
-    (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
+export function createBehaviorHandlers(
+  components: DismissalComponents & { readonly namesOf: NameLookup },
+): RouteHandlers<typeof behaviorRoutes> {
+  const { markers, sentinel, namesOf } = components
+  const behavior = (): BehaviorView[] => {
+    const partners = markers?.partners() ?? []
+    const names = namesOf(partners.map(({ peer }) => peer))
+    return partners.map(({ odd, ...partner }) => ({
       ...partner,
+      name: names.get(partner.peer) ?? null,
       odd: odd && { since: odd.since },
       tier: highestTier([markers, sentinel], partner.peer),
     }))
+  }
   return {
     behavior,
     acceptBehavior: async ({ params: { node: id } }) => {
@@ -31,9 +35,7 @@ export function createBehaviorHandlers({
       }
       if (other !== undefined)
         throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${node}, ${other}`)
-      if (partners.includes(node)) markers?.accept(node)
-      if (mapped.includes(node)) await sentinel.dismiss(node)
-      trust.acquit(node)
+      await dismissBehaviorAlarm(components, node)
       return behavior()
     },
     telemetry: () => sentinel.poll(),

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../runtime/feature.ts'
 import { applyIsolationTiers } from '../behavior/tiers.ts'
+import { createSuspendableGate } from '../consents/suspendable-gate.ts'
 import { invitationStoreFeature } from '../invitations/store-feature.ts'
 import { keyStoreFeature } from '../keys/store-feature.ts'
 import { trustGossipFeature } from '../trust/gossip-feature.ts'
@@ -10,10 +11,14 @@ import { createComputeService } from './service.ts'
 export const computeFeature = defineFeature({
   needs: [keyStoreFeature, executorsFeature, trustGossipFeature, invitationStoreFeature],
   create(context, components) {
-    const { stores, consents, audit, markers, sentinel, executor } = components
+    const { stores, consents, audit, markers, sentinel, suspectedProjects, executor } = components
     const { watch } = audit
+    // An alarm suspends the project's consents. The gate stays closed even if one of them becomes live again.
+    const unsuspected = createSuspendableGate(watch.gate(consents), ({ requester }) =>
+      suspectedProjects.has(requester) ? "another computer may be using the project's key" : undefined,
+    )
     const gate = {
-      ...applyIsolationTiers(watch.gate(consents), [markers, sentinel], () => executor.describe().tier),
+      ...applyIsolationTiers(unsuspected, [markers, sentinel], () => executor.describe().tier),
       isAwaitingWitness: () => !watch.inquiry.isAnswered(),
     }
     const parts = { ...components, gate, isStopped: () => watch.health.isHeld() }

@@ -34,6 +34,7 @@ type Components = Uses<
   | 'recoveryTerms'
   | 'requesterReputation'
   | 'revocations'
+  | 'suspectedProjects'
   | 'worker'
 >
 
@@ -42,6 +43,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
   const { consents, consentService, executor, invitations, domains, requesterReputation } = components
   /** Throws `audit/*` or `store/*` while this node's data is known to have been rolled back. */
   const assertMayGrant = (): void => components.audit.watch.health.assertGood()
+  const assertNotSuspected = (id: string): void =>
+    components.suspectedProjects.assertNotSuspected(consents.show(id).manifest.requester)
   const checkedChoices = (id: string, body: VolunteerChoices): ConsentChoices => {
     const choices = toConsentChoices(body)
     const { requester } = consents.show(id).manifest
@@ -73,6 +76,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
   }
   /** Grants a consent, and ends the override of another project's trial, which would lift the rules for this one too. */
   const grant = (id: string, textDigest: string): ConsentEntry => {
+    assertNotSuspected(id)
     const invitation = consents.show(id).id
     if (
       reviewedStun.has(invitation) &&
@@ -111,6 +115,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     return entry
   }
   const renew = (id: string, choices?: ConsentChoices): ConsentEntry => {
+    assertNotSuspected(id)
     consents.sweep()
     const { phase, claims, id: old } = consents.show(id)
     const hasLapsed =
@@ -166,6 +171,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       assertMayGrant()
       return toConsentView(await expiry.continue(params.id, createDisconnectSignal(reply)))
     },
+    reopenInvitation: async ({ params }, reply) =>
+      toConsentView(await expiry.reopenInvitation(params.id, createDisconnectSignal(reply))),
     dismissExpiry: ({ params }) => void expiry.dismiss(params.id),
     refuseConsent: ({ params, body }) => toConsentView(consents.refuse(params.id, body.reason)),
     renew: (request) => {
@@ -181,6 +188,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     },
     resume: ({ params }) => {
       assertMayGrant()
+      assertNotSuspected(params.id)
       return toConsentView(consents.resume(params.id))
     },
     revoke: ({ params: { id }, body }) => {

@@ -2,6 +2,7 @@ import { fleetRoutes } from '@askee/client'
 import { createFleetMembership } from '@askee/fleet/membership'
 import { defineFeature } from '../../runtime/feature.ts'
 import { AGENT_VERSION } from '../../version.ts'
+import { alarmsFeature } from '../alarms/feature.ts'
 import { governorFeature } from '../governor/feature.ts'
 import { invitationsFeature } from '../invitations/feature.ts'
 import { recoveryFeature } from '../recovery/feature.ts'
@@ -9,10 +10,10 @@ import { createFleetHandlers } from './routes.ts'
 
 /** This machine's membership of a fleet, and the policy that it follows. */
 export const fleetFeature = defineFeature({
-  needs: [invitationsFeature, governorFeature, recoveryFeature],
+  needs: [alarmsFeature, invitationsFeature, governorFeature, recoveryFeature],
   create(context, components) {
     const { stores, mesh, nodeKeys, invitations, executor, governorService } = components
-    const { consentService, requester, backupHosting, audit } = components
+    const { consentService, requester, backupHosting, audit, alarms, suspectedProjects } = components
     const membership = createFleetMembership(context, {
       ...stores,
       version: AGENT_VERSION,
@@ -28,7 +29,13 @@ export const fleetFeature = defineFeature({
           (all) => all.length > 0,
         ),
       restart: () => context.requestStop('restart'),
-      assertMayGrant: () => audit.watch.health.assertGood(),
+      assertMayGrant(project) {
+        audit.watch.health.assertGood()
+        suspectedProjects.assertNotSuspected(project)
+      },
+      projectAlarms: () =>
+        alarms.list().filter(({ kind }) => kind === 'project-impostor' || kind === 'partner-identity'),
+      dismissAlarm: (id) => alarms.answer(id, 'false'),
     })
     return { membership }
   },

@@ -11,7 +11,13 @@ export const governorFeature = defineFeature({
   needs: [computeFeature],
   create(context, components) {
     const { stores, mesh, freezer, audit, nodeKeys, worker } = components
-    const parts = { mesh, freezer, watch: audit.watch, mode: () => nodeKeys.conversations.mode() }
+    const parts = {
+      mesh,
+      freezer,
+      watch: audit.watch,
+      mode: () => nodeKeys.conversations.mode(),
+      isSuspected: components.suspectedProjects.has,
+    }
     const governorService = createGovernorService(context, stores, components, parts)
     const memory = openStateFile(context, 'activity', activitySchema)
     const activity = createActivityRecorder({ ...context, memory, state: governorService.state, worker })

@@ -23,10 +23,11 @@ const MAX_LOG_LENGTH = 8 * 1024
 const BYTES_PER_CHARACTER = 3
 /**
  * Notices that are left out of the log. `missing-file` would reveal which files exist on this machine. `skipped-folders` is
- * irrelevant, because a job names every input folder. The window shows written files and reported volunteers itself.
+ * irrelevant, because a job names every input folder. The window shows written files, alarms and reported volunteers itself.
  */
 const HIDDEN_NOTICES: readonly NoticeCode[] = [
   'missing-file',
+  'open-alarm',
   'reported-volunteer',
   'skipped-folders',
   'written-files',

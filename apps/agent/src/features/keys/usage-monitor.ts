@@ -101,6 +101,8 @@ export interface KeyUsageMonitor {
   used(use: string): void
   /** The alarm messages of the last week. */
   alarms(): string[]
+  /** When the oldest of these alarms was raised. Undefined if there is none. */
+  firstAlarmAt(): Timestamp | undefined
   /** Clears the alarms. The audit log keeps them, and records that they were cleared. */
   acknowledge(): Promise<void>
 }
@@ -130,6 +132,8 @@ export function openKeyUsageMonitor(
         )
     }
   }
+  const recentAlarms = (): KeyUsageStatistics['alarms'] =>
+    usage.alarms.filter(({ at }) => at > clock.now() - ALARM_RETENTION)
   return {
     used(use) {
       const { input } = activity.signals()
@@ -145,9 +149,10 @@ export function openKeyUsageMonitor(
       usage = { ...usage, alarms: usage.alarms.filter((one) => !alarms.includes(one)) }
       file.write(usage)
     },
+    firstAlarmAt: () => recentAlarms()[0]?.at,
     alarms: () =>
-      usage.alarms
-        .filter(({ at }) => at > clock.now() - ALARM_RETENTION)
-        .map(({ at, text }) => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC: ${text}`),
+      recentAlarms().map(
+        ({ at, text }) => `${new Date(at).toISOString().slice(0, 16).replace('T', ' ')} UTC: ${text}`,
+      ),
   }
 }

@@ -1,5 +1,6 @@
 import type { MarkerService } from '@askee/behavior'
 import {
+  ALARM_KINDS,
   groupJobs,
   JOB_STATES,
   type nodeRoutes,
@@ -15,6 +16,7 @@ import { AGENT_VERSION } from '../../version.ts'
 import { summarizeBackups } from '../node/routes.ts'
 
 type Components = Uses<
+  | 'alarms'
   | 'backups'
   | 'blocks'
   | 'consents'
@@ -54,6 +56,7 @@ function metricsOf(components: Components): string[] {
   const live = consents.list().filter((consent) => consent.live)
   const jobs = groupJobs(listCampaignsWithTransfers(requester))
   const campaigns = jobs.flatMap(({ running }) => running)
+  const alarms = components.alarms.list()
   return [
     gauge('askee_info', 'Version and engine.', [[{ version: AGENT_VERSION, engine, tier }, 1]]),
     gauge('askee_state', 'Whether this machine works now: 1 for its state, 0 for the others.', states),
@@ -65,6 +68,11 @@ function metricsOf(components: Components): string[] {
     counter('askee_credit_fuel_total', 'Agreed work for others, in units of fuel.', fuel),
     gauge('askee_consents_live', 'Consents under which work may be done.', live.length),
     gauge('askee_campaigns_running', 'Running campaigns of this node.', campaigns.length),
+    gauge(
+      'askee_alarms',
+      'Open alarms, by kind.',
+      ALARM_KINDS.map((kind) => [{ kind }, alarms.filter((alarm) => alarm.kind === kind).length]),
+    ),
     ...jobMetrics(jobs),
     ...behaviorMetrics(components.markers),
     gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),

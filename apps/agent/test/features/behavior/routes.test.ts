@@ -32,7 +32,17 @@ it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alar
     onDemotion() {},
   })
   const server = fastify()
-  registerRoutes(server, createBehaviorHandlers({ markers: bob.markers, sentinel, trust }))
+  registerRoutes(
+    server,
+    createBehaviorHandlers({
+      markers: bob.markers,
+      sentinel,
+      trust,
+      suspectedProjects: { consentsOf: () => [], resume() {} },
+      audit: { watch: { health: { assertGood() {} } } },
+      namesOf: () => new Map(),
+    }),
+  )
   const { statusCode } = await server.inject({ method: 'POST', url: '/v1/behavior/ali/accept' })
   expect([statusCode, trust.mayWork(alice.id)]).toEqual([200, true])
   await server.close()

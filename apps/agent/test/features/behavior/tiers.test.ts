@@ -55,30 +55,12 @@ async function setUp() {
     await (await gated.run(permit, DIGEST, { module: EMPTY_MODULE, input: utf8('1'), limits })).outcome
     return series.at(-1) === consent
   }
-  const thief = openMarkerTestSession(
-    await createMarkerTestNode(requester, time, undefined, { seed: 3 }),
-    volunteer,
-    time,
-  )
-  return { time, volunteer, partner, thief, machine, mayFollow }
+  return { time, volunteer, partner, machine, mayFollow }
 }
 
 it('MON-3 gives each task with a high memory limit its own process', async () => {
   const { mayFollow } = await setUp()
   expect([await mayFollow(), await mayFollow(2048 * MIB), await mayFollow()]).toEqual([true, false, true])
-})
-
-it('MON-3 runs each task of a suspected impostor in its own process, and only if the OS provides containment', async () => {
-  const { time, thief, machine, mayFollow } = await setUp()
-  for (let i = 0; i < 6; i++) thief.ask()
-  expect(await mayFollow()).toBe(false)
-  machine.containment = 'process'
-  await expect(mayFollow()).rejects.toMatchObject({
-    code: 'consent/suspended',
-    message: expect.stringContaining('has an impostor'),
-  })
-  await time.advance(HOUR)
-  expect(await mayFollow()).toBe(true)
 })
 
 it('MON-3 isolates the tasks of a requester whose messages are anomalous', async () => {

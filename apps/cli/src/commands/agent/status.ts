@@ -8,6 +8,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printToStdout } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
+import { explainFleetAlert, formatAlarms } from '../alarms/format.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { formatDamageNotices } from '../data/damage.ts'
 import { STALL_LABELS } from '../jobs/waiting.ts'
@@ -34,10 +35,15 @@ export function createStatusCommand(): Command {
       if (options.json === true) return printJson({ ...status, mode })
       if (options.id === true) return printToStdout(status.node)
       const consents = status.consents.suspended === 0 ? [] : await client.consents()
-      const suspended = consents.filter(({ phase }) => phase === 'suspended')
+      // A consent that an alarm has suspended is resumed by answering that alarm.
+      const suspects = new Set(status.alarms?.map(({ node }) => node))
+      const suspended = consents.filter(
+        ({ phase, requester }) => phase === 'suspended' && !suspects.has(requester),
+      )
       // The oldest agents have no work state.
       const obstacles = await client.state().then(formatWorkObstacles, () => [])
-      const lines = statusLines(status, mode, suspended, obstacles)
+      const alert = mode === 'normal' ? undefined : await explainFleetAlert(client)
+      const lines = statusLines(status, mode, suspended, obstacles, alert)
       printToStdout(makeCommandsPasteable(tailorTo('stdout', lines.join('\n'))))
     })
 }
@@ -49,6 +55,7 @@ function statusLines(
   mode: Mode,
   suspended: readonly ConsentView[],
   obstacles: readonly string[],
+  fleetAlert: string | undefined,
 ): string[] {
   const { worker, executor, storage, deviceKey } = status
   const megabytes = (storage.maxBytes / 1e6).toFixed(0)
@@ -57,7 +64,9 @@ function statusLines(
     `owner     ${status.owner}`,
     ...(mode === 'normal'
       ? []
-      : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
+      : [
+          `MODE      paranoid: ${fleetAlert ?? 'nothing is computed or requested until askee keys paranoid leave'}`,
+        ]),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     ...formatOptions(status.options ?? []).map(
       (option, i) => `${(i === 0 ? 'options' : '').padEnd(10)}${escapeTerminalText(option)}`,
@@ -82,13 +91,21 @@ function statusLines(
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
     ...trafficLines(status.traffic),
     ...(status.stayAwake === undefined ? [] : [`sleep     ${SLEEP_WORDS[status.stayAwake]}`]),
-    ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeTerminalText(text)}`),
     ...formatDamageNotices(status.damage).map((text) => `DAMAGE    ${text}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
+    ...(status.alarms === undefined ? legacyAlarmLines(status) : formatAlarms(status.alarms)),
     ...formatVolunteerWarnings(status.volunteerWarnings),
   ]
+}
+
+/** The alarms of an agent up to version 0.6.0, which has no single list. */
+function legacyAlarmLines({ keyAlarms = [], backups, audit }: NodeStatusView): string[] {
+  const auditAlarms = audit.alarms.map(({ code, text }) => `${code}: ${text}. See: askee audit verify`)
+  return [...keyAlarms, ...(backups?.alarms ?? []), ...auditAlarms].map(
+    (text) => `ALARM     ${escapeTerminalText(text)}`,
+  )
 }
 
 /** Formats the number of peers and its limit, with a warning if the node has been full. */
@@ -232,29 +249,22 @@ function listSome<T>(items: readonly T[], command: string, format: (item: T) => 
 
 function backupLines(backups: NodeStatusView['backups']): string[] {
   if (backups === undefined) return []
-  const { places, newest, alarms } = backups
+  const { places, newest } = backups
   return [
     places === 0
       ? 'backups   none: askee recovery use PLACE'
       : `backups   in ${formatCount(places, 'place')}, ${newest === null ? 'none made yet' : `the newest from ${formatUtcMinute(newest)}`}`,
-    ...alarms.map((text) => `ALARM     ${escapeTerminalText(text)}`),
   ]
 }
 
-/** Formats the audit log's size, cosignatures and alarms. */
-function auditLines({ state, entries, cosigned, alarms, contradicted }: NodeStatusView['audit']): string[] {
+/** Formats the audit log's size and cosignatures, and the proofs against other nodes. */
+function auditLines({ entries, cosigned, contradicted }: NodeStatusView['audit']): string[] {
   const seen =
     cosigned === null
       ? 'no witness has seen it'
       : `the first ${cosigned.size} cosigned by ${cosigned.by.length}`
   return [
     `audit     ${formatCount(entries, 'entry', 'entries')}, ${seen}`,
-    ...alarms.map(({ code, text }) => `ALARM     ${code}: ${escapeTerminalText(text)}`),
-    ...(state === 'held'
-      ? [
-          '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
-        ]
-      : []),
     ...listSome(contradicted, 'askee status --json', ({ node, text }) => [
       `peer      ${node}: ${escapeTerminalText(text)}`,
     ]),

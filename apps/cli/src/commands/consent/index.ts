@@ -9,7 +9,7 @@ import { AskeeError, shellQuote } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
-import { printHint } from '../../terminal/hints.ts'
+import { makeCommandsPasteable, printHint } from '../../terminal/hints.ts'
 import {
   escapeTerminalText,
   printJson,
@@ -19,6 +19,7 @@ import {
 } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
+import { formatAlarms, listAlarms } from '../alarms/format.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readTextArgument } from '../files.ts'
 import { createCommandGroup } from '../options.ts'
@@ -47,8 +48,13 @@ function createConsentListCommand(): Command {
     .description('list the consents of this computer')
     .option('--all', 'also list unanswered invitations')
     .action(async (options: ClientOptions & { all?: boolean }) => {
-      const consents = await createClient(options).consents(options.all === true ? 'all' : 'given')
+      const client = createClient(options)
+      const consents = await client.consents(options.all === true ? 'all' : 'given')
       printResult(options, consents, consents.length === 0 ? nothingListed(options) : formatConsentTable)
+      if (options.json === true) return
+      const alarms = await listAlarms(client)
+      const ofProjects = alarms.filter(({ node }) => consents.some(({ requester }) => requester === node))
+      for (const line of formatAlarms(ofProjects)) printToStdout(makeCommandsPasteable(line))
     })
 }
 

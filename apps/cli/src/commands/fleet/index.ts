@@ -1,5 +1,6 @@
 import { createLogger, shellQuote } from '@askee/core'
 import { Argument, Command, InvalidArgumentError } from 'commander'
+import { usageError } from '../../exit.ts'
 import { extractKeyUnlockOptions, printNpxHint } from '../../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -35,6 +36,7 @@ export function fleetCommand(): Command {
     createRevokeCodeCommand(),
     createFleetPolicyCommand(),
     createFleetAlertCommand(),
+    createFleetDismissCommand(),
     createFleetMachinesCommand(),
     createFleetRemoveCommand(),
     createChangeAddressCommand(),
@@ -115,6 +117,21 @@ function createFleetAlertCommand(): Command {
         printNpxHint(`To see which have not: askee fleet machines ${shellQuote(directory)}`)
       },
     )
+}
+
+function createFleetDismissCommand(): Command {
+  return createAuthoritySubcommand('dismiss')
+    .description('answer the open alarms about a project of the policy as false, on all computers')
+    .argument('<project>', 'its whole id, which askee fleet machines prints with the alarm')
+    .action(async (directory: string, project: string, options: AuthorityOptions) => {
+      const { isNodeId } = await import('@askee/keys')
+      if (!isNodeId(project)) throw usageError('give the whole id of the project, which begins with 12D3KooW')
+      const { publishDismissal } = await import('@askee/agent/fleet')
+      const dismissal = await publishDismissal(toAuthorityInit(directory, options), project)
+      if (options.json === true) return printJson(dismissal)
+      printToStdout('The dismissal is signed. Machines that reach the service apply it within a minute.')
+      printNpxHint(`To see which have not: askee fleet machines ${shellQuote(directory)}`)
+    })
 }
 
 function createJoinCodeCommand(): Command {

@@ -20,8 +20,11 @@ const WITH_COMMANDS: readonly NoticeCode[] = [
   'admission',
   'agent-outdated',
   'agent-stopped',
+  'open-alarm',
   'reported-volunteer',
 ]
+/** The notices that can arrive while the job's progress line is shown. */
+const DURING_PROGRESS: readonly NoticeCode[] = ['open-alarm', 'reported-volunteer']
 
 /**
  * Returns the context of a job that runs in the current folder and prints its events.
@@ -39,8 +42,7 @@ export function createTerminalContext(
     switch (event.type) {
       case 'note':
       case 'warning':
-        // It can arrive while the job's progress line is shown.
-        if (event.code === 'reported-volunteer' && supportsAnsi(process.stderr)) redrawStderrLine('')
+        if (DURING_PROGRESS.includes(event.code) && supportsAnsi(process.stderr)) redrawStderrLine('')
         if (WITH_COMMANDS.includes(event.code)) printHint(formatNotice(event))
         // The Python package sets this variable, and spells the options as keyword arguments.
         else if (event.phrase && process.env.ASKEE_PHRASES) printNote(`\x1e${JSON.stringify(event.phrase)}`)

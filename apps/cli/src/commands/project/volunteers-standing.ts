@@ -19,7 +19,7 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
   suspected: 'it behaves unusually, or another machine seems to use its keys',
   reported: 'a project that you follow found a wrong result',
   stopped:
-    'it has stopped itself, because its disk was copied or reset after it had joined. On each copy, not here, run askee leave --erase, and join again. Take disk images before the agent first starts',
+    'a computer with its identity has stopped itself, because its disk was copied or reset after it had joined. Its owner sees why with askee alarms. Each copy needs a new, empty data directory, so take disk images before the agent first starts',
 }
 
 /** Describes a standing to the researcher: its reason, its end and the command that changes it. */

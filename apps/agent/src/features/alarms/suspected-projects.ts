@@ -1,0 +1,71 @@
+import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
+import { AskeeError, errorText, type Logger, type NodeId } from '@askee/core'
+import { defineFeature } from '../../runtime/feature.ts'
+import { storageFeature } from '../storage/feature.ts'
+
+/** The reason in a consent's history, which distinguishes this suspension from the user's own. */
+const SUSPENSION_REASON = "another computer may be using the project's key"
+
+/** Stops the work for projects whose key may be stolen. The suspicions themselves are stored by their detectors. */
+export interface SuspectedProjects {
+  /** Adds a detector. It is called for every task, so it must be fast. */
+  addDetector(isSuspected: (project: NodeId) => boolean): void
+  has(project: NodeId): boolean
+  /** @throws AskeeError `consent/impostor` */
+  assertNotSuspected(project: NodeId): void
+  /** The project's consents that are live or suspended. */
+  consentsOf(project: NodeId): ConsentEntry[]
+  /** Suspends the project's consents, which stops its tasks and keeps their results. It never throws. */
+  suspend(project: NodeId): void
+  /** Resumes the consents that `suspend` has suspended, unless a detector still suspects the project. */
+  resume(project: NodeId): void
+}
+
+export function createSuspectedProjects(consents: ConsentRegistry, logger: Logger): SuspectedProjects {
+  const detectors: ((project: NodeId) => boolean)[] = []
+  const has = (project: NodeId): boolean => detectors.some((isSuspected) => isSuspected(project))
+  const consentsOf = (project: NodeId): ConsentEntry[] =>
+    consents
+      .list()
+      .filter(
+        ({ manifest, live, phase }) => manifest.requester === project && (live || phase === 'suspended'),
+      )
+  const suspensionReasonOf = (consent: string): unknown =>
+    consents.history
+      .entries(consent)
+      .findLast(({ act, outcome }) => act === 'suspended' && outcome === 'done')?.content.reason
+
+  return {
+    addDetector: (isSuspected) => void detectors.push(isSuspected),
+    has,
+    consentsOf,
+    assertNotSuspected(project) {
+      if (!has(project)) return
+      throw new AskeeError(
+        'consent/impostor',
+        `Another computer may be using this project's key. Decide with: askee alarms. If you have already confirmed the theft, you need an invitation from the project's new identity. See: askee help operators/alarms`,
+      )
+    },
+    suspend(project) {
+      if (!consents.hasLiveConsent(project)) return
+      for (const { id } of consentsOf(project).filter(({ live }) => live)) {
+        try {
+          consents.suspend(id, SUSPENSION_REASON)
+        } catch (error) {
+          // The suspension is in effect, and the registry retries the write.
+          logger.error({ consent: id, error: errorText(error) }, 'a suspension could not be stored yet')
+        }
+      }
+    },
+    resume(project) {
+      if (has(project)) return
+      for (const { id, phase } of consentsOf(project))
+        if (phase === 'suspended' && suspensionReasonOf(id) === SUSPENSION_REASON) consents.resume(id)
+    },
+  }
+}
+
+export const suspectedProjectsFeature = defineFeature({
+  needs: [storageFeature],
+  create: ({ logger }, { consents }) => ({ suspectedProjects: createSuspectedProjects(consents, logger) }),
+})

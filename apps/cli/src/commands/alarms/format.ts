@@ -1,0 +1,69 @@
+import type { AlarmAnswer, AlarmKind, AlarmView, ControlClient } from '@askee/client'
+import { errorCode } from '@askee/core'
+import { shortNodeId } from '@askee/core/text'
+import { describeAlarm, findByCode } from '@askee/dashboard/english'
+import { escapeTerminalText } from '../../terminal/output.ts'
+import { formatLocalTime } from '../../terminal/time.ts'
+
+/** How many alarms a command shows beside its own output. */
+const MAX_LISTED = 5
+const INDENT = ' '.repeat(10)
+
+/** The commands that follow the window's advice. */
+const NEXT_COMMANDS = {
+  'key-use': 'Replace them with: askee keys emergency --reason TEXT',
+  backup: 'See them with: askee recovery status',
+} satisfies Partial<Record<AlarmKind, string>>
+
+/** The open alarms. An agent up to version 0.6.0 has no such list. */
+export function listAlarms(client: Pick<ControlClient, 'alarms'>): Promise<AlarmView[]> {
+  return client.alarms().catch((error: unknown) => {
+    if (errorCode(error) === 'control/not-found') return []
+    throw error
+  })
+}
+
+/** An alarm's id with its computer's id shortened, which `askee alarms` accepts. */
+export function shortAlarmId({ kind, node }: AlarmView): string {
+  return `${kind}-${node.slice(-8)}`
+}
+
+/** Formats each alarm: what happened, its evidence, and the commands for both answers. */
+export function formatAlarms(alarms: readonly AlarmView[], limit = MAX_LISTED): string[] {
+  const more = alarms.length - limit
+  return [
+    ...alarms.slice(0, limit).flatMap(formatAlarm),
+    ...(more > 0 ? [`ALARM     and ${more} more: askee alarms`] : []),
+  ]
+}
+
+function formatAlarm(alarm: AlarmView): string[] {
+  const texts = describeAlarm(alarm)
+  const offer = (answer: AlarmAnswer): string =>
+    `${texts[answer]}: askee alarms ${answer} ${shortAlarmId(alarm)}`
+  const lines = [
+    texts.text,
+    `Computer ${shortNodeId(alarm.node)}, since ${formatLocalTime(alarm.at)}.`,
+    ...alarm.details,
+    formatNextStep(alarm),
+    ...alarm.answers.map(offer),
+  ]
+  return [`ALARM     ${texts.title}`, ...lines.filter(Boolean).map((line) => INDENT + line)].map(
+    escapeTerminalText,
+  )
+}
+
+export function formatNextStep(alarm: AlarmView): string {
+  return [describeAlarm(alarm).next, findByCode(NEXT_COMMANDS, alarm.kind)].filter(Boolean).join(' ')
+}
+
+/** Explains a paranoid mode that a fleet's operator has ordered. Undefined if there is no such order. */
+export async function explainFleetAlert(client: Pick<ControlClient, 'fleet'>): Promise<string | undefined> {
+  // The oldest agents know no fleets.
+  const { fleet } = await client.fleet().catch(() => ({ fleet: null }))
+  if (fleet?.alert?.action !== 'enter') return undefined
+  const { at, reason } = fleet.alert
+  return escapeTerminalText(
+    `The operator of the fleet ${JSON.stringify(fleet.name)} stopped all work at ${formatLocalTime(at)}: ${JSON.stringify(reason)}. It continues when the operator ends the alert.`,
+  )
+}
