@@ -19,7 +19,7 @@ async function configure(line: string): Promise<Record<string, unknown>> {
 
 it('OPS-3 askee serve without --domain changes only the settings that it names', async () => {
   await configure(
-    '--domain a.example --no-mdns --slots 2 --tls-key k.pem --installer a.deb --installer https://a.example/a.exe --lifeline',
+    '--domain a.example --no-mdns --slots 2 --tls-key k.pem --installer a.deb --installer https://a.example/a.exe --release r --lifeline',
   )
   await configure('--slots 3')
   const options = await configure('--json')
@@ -30,7 +30,7 @@ it('OPS-3 askee serve without --domain changes only the settings that it names',
     tlsKey: resolve('k.pem'),
     installer: ['https://a.example/a.exe'],
   })
-  expect(options.lifeline).toBeUndefined()
+  expect([options.lifeline, options.release]).toEqual([undefined, undefined])
 })
 
 it('OPS-3 askee serve --domain replaces the settings, even damaged ones', async () => {

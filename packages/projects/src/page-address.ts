@@ -28,3 +28,10 @@ export function normalizePageUrl(text: string): string {
 export function pageCode(page: string, shortLink: string): string {
   return `${page}#${shortLink.toLowerCase()}`
 }
+
+/** Escapes markup, and replaces control characters and bidirectional overrides, which could reorder the text around it. */
+export function escapeHtml(text: string): string {
+  return text
+    .replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, ' ')
+    .replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
+}

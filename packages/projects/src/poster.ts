@@ -1,7 +1,7 @@
 /** The QR code of an invitation's page, and a poster with that code. */
 import { hash } from 'node:crypto'
 import { renderQrSvg } from '@askee/discovery/pictures'
-import { GENERATOR_META_TAG, pageCode } from './page-address.ts'
+import { escapeHtml, GENERATOR_META_TAG, pageCode } from './page-address.ts'
 import { POSTER_STYLE } from './poster-style.ts'
 
 const MAX_INTRODUCTION_LENGTH = 280
@@ -62,11 +62,4 @@ Askee is volunteer computing that asks first. Valid until ${new Date(expires).to
 </html>
 `
   return { url, codeSvg, posterHtml }
-}
-
-/** Escapes markup, and replaces control characters and bidirectional overrides, which could reorder the text around it. */
-function escapeHtml(text: string): string {
-  return text
-    .replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, ' ')
-    .replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`)
 }

@@ -8,6 +8,7 @@ import { readLinkFromFile } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createPng } from '../../../packages/projects/test/pictures.ts'
+import { createExecutable } from '../../../packages/server/test/installers.ts'
 import { runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import {
   collectPageErrors,
@@ -22,6 +23,7 @@ const SITE = 'https://lab.example/help/'
 const NAME = 'Reef Atlas <img src=x onerror=alert(1)>'
 const PURPOSE = 'Map coral bleaching </script><script>alert(2)</script> & <b>more</b>'
 const ABOUT = 'We <b>dive</b> </script> & count.'
+const INSTALLER = createExecutable({ opensInvitation: true })
 const TYPES: Record<string, string> = {
   '.html': 'text/html',
   '.js': 'text/javascript',
@@ -65,8 +67,11 @@ beforeAll(async () => {
   )
   const profile = ['--about', ABOUT, '--picture', path('reef.png'), '--website', 'https://lab.example/']
   await runAskeeInReusedProcess(['project', 'set', '--data', path('requester'), ...profile])
-  writeFileSync(path('Askee Setup.exe'), 'installer')
+  writeFileSync(path('Askee Setup.exe'), INSTALLER)
+  writeFileSync(path('askee-1.0.0.tgz'), 'package')
   const installers = [
+    '--installer',
+    path('askee-1.0.0.tgz'),
     '--installer',
     path('Askee Setup.exe'),
     '--installer',
@@ -100,6 +105,11 @@ describe('askee invite create --page', () => {
       expect([code, stderr]).toEqual([5, expect.stringContaining('Map coral bleaching')])
     }
     expect((await volunteer.client.status()).consents.live).toEqual([])
+  })
+
+  it("DIS-6 writes the project's picture at the address that the page names for link previews", () => {
+    expect(readFileSync(created.page, 'utf8')).toContain(`property="og:image" content="${SITE}preview.jpg"`)
+    expect(readFileSync(path('site', 'preview.jpg')).toString('hex', 0, 2)).toBe('ffd8')
   })
 
   it('NET-1 suggests a relay if the agent is unreachable from outside', () => {
@@ -220,8 +230,8 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     const { page, problems } = await visit(created.url, DESKTOP, (html) => html.replace(created.link, link))
     const hrefOf = (name: string) => page.getByRole('link', { name }).getAttribute('href')
     expect(await hrefOf('Download for Windows')).toBe('installers/Askee%20Setup.exe')
-    expect(readFileSync(path('site', 'installers', 'Askee Setup.exe'), 'utf8')).toBe('installer')
-    expect(await page.textContent('main')).toContain('The signature does not cover installers.')
+    expect(readFileSync(path('site', 'installers', 'Askee Setup.exe'))).toEqual(INSTALLER)
+    expect(await page.textContent('main')).toContain('signature does not cover these files.')
     expect(await hrefOf('Open in Askee')).toBe(created.link)
     await expectAccessible(page, 'page-desktop')
 
@@ -247,6 +257,28 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     }
     await expectAccessible(page, 'page-forged')
     expect(problems).toEqual([])
+  })
+
+  it("DIS-6 prepares for the system's warning, and names the download after the invitation", async () => {
+    const { page } = await visit(created.url, DESKTOP)
+    expect(await page.locator('.offer').first().innerText()).toMatch(
+      /Intel or AMD processor · Not signed.*Run anyway.*shows this invitation’s terms/s,
+    )
+    expect(await page.getByRole('link', { name: 'Download for Windows' }).getAttribute('download')).toBe(
+      `Askee Setup.join-1-${created.url.split('/').at(-1)}.exe`,
+    )
+    expect(await page.innerText('main')).toContain('works only in the project’s own network')
+  })
+
+  it('DIS-6 does not offer the npm package as the app', async () => {
+    const { page } = await visit(created.url, { ...DESKTOP, userAgent: 'Mozilla/5.0 (X11; Linux x86_64)' })
+    await page.getByText('This page has no app for Linux.').waitFor()
+    expect(await page.locator('a[download]:visible').count()).toBe(0)
+    await page.getByText('Other downloads').click()
+    expect(await page.locator('.offer', { hasText: '.tgz' }).innerText()).toMatch(
+      /without its app.*npm install/s,
+    )
+    await expectAccessible(page, 'page-without-app')
   })
 
   it('DSK-5 refuses a page whose profile or picture was changed', async () => {

@@ -1,13 +1,12 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Button, LinkButton } from '../components/controls.tsx'
+import { type DesktopSystem, Downloads } from './downloads/downloads.tsx'
 import { pageMessages as text } from './messages.ts'
 import type { PageData } from './verify.ts'
 
-const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
-
 /** Detects the visitor's system. Phones, tablets (even iPads, which report macOS) and Chromebooks count as `mobile`. */
-function detectSystem({ userAgent, maxTouchPoints }: Navigator): 'windows' | 'mac' | 'linux' | 'mobile' {
+function detectSystem({ userAgent, maxTouchPoints }: Navigator): DesktopSystem | 'mobile' {
   if (/Android|iPhone|iPad|Mobile|CrOS/.test(userAgent)) return 'mobile'
   if (userAgent.includes('Macintosh')) return maxTouchPoints > 1 ? 'mobile' : 'mac'
   return userAgent.includes('Windows') ? 'windows' : 'linux'
@@ -17,62 +16,23 @@ function detectSystem({ userAgent, maxTouchPoints }: Navigator): 'windows' | 'ma
 export function InstallationInstructions(props: {
   link: string
   installers: PageData['installers']
-  /** Whether the page has another main button. */
+  /** Whether the page offers a tab above, with its main button. */
   isSecondary?: boolean
 }): JSX.Element {
-  const { link, installers } = props
-  const style = props.isSecondary ? 'plain' : 'button'
+  const { link, installers, isSecondary = false } = props
   const system = detectSystem(navigator)
-  if (system === 'mobile') return <OnPhone style={style} />
-  const native = installers.filter((installer) => installer.system === system)
-  const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')
-  const others = installers.filter((installer) => !offered.includes(installer))
-  // The desktop app's Debian package depends on that of the command line.
-  const packages = offered.filter(({ name }) => name.endsWith('.deb'))
-  const isPair = packages.length === 2 && packages.filter(({ name }) => name.includes('desktop')).length === 1
+  if (system === 'mobile') return <OnPhone style={isSecondary ? 'plain' : 'button'} />
+  const hasDownload = installers.some((installer) => installer.system === system && installer.hasApp)
   return (
     <div class="steps">
+      <Downloads installers={installers} system={system} offersTab={isSecondary} />
       <section class="part">
         <h2>{text.have}</h2>
         <div class="acts">
-          <LinkButton text={text.open} class={style} href={link} />
+          <LinkButton text={text.open} class={isSecondary || hasDownload ? 'plain' : 'button'} href={link} />
           <CopyButton value={link} />
         </div>
         <p class="quiet small">{text.paste}</p>
-      </section>
-      <section class="part">
-        <h2>{text.get}</h2>
-        {offered.map(({ name, href }) => (
-          <p class="acts" key={href}>
-            <a class="plain" href={href} download>
-              {offered.length > 1 ? text.downloadPackage(name) : text.download(SYSTEM_NAMES[system])}
-            </a>
-          </p>
-        ))}
-        {isPair && (
-          <p class="small">
-            {text.bothPackages}{' '}
-            <code>sudo apt install {packages.map(({ name }) => `./${name}`).join(' ')}</code>
-          </p>
-        )}
-        {offered.length === 0 && <p>{text.missing(SYSTEM_NAMES[system])}</p>}
-        {native.length > 0 && <p class="quiet small">{text.afterwards}</p>}
-        {offered[0]?.system === 'node' && (
-          <p class="quiet small">
-            {text.npm} <code>npm install -g ./{offered[0].name}</code>
-          </p>
-        )}
-        {installers.length > 0 && <p class="quiet small">{text.unsigned}</p>}
-        {others.length > 0 && (
-          <details>
-            <summary>{text.others}</summary>
-            {others.map(({ system, name, href }) => (
-              <p key={href}>
-                {SYSTEM_NAMES[system]}: <a href={href}>{name}</a>
-              </p>
-            ))}
-          </details>
-        )}
       </section>
     </div>
   )

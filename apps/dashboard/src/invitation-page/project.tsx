@@ -1,6 +1,7 @@
 import type { JSX } from 'preact'
 import { Headline } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
+import { downloadMessages } from './downloads/downloads.tsx'
 import { pageMessages as text } from './messages.ts'
 import type { VerifiedInvitation } from './verify.ts'
 
@@ -30,6 +31,7 @@ export function ProjectHeader({ invitation }: Props): JSX.Element {
       <p class={isDomainConfirmed ? 'provenance confirmed' : 'provenance'}>
         {isDomainConfirmed ? text.confirmed(String(manifest.domain)) : text.caution}
       </p>
+      {invitation.isLocalOnly && <p>{downloadMessages.localOnly}</p>}
     </>
   )
 }

@@ -3,6 +3,7 @@ import { PROFILE_DOCUMENT, type Profile, profileSchema, toPictureDataUrl } from 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { base32 } from 'multiformats/bases/base32'
 import { type Manifest, verifyAndParseManifest, verifySignedPayload } from '../invitation/manifest.ts'
+import type { Installer } from './downloads/offers.ts'
 
 const LINK = /^askee:\/\/join\/[12]\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
 /** Captures a short link's secret, if any, and the first 24 characters of its code: 15 bytes of the manifest's SHA-256. */
@@ -15,12 +16,13 @@ export interface PageData {
   /** The project's node, on a page without `link`. */
   readonly node?: string
   readonly isPrivate?: boolean
+  /** Whether the project cannot be reached from the internet. */
+  readonly isLocalOnly?: boolean
   /** `picture` is a data URL. */
   readonly profile?: { readonly signed: string; readonly picture?: string }
   /** The addresses that a tab dials. Empty if the page does not offer to help in a tab. */
   readonly tabPeers: readonly string[]
-  /** A `system` of `node` means the npm package, which runs on every system. */
-  readonly installers: readonly { system: 'windows' | 'mac' | 'linux' | 'node'; name: string; href: string }[]
+  readonly installers: readonly Installer[]
 }
 
 export interface VerifiedInvitation {
@@ -31,6 +33,7 @@ export interface VerifiedInvitation {
   readonly secret: string | undefined
   /** Whether the browser got this page over https from the domain that the manifest names. */
   readonly isDomainConfirmed: boolean
+  readonly isLocalOnly: boolean
   /** Its `picture` is a data URL. */
   readonly profile: Profile | undefined
 }
@@ -51,7 +54,7 @@ export function findProject({ link, node }: PageData): string | undefined {
  * `invitation/replaced`, `invitation/expired`, `invitation/private`
  */
 export function verifyInvitation(
-  { link, isPrivate, profile }: PageData,
+  { link, isPrivate, isLocalOnly = false, profile }: PageData,
   address: Pick<Location, 'protocol' | 'hostname' | 'hash'>,
   now: number,
 ): VerifiedInvitation {
@@ -76,6 +79,7 @@ export function verifyInvitation(
     link: secret === undefined ? link : link.replace(/join\/[12]\//, `join/2/${secret}/`),
     secret,
     isDomainConfirmed: address.protocol === 'https:' && address.hostname === manifest.domain?.toLowerCase(),
+    isLocalOnly,
     profile: profile && verifyProfile(profile, manifest.iss),
   }
 }

@@ -1,9 +1,10 @@
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
-import { printResult } from '../../terminal/output.ts'
+import { printNote, printResult } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { writeFileArgument } from '../files.ts'
 import { collectOptionValues } from '../options.ts'
+import { reachWarning } from '../project/invite-reach.ts'
 import { type PageOptions, parsePageUrl, preparePageFolder, writeInvitationPage } from './index.ts'
 
 type Options = ClientOptions & PageOptions & { poster?: string }
@@ -33,6 +34,7 @@ async function writeFiles(prefix: string, options: Options): Promise<void> {
     throw usageError(
       `expected the id of one valid invitation, received ${prefix}. To list them: askee invite list`,
     )
+  for (const line of reachWarning(invitation, await client.status())) printNote(line)
   let written = {}
   if (page !== undefined) await preparePageFolder(options)
   if (page !== undefined && url !== undefined)

@@ -1,25 +1,20 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { findPageAssets, findTabPeers, renderPageFiles } from '@askee/agent/invitation-page'
 import type { OwnInvitationView } from '@askee/client'
-import { AskeeError, errorText, fileErrorReason } from '@askee/core'
+import { errorText, fileErrorReason } from '@askee/core'
 import { GENERATOR_META_TAG, normalizePageUrl, pageCode } from '@askee/projects/page-address'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { writeFileArgument } from '../files.ts'
-import { renderPageHtml } from './html.ts'
 import { assertValidInstallerSource, collectInstallers } from './installers.ts'
-import { loadProfile, type PageProfile } from './profile.ts'
-import { findTabPeers } from './tab-peers.ts'
+import { loadProfile } from './profile.ts'
 
-/** The folders with the page's script, styles and icon, and with the node that it runs in a tab. */
-const ASSET_FOLDERS = [
-  join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation'),
-  fileURLToPath(new URL('../../../../tab/build/', import.meta.url)),
-]
+/** The files that a page has only for some invitations and profiles. */
+const OPTIONAL_FILES = ['poster.html', 'code.svg', 'code.png', 'preview.jpg']
 
 export interface PageOptions {
   page?: string
@@ -61,31 +56,6 @@ export async function preparePageFolder({ page, url, installer = [], tab }: Page
   }
 }
 
-/** Returns the paths of the page's assets, by file name. @throws AskeeError `cli/not-built` */
-export function findPageAssets(): Map<string, string> {
-  if (!ASSET_FOLDERS.every(existsSync))
-    throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
-  return new Map(
-    ASSET_FOLDERS.flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
-  )
-}
-
-/** The poster and the QR code of the page at `page`, by file name. */
-export async function renderPosterFiles(
-  invitation: OwnInvitationView,
-  page: string,
-  profile: PageProfile | undefined,
-): Promise<Map<string, string | Uint8Array>> {
-  const { renderQrPng } = await import('@askee/discovery/pictures')
-  const { renderPoster } = await import('@askee/projects/poster')
-  const { url, codeSvg, posterHtml } = renderPoster(invitation, page, profile ?? {})
-  return new Map<string, string | Uint8Array>([
-    ['poster.html', posterHtml],
-    ['code.svg', codeSvg],
-    ['code.png', renderQrPng(url)],
-  ])
-}
-
 /** Writes the invitation page and, unless they would reveal a secret, its poster and its QR code. */
 export async function writeInvitationPage(
   invitation: OwnInvitationView,
@@ -100,12 +70,9 @@ export async function writeInvitationPage(
     )
   const installers = await collectInstallers(page, installer)
   const profile = await loadProfile(createClient(options))
-  for (const [name, path] of findPageAssets()) await writeFileArgument(join(page, name), await readFile(path))
-  await writeFileArgument(index, renderPageHtml(invitation, { installers, profile, offersTab: tab }))
-  for (const [name, content] of await renderPosterFiles(invitation, url, profile)) {
-    if (invitation.private === undefined) await writeFileArgument(join(page, name), content)
-    else await rm(join(page, name), { force: true })
-  }
+  const files = await renderPageFiles(invitation, url, { installers, profile, offersTab: tab })
+  for (const name of OPTIONAL_FILES) if (!files.has(name)) await rm(join(page, name), { force: true })
+  for (const [name, content] of files) await writeFileArgument(join(page, name), content)
   const peers = findTabPeers(new URL(invitation.link).searchParams.getAll('peer'))
   if (tab !== false && !peers.some(({ origin }) => origin.startsWith('wss:')))
     printNote(

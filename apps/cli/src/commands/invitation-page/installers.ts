@@ -1,38 +1,28 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
+import type { InstallerDownload } from '@askee/agent/invitation-page'
 import { AGENT_VERSION } from '@askee/agent/version'
+import {
+  describeInstallerName,
+  INSTALLER_ENDINGS,
+  type InstallerProperties,
+  inspectInstaller,
+} from '@askee/server/installers'
 import { usageError } from '../../exit.ts'
 
-/** An installer that the invitation page offers. If `system` is `node`, it is the npm package, which runs on every OS. */
-export interface InstallerDownload {
-  readonly system: 'windows' | 'mac' | 'linux' | 'node'
-  readonly name: string
-  readonly href: string
-}
-
 const FOLDER = 'installers'
-const SYSTEMS: Readonly<Record<string, InstallerDownload['system']>> = {
-  '.exe': 'windows',
-  '.msi': 'windows',
-  '.dmg': 'mac',
-  '.pkg': 'mac',
-  '.app.tar.gz': 'mac',
-  '.deb': 'linux',
-  '.rpm': 'linux',
-  '.tgz': 'node',
-}
 
 export const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
 const nameOf = (source: string): string =>
   basename(isUrl(source) ? (URL.parse(source)?.pathname ?? '') : source)
-const systemOf = (name: string): InstallerDownload['system'] | undefined =>
-  Object.entries(SYSTEMS).find(([ending]) => name.toLowerCase().endsWith(ending))?.[1]
 
 /** @throws AskeeError `cli/usage` unless `source` is a file or an https address with the extension of an installer */
 export function assertValidInstallerSource(source: string): void {
-  if (systemOf(nameOf(source)) === undefined)
-    throw usageError(`--installer ${source}: expected a name that ends in ${Object.keys(SYSTEMS).join(', ')}`)
+  if (describeInstallerName(nameOf(source)) === undefined)
+    throw usageError(
+      `--installer ${source}: expected a name that ends in ${Object.keys(INSTALLER_ENDINGS).join(', ')}`,
+    )
   if (!isUrl(source) && !existsSync(source))
     throw usageError(`--installer ${source}: expected a file or an https address`)
 }
@@ -44,27 +34,30 @@ export function assertValidInstallerSource(source: string): void {
 export async function collectInstallers(
   page: string,
   sources?: readonly string[],
-): Promise<InstallerDownload[]> {
+): Promise<(InstallerDownload & InstallerProperties)[]> {
   const all = sources ?? (await builtInstallers())
   for (const file of all.filter((source) => !isUrl(source))) {
     await mkdir(join(page, FOLDER), { recursive: true })
     await copyFile(file, join(page, FOLDER, basename(file)))
   }
-  const stored = await namesIn(join(page, FOLDER))
-  return [
-    ...stored.map((name) => ({ name, href: `${FOLDER}/${encodeURIComponent(name)}` })),
-    ...all.filter(isUrl).map((href) => ({ name: nameOf(href), href })),
-  ].flatMap((installer) => {
-    const system = systemOf(installer.name)
-    return system === undefined ? [] : [{ system, ...installer }]
-  })
+  const stored = (await namesIn(join(page, FOLDER))).map(async (name) => ({
+    name,
+    href: `${FOLDER}/${encodeURIComponent(name)}`,
+    properties: await inspectInstaller(join(page, FOLDER, name)),
+  }))
+  const linked = all
+    .filter(isUrl)
+    .map((href) => ({ name: nameOf(href), href, properties: describeInstallerName(nameOf(href)) }))
+  return [...(await Promise.all(stored)), ...linked].flatMap(({ properties, ...file }) =>
+    properties === undefined ? [] : [{ ...file, ...properties }],
+  )
 }
 
 async function builtInstallers(): Promise<string[]> {
   // The program is apps/cli/bin/askee.js.
   const dist = resolve(realpathSync(process.argv[1] ?? '.'), '../../../../dist')
   const names = (await namesIn(dist)).filter(
-    (name) => name.includes(AGENT_VERSION) && systemOf(name) !== undefined,
+    (name) => name.includes(AGENT_VERSION) && describeInstallerName(name) !== undefined,
   )
   return names.map((name) => join(dist, name))
 }

@@ -1,13 +1,6 @@
+import type { PageProfile } from '@askee/agent/invitation-page'
 import type { ControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
-
-/** A project's profile, as its page and its poster need it. */
-export interface PageProfile {
-  readonly signed: string
-  readonly about: string
-  /** A data URL. */
-  readonly picture?: string | undefined
-}
 
 export async function loadProfile(
   client: Pick<ControlClient, 'ownProject' | 'projectPicture'>,

@@ -31,8 +31,12 @@ export function createServeCommand(): Command {
       parseEndpoint,
     )
     .option(
+      '--release <place>',
+      'folder or https address of a release, whose installers are checked and copied for the page',
+    )
+    .option(
       '--installer <place>',
-      'file or https address of an installer that the page offers; repeatable',
+      'file or https address of a further installer that the page offers; repeatable',
       collectOptionValues,
     )
     .option('--no-tab', 'do not offer visitors to help in a browser tab')

@@ -2,11 +2,12 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { hasPublicAddress, isDataDirectoryLocked } from '@askee/agent'
+import { findPageAssets } from '@askee/agent/invitation-page'
 import { describeAdmission } from '@askee/client'
 import { AskeeError, shellQuote, systemClock, systemTimers } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { parseDomainName } from '@askee/discovery'
-import { readCertificate, resolveForwardedHosts } from '@askee/server'
+import { copyRelease, readCertificate, resolveForwardedHosts } from '@askee/server'
 import type { Command } from 'commander'
 import { assertNotLockedOut, assertNotRootForOtherUser } from '../../background/owner.ts'
 import { optionName, readSavedOptions } from '../../background/saved-options.ts'
@@ -15,7 +16,6 @@ import { printNote, printResult } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
 import { type AgentCommandOptions, addSavedOptions, runAgent } from '../agent/agent.ts'
 import { createClient } from '../client.ts'
-import { findPageAssets } from '../invitation-page/index.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
 import { defaultDataDirectory } from '../options.ts'
 import { readAdmissionMode } from '../project/volunteers-admit.ts'
@@ -37,6 +37,7 @@ import {
 
 /** A server has its own values of these, and does not take them from `askee start`. */
 const NETWORK_OPTIONS = ['listen', 'announce', 'network', 'tls-cert', 'tls-key']
+const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux' }
 const RELAY_PORT = 4001
 const SERVICE_START_TIMEOUT_MS = 5 * MINUTE
 
@@ -54,6 +55,7 @@ export async function runServe(command: Command): Promise<void> {
     await askForTermsOfService(options)
     command.setOptionValueWithSource('agreeTos', true, 'cli')
   }
+  if (options.release !== undefined) await storeRelease(options, options.release)
   if (options.installService === true) {
     await store(command)
     return runAsService(options)
@@ -100,10 +102,22 @@ async function store(command: Command): Promise<void> {
   const options = command.opts<ServeOptions>()
   mkdirSync(serverPath(options), { recursive: true, mode: 0o700 })
   await saveSettings(command)
-  if ((await collectInstallers(serverPath(options), options.installer ?? [])).length === 0)
+  const installers = await collectInstallers(serverPath(options), options.installer ?? [])
+  const missing = Object.entries(SYSTEM_NAMES)
+    .filter(([name]) => !installers.some(({ system, hasApp }) => system === name && hasApp))
+    .map(([, label]) => label)
+  if (missing.length > 0)
     printNote(
-      `warning: the page has no installer to offer. Copy installers into ${serverPath(options, 'installers')}`,
+      `warning: the page has no app for ${missing.join(', ')}. To offer the installers of a release, add --release PLACE`,
     )
+}
+
+async function storeRelease(options: ServeOptions, place: string): Promise<void> {
+  mkdirSync(serverPath(options), { recursive: true, mode: 0o700 })
+  const { version } = await copyRelease(place, serverPath(options, 'installers'), {
+    onFile: (name, size) => printNote(`Copying ${name} (${Math.ceil(size / 1e6)} MB)`),
+  })
+  printNote(`The page offers Askee ${version}. Its files match the release's digests.`)
 }
 
 async function toAgentOptions({
@@ -186,6 +200,10 @@ async function printNextStep(options: ServeOptions): Promise<void> {
   const directory = resolve(data) === resolve(defaultDataDirectory()) ? '' : resolve(data)
   const host = shellQuote(`${process.env.USER ?? 'USER'}@${domain}${directory}`)
   printNote(
-    `To publish an invitation at https://${domain}/, run this on your own computer:\n  askee invite create --host ${host} --purpose "…"`,
+    [
+      `To publish an invitation at https://${domain}/, run one of these on your own computer (askee help researchers/inviting):`,
+      `  askee ui --host ${host}    then choose Invite`,
+      `  askee invite create --host ${host} --purpose "…"`,
+    ].join('\n'),
   )
 }

@@ -14,6 +14,7 @@ export interface ServeOptions extends AgentCommandOptions {
   email?: string
   acmeDirectory: string
   behindProxy?: string
+  release?: string
   installer?: string[]
   tab?: boolean
   installService?: boolean
@@ -29,6 +30,7 @@ const NOT_STORED: readonly string[] = [
   'try',
   'check',
   'install-service',
+  'release',
 ]
 const settingsSchema = z.object({ options: z.array(z.string().startsWith('--').max(8192)).max(1024) })
 

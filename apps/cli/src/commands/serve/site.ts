@@ -1,10 +1,15 @@
 import { join } from 'node:path'
+import {
+  findPageAssets,
+  type PageFiles,
+  renderClosedPageHtml,
+  renderPageHtml,
+  renderSharingFiles,
+} from '@askee/agent/invitation-page'
 import type { ControlClient, OwnInvitationView } from '@askee/client'
 import { BoundedMap, systemClock } from '@askee/core'
 import { WELL_KNOWN_PATH } from '@askee/discovery'
 import type { SiteFile } from '@askee/server'
-import { renderClosedPageHtml, renderPageHtml } from '../invitation-page/html.ts'
-import { findPageAssets, renderPosterFiles } from '../invitation-page/index.ts'
 import { collectInstallers, isUrl } from '../invitation-page/installers.ts'
 import { loadProfile } from '../invitation-page/profile.ts'
 import { type ServeOptions, serverPath } from './settings.ts'
@@ -38,13 +43,12 @@ export function createSite(
     const { node, addresses } = await client.status()
     return renderClosedPageHtml(node, options.tab === false ? [] : addresses)
   })
-  const posters = new BoundedMap<string, ReturnType<typeof renderPosterFiles>>(MAX_CACHED_POSTERS)
-  const posterFiles = async (invitation: OwnInvitationView): ReturnType<typeof renderPosterFiles> => {
+  const urlOf = ({ id }: OwnInvitationView): string => `https://${domain}/${id.slice(0, 8)}/`
+  const posters = new BoundedMap<string, Promise<PageFiles>>(MAX_CACHED_POSTERS)
+  const sharingFiles = async (invitation: OwnInvitationView): Promise<PageFiles> => {
     const current = await profile()
     const key = `${invitation.code} ${current?.signed}`
-    const files =
-      posters.get(key) ??
-      renderPosterFiles(invitation, `https://${domain}/${invitation.id.slice(0, 8)}/`, current)
+    const files = posters.get(key) ?? renderSharingFiles(invitation, urlOf(invitation), current)
     posters.set(key, files)
     return files
   }
@@ -61,10 +65,9 @@ export function createSite(
     if (name === '' || name === 'index.html') {
       if (invitation === undefined) return { name: 'index.html', content: await closedPage(), status: 404 }
       const content = { installers: await installers(), profile: await profile(), offersTab: options.tab }
-      return { name: 'index.html', content: renderPageHtml(invitation, content) }
+      return { name: 'index.html', content: renderPageHtml(invitation, urlOf(invitation), content) }
     }
-    // The poster of a private invitation holds its secret.
-    const content = invitation && !invitation.private ? (await posterFiles(invitation)).get(name) : undefined
+    const content = invitation && (await sharingFiles(invitation)).get(name)
     return content === undefined ? text('There is no such page.', 404) : { name, content }
   }
 }

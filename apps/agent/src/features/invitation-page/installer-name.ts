@@ -1,0 +1,14 @@
+/** Windows limits a path to 259 characters. This leaves 59 for the folder of downloads and for a browser's " (1)". */
+const MAX_NAME_LENGTH = 200
+
+/**
+ * Returns the name under which a Windows installer opens an invitation, or undefined if the invitation does not fit.
+ * `installers/windows/invitation.nsh` reads the name. A link with a secret never fits, because browsers and Windows send the
+ * names of downloads to their makers' malware checks.
+ * @param code the invitation's short link
+ */
+export function nameWithInvitation(name: string, code: string): string | undefined {
+  const [, version, letters] = /^askee:\/\/join\/([12])\/([a-z2-7]+)$/.exec(code.toLowerCase()) ?? []
+  const named = `${name.replace(/(?:\.join-.*)?\.exe$/i, '')}.join-${version}-${letters}.exe`
+  return letters === undefined || named.length > MAX_NAME_LENGTH ? undefined : named
+}
