@@ -1,6 +1,6 @@
 ; The Windows installer. It installs for the current user only, so it needs no administrator.
-; scripts/installer/windows.ts defines APP, OUT, VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON, COMPRESS,
-; SIGN_NODE and SIGN_SCRIPT.
+; scripts/installer/windows.ts defines APP, OUT, VERSION, NUMERIC_VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON,
+; COMPRESS, SIGN_NODE and SIGN_SCRIPT.
 
 ; Only some distributions of NSIS have the 64-bit stub. The 32-bit one works on every Windows, but not in a 64-bit Wine.
 !if /FileExists "${NSISDIR}/Stubs/lzma-amd64-unicode"
@@ -23,6 +23,7 @@
 !include WinVer.nsh
 !include Win\COM.nsh
 !include Win\Propkey.nsh
+!include invitation.nsh
 
 Name Askee
 OutFile "${OUT}"
@@ -32,6 +33,12 @@ BrandingText "Askee ${VERSION}"
 RequestExecutionLevel user
 ManifestDPIAware true
 AutoCloseWindow true
+
+VIProductVersion "${NUMERIC_VERSION}.0"
+VIAddVersionKey /LANG=0 ProductName Askee
+VIAddVersionKey /LANG=0 FileDescription "Askee Setup"
+VIAddVersionKey /LANG=0 FileVersion "${VERSION}"
+VIAddVersionKey /LANG=0 LegalCopyright "Apache-2.0 OR MIT"
 
 Page instfiles
 UninstPage uninstConfirm
@@ -182,7 +189,9 @@ Section
   WriteRegDWORD HKCU "${UNINSTALL_KEY}" EstimatedSize $0
 
   ${IfNot} ${Silent}
-    Exec '"${PROGRAM}" ${ARGUMENTS}'
+    ; The app shows the invitation's terms, and grants nothing until the user agrees.
+    Call ReadInvitationLink
+    Exec '"${PROGRAM}" ${ARGUMENTS} $R1'
   ${ElseIf} $R0 == "running"
     ; A silent update must not leave Askee off.
     Exec '"${PROGRAM}" ${ARGUMENTS} --hidden'

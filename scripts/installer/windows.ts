@@ -47,6 +47,7 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     APP: app,
     OUT: file,
     VERSION: ASKEE_PACKAGE_VERSION,
+    NUMERIC_VERSION: ASKEE_PACKAGE_VERSION.replace(/[-+].*/, ''),
     APP_ID,
     NODE: node,
     SCRIPT: script,

@@ -1,7 +1,8 @@
 /**
- * `npm run test:platform -- windows [app|command|idle|native|signed|packages [FILE…]|apps]`: tests Askee for Windows under Wine. The default is the first five.
+ * `npm run test:platform -- windows [app|command|download|idle|native|signed|packages [FILE…]|apps]`: tests Askee for Windows under Wine. The default is the first six.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
+ * - `download`: the installer opens the invitation that it was downloaded for.
  * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
  * - `signed`: the signatures of a signed installer, and `askee self-test`.
@@ -28,18 +29,19 @@ const INSTALLER_TOOLS = ['makensis', 'import', 'osslsigncode', 'sbverify', '7z']
 const PACKAGES =
   'wine wine64 wine64-preloader fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
 const [part, ...files] = process.argv[2] === 'apps' ? ['packages', 'apps/'] : process.argv.slice(2)
-const parts = part === undefined ? ['app', 'command', 'idle', 'native', 'signed'] : [part]
+const DEFAULT_PARTS = ['app', 'command', 'download', 'idle', 'native', 'signed']
+const parts = part === undefined ? DEFAULT_PARTS : [part]
 
-if (!parts.every((name) => ['app', 'command', 'idle', 'native', 'signed', 'packages'].includes(name)))
-  fail(`expected app, command, idle, native, signed, packages or apps, received ${part}`)
+if (!parts.every((name) => [...DEFAULT_PARTS, 'packages'].includes(name)))
+  fail(`expected ${DEFAULT_PARTS.join(', ')}, packages or apps, received ${part}`)
 const tools = part === 'packages' ? TOOLS : [...TOOLS, ...INSTALLER_TOOLS]
 const missing = tools.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
 mkdirSync(WINE_DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })
-if (part !== 'signed') prepareCheckout()
+if (part !== 'signed' && part !== 'download') prepareCheckout()
 if (parts.includes('app') || parts.includes('native')) prepareNativePrograms()
-if (parts.includes('app')) prepareInstaller()
+if (parts.includes('app') || parts.includes('download')) prepareInstaller()
 if (parts.includes('signed')) prepareSignedInstaller()
 if (parts.includes('command')) {
   cachePackageMetadata()
