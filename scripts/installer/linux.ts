@@ -143,6 +143,15 @@ function packFolder(
   // Set permissions regardless of the umask: root runs these files, so only root may change them.
   runTool('chmod', '-R', 'u+rwX,go+rX,go-w', root)
   const file = join(DIST_DIRECTORY, `${name}_${ASKEE_PACKAGE_VERSION}_${architecture}.deb`)
-  runTool('dpkg-deb', '--root-owner-group', compress ? '-Zxz' : '-Znone', '--build', root, file)
+  // Without uniform compression the control file gets gzip, which `askee serve` can read.
+  runTool(
+    'dpkg-deb',
+    '--root-owner-group',
+    '--no-uniform-compression',
+    compress ? '-Zxz' : '-Znone',
+    '--build',
+    root,
+    file,
+  )
   return file
 }

@@ -1,5 +1,5 @@
 /** Code signing. installers/README.md lists its environment variables. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
 import { renameWithRetrySync } from '@askee/core'
@@ -31,7 +31,10 @@ export function signWindowsFile(file: string): void {
   } = process.env
   if (ASKEE_SIGN_COMMAND) {
     const [command, ...args] = JSON.parse(ASKEE_SIGN_COMMAND)
-    runTool(command, ...args, file)
+    // The error of `runTool` would repeat the arguments, which may include a password.
+    const { status, error } = spawnSync(command, [...args, file], { cwd: ROOT, stdio: ['ignore', 2, 2] })
+    if (status !== 0)
+      throw new Error(`${command} did not sign ${file}: ${error?.message ?? `exit code ${status}`}`)
   } else {
     const password = ASKEE_SIGN_PASSWORD_FILE ? ['-readpass', ASKEE_SIGN_PASSWORD_FILE] : []
     const timestamp = ASKEE_SIGN_TIMESTAMP ? ['-ts', ASKEE_SIGN_TIMESTAMP] : []
@@ -75,7 +78,11 @@ export function signMacosApp(app: string): void {
 
 /** Signs a disk image, has Apple notarize it, and attaches the ticket. Does nothing without an identity. */
 export function notarizeDiskImage(image: string): void {
-  const { ASKEE_SIGN_IDENTITY: identity, ASKEE_NOTARY_PROFILE: profile } = process.env
+  const {
+    ASKEE_SIGN_IDENTITY: identity,
+    ASKEE_NOTARY_PROFILE: profile,
+    ASKEE_NOTARY_KEYCHAIN: keychain,
+  } = process.env
   if (identity) runTool('codesign', '--force', '--sign', identity, '--timestamp', image)
   if (!identity || !profile)
     return void process.stderr.write('This image is not notarized, so Gatekeeper blocks a downloaded copy.\n')
@@ -85,6 +92,7 @@ export function notarizeDiskImage(image: string): void {
     image,
     '--keychain-profile',
     profile,
+    ...(keychain ? ['--keychain', keychain] : []),
     '--wait',
     '--output-format',
     'json',
