@@ -49,7 +49,7 @@ async function received() {
 
 it('GOV-9 the commands of both sides show a result on its way', async () => {
   await startUpload(0.5)
-  const figures = 'a result: .* of 41.9 MB at .* Mbit/s, limited by the'
+  const figures = 'a result: .* of 41.9 MB, about .* left, limited by the'
   for (const name of ['why', 'status'])
     expect(await command('volunteer', name)).toMatch(new RegExp(`sending ${figures}`))
   const texts = [createProgressFormatter()(await requester.client.campaigns(), 0)]

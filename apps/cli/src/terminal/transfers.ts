@@ -1,5 +1,6 @@
 import type { TransferView } from '@askee/client'
-import { formatBitRate, formatDataSize } from '@askee/core/text'
+import { estimateTransferTime } from '@askee/client/transfer-time'
+import { formatDataSize, formatDuration } from '@askee/core/text'
 
 const LIMITS: Readonly<Record<TransferView['limit'], string>> = {
   line: 'limited by the network',
@@ -9,12 +10,13 @@ const LIMITS: Readonly<Record<TransferView['limit'], string>> = {
   stalled: 'stalled',
 }
 
-/** Formats a transfer, as in `sending a result: 5 MB of 30 MB at 1.9 Mbit/s, limited by the network`. */
+/** Formats a transfer, as in `sending a result: 5 MB of 30 MB, about 1m45s left, limited by the network`. */
 export function formatTransfer(transfer: TransferView): string {
-  const { direction, bytes, totalBytes, bytesPerSecond, limit } = transfer
+  const { direction, bytes, totalBytes, limit } = transfer
   const total = totalBytes === 0 ? '' : ` of ${formatDataSize(totalBytes)}`
-  const rate = limit === 'line' || limit === 'consent' ? ` at ${formatBitRate(bytesPerSecond)}` : ''
-  return `${direction === 'upload' ? 'sending' : 'receiving'} ${nameOf(transfer)}: ${formatDataSize(bytes)}${total}${rate}, ${LIMITS[limit]}`
+  const time = estimateTransferTime(transfer)
+  const left = time === undefined ? '' : `, about ${formatDuration(Math.max(1000, time))} left`
+  return `${direction === 'upload' ? 'sending' : 'receiving'} ${nameOf(transfer)}: ${formatDataSize(bytes)}${total}${left}, ${LIMITS[limit]}`
 }
 
 function nameOf({ kind, count }: TransferView): string {

@@ -12,6 +12,7 @@ const transferSchema = z.object({
   bytes: z.number(),
   /** The sizes that are known so far. It is 0 if none is. */
   totalBytes: z.number(),
+  /** The rate at which `bytes` grows. Both count the data before compression. */
   bytesPerSecond: z.number(),
   limit: z.enum(TRANSFER_LIMITS),
 })
