@@ -1,5 +1,5 @@
 /** Builds the window into `build/`, and the assets of the static invitation page into `build/invitation/`. */
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildIfChanged, listRecursively } from '@askee/build-tools'
@@ -21,20 +21,28 @@ const dropRouteSummaries: Plugin = {
 
 /** The areas that the invitation page shares with the window. */
 const SHARED_AREAS = WINDOW_AREAS.filter(({ name }) => name === 'common' || name === 'join')
+/** The areas and the style sheets of a tab's squares, thanks and card. Its error alert reads `join`. */
+const CONTRIBUTION_AREAS = [
+  ...SHARED_AREAS,
+  ...WINDOW_AREAS.filter(({ name }) => name === 'impact' || name === 'squares'),
+]
+const CONTRIBUTION_SHEETS = ['squares', 'project']
 
-/** Removes the messages of screens that the invitation page does not have. */
-const dropWindowMessages: Plugin = {
-  name: 'drop-window-messages',
-  load: {
-    filter: { id: /src[\\/]i18n[\\/]en[\\/]/ },
-    handler: (id) => (SHARED_AREAS.some(({ name }) => basename(id) === `${name}.json`) ? null : '{}'),
-  },
+/** Removes the window's messages that are not in `areas`. */
+function keepMessages(areas: readonly Area[]): Plugin {
+  return {
+    name: 'keep-messages',
+    load: {
+      filter: { id: /src[\\/]i18n[\\/]en[\\/]/ },
+      handler: (id) => (areas.some(({ name }) => basename(id) === `${name}.json`) ? null : '{}'),
+    },
+  }
 }
 
-/** Writes one file for each language but English, which is in the script. */
-function writeTranslations(folder: string, areas: readonly Area[]): void {
+/** Writes `PREFIX-LANGUAGE.json` for each language but English, which is in the script. */
+function writeTranslations(prefix: string, areas: readonly Area[]): void {
   for (const language of Object.keys(LANGUAGES).filter((code) => code !== 'en'))
-    writeFileSync(`${folder}/messages-${language}.json`, JSON.stringify(readCatalog(areas, language)))
+    writeFileSync(`${prefix}-${language}.json`, JSON.stringify(readCatalog(areas, language)))
 }
 
 async function bundle(
@@ -68,7 +76,12 @@ await buildIfChanged(`${root}build`, async () => {
   const styles = buildWindowStyles()
   const app = await bundle('main.tsx', 'esm')
   // Not a module, so that the page can be previewed from a disk.
-  const invitation = await bundle('invitation-page/main.tsx', 'iife', dropWindowMessages)
+  const invitation = await bundle('invitation-page/main.tsx', 'iife', keepMessages(SHARED_AREAS))
+  const contribution = await bundle(
+    'invitation-page/tab/contribution-module.tsx',
+    'esm',
+    keepMessages(CONTRIBUTION_AREAS),
+  )
 
   rmSync(`${root}build`, { recursive: true, force: true })
   mkdirSync(`${root}build/invitation`, { recursive: true })
@@ -79,8 +92,12 @@ await buildIfChanged(`${root}build`, async () => {
   cpSync(`${root}page/icon.svg`, `${root}build/invitation/askee.svg`)
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
   writeFileSync(`${root}build/invitation/invitation.css`, buildPageStyles())
-  writeTranslations(`${root}build`, WINDOW_AREAS)
-  writeTranslations(`${root}build/invitation`, [...SHARED_AREAS, ...PAGE_AREAS])
+  writeTranslations(`${root}build/messages`, WINDOW_AREAS)
+  writeTranslations(`${root}build/invitation/messages`, [...SHARED_AREAS, ...PAGE_AREAS])
+  const sheets = CONTRIBUTION_SHEETS.map((name) => readFileSync(`${root}style/${name}.css`, 'utf8'))
+  writeFileSync(`${root}build/invitation/tab-contribution.js`, contribution.code)
+  writeFileSync(`${root}build/invitation/tab-contribution.css`, sheets.join('\n'))
+  writeTranslations(`${root}build/invitation/tab-messages`, CONTRIBUTION_AREAS)
   const folders = ['page', 'scripts', 'style', 'src'].flatMap((folder) => listRecursively(`${root}${folder}`))
-  return [...app.sources, ...invitation.sources, ...folders]
+  return [...app.sources, ...invitation.sources, ...contribution.sources, ...folders]
 })

@@ -107,6 +107,12 @@ const trimPrefetch: Plugin = {
   },
 }
 
+/** Removes the image codecs. A tab gets the project's picture from the page, which has verified it. */
+const trimPictures: Plugin = {
+  name: 'trim-pictures',
+  load: { filter: { id: /projects.src.picture\.ts$/ }, handler: () => 'export {}' },
+}
+
 /** Removes libp2p's debug messages, which a tab cannot turn on. */
 const trimLogs: Plugin = {
   name: 'trim-logs',
@@ -149,6 +155,7 @@ export async function bundleForWorker(
       !input.includes('/test/') && trimDhtServer,
       trimLinkReader,
       trimPrefetch,
+      trimPictures,
       trimLogs,
       trimZod,
     ],

@@ -58,11 +58,15 @@ export async function readHardware(): Promise<HardwareDescription> {
 
 let summary: ReturnType<typeof readHardwareSummary> | undefined
 
-/** The CPU's model and the memory. They are queried once, with far fewer system tools than `readHardware` runs. */
-export function readHardwareSummary(): Promise<{ model: string | null; memoryBytes: number }> {
+/** The CPU's model, the memory and whether there is a battery. They are queried once, with far fewer system tools than `readHardware` runs. */
+export function readHardwareSummary(): Promise<{
+  model: string | null
+  memoryBytes: number
+  hasBattery: boolean
+}> {
   summary ??= import('systeminformation').then(async (info) => {
-    const [chip, memory] = await Promise.all([info.cpu(), info.mem()])
-    return { model: modelOf(chip), memoryBytes: memory.total }
+    const [chip, memory, [power]] = await Promise.all([info.cpu(), info.mem(), info.battery()])
+    return { model: modelOf(chip), memoryBytes: memory.total, hasBattery: typeof power?.percent === 'number' }
   })
   return summary
 }

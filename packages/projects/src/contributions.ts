@@ -1,7 +1,7 @@
 import { BoundedMap, type Clock, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { jobProgressSchema } from './content.ts'
-import { addVerdict, partsSchema, touchPart } from './own-tasks.ts'
+import { addVerdict, listOwnTasks, type OwnTask, partsSchema, touchPart } from './own-tasks.ts'
 import { MAX_JOBS, type UpdateResponse } from './protocol.ts'
 import { ratingSchema, type Vote, voteSchema } from './rating.ts'
 import type { Stored } from './storage.ts'
@@ -17,6 +17,8 @@ const helpedJobSchema = z.object({
   purpose: z.string(),
   contributed: z.int(),
   progress: jobProgressSchema.nullable(),
+  /** When this computer first worked for the job. Versions up to 0.6.0 did not store it. */
+  began: z.number().optional(),
   ended: z.number().nullable(),
 })
 type HelpedJob = z.output<typeof helpedJobSchema>
@@ -55,6 +57,18 @@ export class Contributions {
     return [...this.#projects.keys()]
   }
 
+  /** The project's latest jobs, newest first, each with this computer's tasks. */
+  listJobs(
+    project: string,
+    unsettled: readonly OwnTask[],
+  ): (Omit<HelpedJob, 'campaign'> & { own: ReturnType<typeof listOwnTasks> })[] {
+    const { jobs = [], parts = [] } = this.get(project) ?? {}
+    return jobs.map(({ campaign, ...job }) => ({
+      ...job,
+      own: listOwnTasks(parts, { id: job.id, campaign }, unsettled),
+    }))
+  }
+
   /** The campaigns to ask about: one for each job that is not known to have ended. */
   openCampaigns(project: string): string[] {
     return this.get(project)?.jobs.flatMap(({ campaign, ended }) => (ended === null ? campaign : [])) ?? []
@@ -65,7 +79,16 @@ export class Contributions {
     if (findJob(this.get(project), campaign) !== undefined) return false
     const { jobs } = this.#change(project)
     const title = purpose.slice(0, MAX_PURPOSE_LENGTH).toWellFormed()
-    jobs.unshift({ id: campaign, campaign, purpose: title, contributed: 0, progress: null, ended: null })
+    const began = this.#clock.now()
+    jobs.unshift({
+      id: campaign,
+      campaign,
+      purpose: title,
+      contributed: 0,
+      progress: null,
+      began,
+      ended: null,
+    })
     jobs.splice(MAX_JOBS)
     return true
   }
@@ -123,7 +146,8 @@ export class Contributions {
       }
       const newer = merged.get(job.id)
       if (newer === undefined) merged.set(job.id, job)
-      else newer.contributed += job.contributed
+      else
+        merged.set(job.id, { ...newer, contributed: newer.contributed + job.contributed, began: job.began })
     }
     contribution.jobs = [...merged.values()].filter(
       ({ contributed, ended }) => contributed > 0 || ended === null,

@@ -55,3 +55,21 @@ export function listOwnTasks(
   }
   return [...states].map(([index, state]) => ({ index, state }))
 }
+
+const OWN_STATES = {
+  fetching: 'running',
+  running: 'running',
+  committed: 'answered',
+  revealed: 'answered',
+} as const
+
+/** The tasks that are running or await a verdict, from a worker's leases. */
+export function listUnsettledTasks<
+  Lease extends { readonly state: 'queued' | keyof typeof OWN_STATES; readonly task: string },
+>(leases: readonly Lease[]): (Omit<Lease, 'state' | 'task'> & Pick<OwnTask, 'state' | 'task'>)[] {
+  return leases.flatMap(({ state, task, ...lease }) =>
+    state === 'queued'
+      ? []
+      : [{ ...lease, task: Number(task.split('/')[1]), state: OWN_STATES[state as keyof typeof OWN_STATES] }],
+  )
+}

@@ -51,6 +51,8 @@ export interface ProjectReaderComponents {
   readonly clock: Clock
   readonly logger: Logger
   readonly stored: Stored<z.output<typeof readerCacheSchema>>
+  /** For a browser tab, which has no image codecs. */
+  readonly skipsPictures?: boolean
 }
 
 /** Fetches, verifies and caches what projects publish. It contacts a project only in `fetch`. */
@@ -109,6 +111,7 @@ export class ProjectReader {
       this.#projects.set(project, { ...content, ...(code && { code }) })
       this.#isDirty = true
     }
+    if (this.#components.skipsPictures) return { jobs, volunteer }
     const { profile, news = [] } = this.#projects.get(project) ?? {}
     for (const id of [profile, ...news.slice(0, ILLUSTRATED_NEWS)].flatMap((owner) => owner?.picture ?? []))
       await this.#fetchPicture(project, id, signal).catch((error: unknown) =>

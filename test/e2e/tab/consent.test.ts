@@ -1,4 +1,5 @@
 /** The life of a tab's consent in Chromium, on the site that `askee serve` has. */
+import { readFileSync } from 'node:fs'
 import { silentLogger } from '@askee/core'
 import { WebServer } from '@askee/server'
 import type { Browser, Page } from 'playwright-core'
@@ -10,7 +11,11 @@ import {
   openChromium,
 } from '../../fixtures/browser/chromium.ts'
 import { paintPhoto } from '../../fixtures/browser/photo.ts'
-import { saveScreenshot } from '../../fixtures/browser/window.ts'
+import {
+  findProblemsInAllLooks,
+  SCREENSHOT_DIRECTORY,
+  saveScreenshot,
+} from '../../fixtures/browser/window.ts'
 import { AgentMeshFixture, submitPrimesCampaign, TEST_CONSENT_PURPOSE } from '../../fixtures/mesh.ts'
 import {
   agree,
@@ -86,6 +91,53 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     expect(box!.y + box!.height).toBeLessThan(740)
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'tab-terms')
+  })
+
+  it('DIS-6 shows squares, thanks and a card after three clicks, also after a reload, and the totals after its end', async () => {
+    const { requester, open } = await publish({ name: 'Reef Atlas' })
+    const { buffer } = await paintPhoto(await browser.newPage(), 0.25)
+    await requester.client.setProfile({ picture: buffer.toString('base64') })
+    await submitPrimesCampaign(requester, { tasks: 4 })
+    const page = await open()
+    await press(page, 'Help in this tab')
+    await press(page, 'Agree and start')
+    const thanks = page.getByText('Thank you! 1 job has ended, with 4 tasks from your computer.')
+    const squares = page.getByRole('img', { name: 'The job as squares. Yours, accepted: 4.' })
+    await thanks.waitFor()
+    await squares.waitFor()
+    expect(await findProblemsInAllLooks(page, 'tab-thanks')).toEqual([])
+    await page.reload()
+    await thanks.waitFor()
+    await squares.waitFor()
+
+    await stopAndErase(page)
+    await page.getByText('In all: 4 tasks').waitFor()
+    expect(await listStorage(page)).toEqual(EMPTY_STORAGE)
+    expect(await findProblemsInAllLooks(page, 'tab-farewell')).toEqual([])
+    const [card] = await Promise.all([page.waitForEvent('download'), press(page, 'Save a card to share')])
+    expect(readFileSync(await card.path()).toString('latin1', 1, 4)).toBe('PNG')
+    if (SCREENSHOT_DIRECTORY !== undefined) await card.saveAs(`${SCREENSHOT_DIRECTORY}/tab-card.png`)
+    await press(page, 'Help again')
+    await page.getByRole('button', { name: 'Help in this tab' }).waitFor()
+  })
+
+  it('DIS-6 works on battery only while its switch is on', async () => {
+    const page = await (await publish()).open()
+    await page.addInitScript(
+      'navigator.getBattery = async () => Object.assign(new EventTarget(), { charging: false })',
+    )
+    await page.reload()
+    await page.setViewportSize({ width: 360, height: 560 })
+    await press(page, 'Help in this tab')
+    const onBattery = page.getByLabel('Also work on battery')
+    expect(await onBattery.isChecked()).toBe(false)
+    const box = await page.getByRole('button', { name: 'Agree and start' }).boundingBox()
+    expect(box!.y + box!.height).toBeLessThanOrEqual(560)
+    await onBattery.check()
+    await press(page, 'Agree and start')
+    await waitForHeadline(page, 'Waiting for work')
+    await onBattery.click()
+    await waitForHeadline(page, 'Paused on battery')
   })
 
   it('DSK-4 stays paused after a reload, outlives its invitation, and can be ended from a second tab', async () => {

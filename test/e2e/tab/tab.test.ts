@@ -23,8 +23,12 @@ it.skipIf(!isChromiumInstalled)(
     const page = await browser.newPage()
     page.setDefaultTimeout(120_000)
     const errors = collectPageErrors(page)
+    const files: string[] = []
+    page.on('request', (request) => files.push(new URL(request.url()).pathname))
     await page.goto(String(/http\S+/.exec(`${(await lines.next()).value}`)))
 
+    await page.getByRole('button', { name: 'Help in this tab' }).waitFor()
+    expect(files.filter((path) => path.includes('/tab-'))).toEqual([])
     await press(page, 'Help in this tab')
     await page.getByText('You trust the script of this website to keep').waitFor()
     expect(await listStorage(page)).toEqual(EMPTY_STORAGE)

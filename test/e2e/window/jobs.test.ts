@@ -234,10 +234,10 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await page.waitForSelector('text=Save the results to see all of it.')
     expect(await findProblemsInAllLooks(page, 'job-results')).toEqual([])
     expect(await saveTable()).toEqual([
-      ['input', 'status', 'exit_code', 'output', 'error'],
-      ['june/=east.txt', 'ok', '0', "'=east.txt.out", ''],
-      ['june/raw.bin', 'ok', '0', 'raw.bin.out', ''],
-      ['june/torn.txt', 'failed', '3', 'torn.txt.failed/stdout', 'exit code 3'],
+      ['input', 'status', 'exit_code', 'output', 'error', 'answer'],
+      ['june/=east.txt', 'ok', '0', "'=east.txt.out", '', `> ${hostile}`],
+      ['june/raw.bin', 'ok', '0', 'raw.bin.out', '', ''],
+      ['june/torn.txt', 'failed', '3', 'torn.txt.failed/stdout', 'exit code 3', ''],
     ])
 
     await press('Retry 1 failed task')
@@ -250,7 +250,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await sentTasks()).toEqual([1, 1, 3])
     await press('torn.txt')
     await page.waitForSelector('.preview pre:text-is("> 4 corals")')
-    expect((await saveTable())[3]).toEqual(['june/torn.txt', 'ok', '0', 'torn.txt.out', ''])
+    expect((await saveTable())[3]).toEqual(['june/torn.txt', 'ok', '0', 'torn.txt.out', '', '> 4 corals'])
     await expect(requester.client.replaceJobInput(id, '../job.json', new Blob(['x']))).rejects.toMatchObject({
       code: 'job/file',
     })

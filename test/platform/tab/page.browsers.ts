@@ -132,7 +132,7 @@ it('CON-1 pauses on battery and mobile data, asks before a large download, and i
   expect(await countFinishedTasks(page)).toBe(0)
   await press(page, 'Download')
   await waitForHeadline(page, 'This tab is computing')
-  await page.getByText(/: [1-9]\d? of 100/).waitFor()
+  await page.getByText(/\b[1-9]\d? of 100 tasks done/).waitFor()
   await inspect(page, 'working')
   await page.evaluate('setCharging(false)')
   // The runner ends, and only the node remains.

@@ -34,7 +34,7 @@ export async function waitForHeadline(page: Page, text: string): Promise<void> {
 }
 
 export async function countFinishedTasks(page: Page): Promise<number> {
-  return Number(await page.locator('li', { hasText: 'Finished tasks' }).locator('.number').textContent())
+  return Number(/(\d+) task/.exec(await page.innerText('.project .total'))?.[1] ?? 0)
 }
 
 /** Lists everything that the page's origin has stored. */

@@ -1,4 +1,10 @@
-import { type ConfidenceView, type JobTasksView, mergeConfidenceReports, mergeTransfers } from '@askee/client'
+import {
+  type ConfidenceView,
+  hasFreePlace,
+  type JobTasksView,
+  mergeConfidenceReports,
+  mergeTransfers,
+} from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
@@ -15,7 +21,7 @@ import { VolunteerWarnings } from '../volunteers/warnings.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskList, type TaskListProps } from './task-list.tsx'
 import { JobTimeline } from './timeline.tsx'
-import { describeProblem, JobWaits } from './waits.tsx'
+import { describeProblem, JobWaits, type JobWithWaits } from './waits.tsx'
 import {
   countOpenTasks,
   countResultsPerInterval,
@@ -74,9 +80,7 @@ function outlook(work: JobTasksView, waiting: number): string {
   if (stalled && waiting > 0) return `${messages.admission.waiting(waiting)}.`
   if (stalled === 'volunteers-paused') return text.waitsForPaused
   if (stalled === 'no-volunteers') return text.waits
-  const stranded = work.campaigns.reduce((sum, { stranded = 0 }) => sum + stranded, 0)
-  if (stranded > 0) return text.stranded(stranded)
-  if (stalled) return text.waitsForAnother
+  if (stalled || work.campaigns.some(({ stranded }) => stranded)) return text.waitsForAnother
   const [transfer] = mergeTransfers(work.campaigns)
   if (transfer !== undefined && !left) return describeTransfer(transfer, messages)
   if (countOpenTasks(work) === 0) return text.auditing
@@ -85,7 +89,7 @@ function outlook(work: JobTasksView, waiting: number): string {
 
 /** The sections of a job's screen below its headline and buttons. A job that has ended begins with its results. */
 export function ProgressDetails(
-  props: TaskListProps & { agreement?: JSX.Element | false },
+  props: TaskListProps & { work: JobWithWaits; agreement?: JSX.Element | false },
 ): JSX.Element | null {
   const { work, query, onQuery, agreement } = props
   const waiting = useWaitingCount(work)
@@ -121,7 +125,7 @@ export function ProgressDetails(
       </div>
       <TransferList transfers={mergeTransfers(work.campaigns)} />
       <FailedTasks failures={work.failures} />
-      {isRunning && <JobWaits id={campaign.id} />}
+      {work.waits && <JobWaits waits={work.waits} />}
       {!beginsWithResults && list}
       <LostWork work={work} />
       <div class="part">
@@ -154,7 +158,7 @@ function Invitation({ purpose, isNeeded }: { purpose: string; isNeeded: boolean 
     '',
     () => false,
   )
-  const invitation = findVolunteerInvitation(value, purpose)
+  const invitation = findVolunteerInvitation(value.filter(hasFreePlace), purpose)
   if (invitation === undefined) return null
   return (
     <Fold title={messages.jobs.invite} isOpen={isNeeded}>

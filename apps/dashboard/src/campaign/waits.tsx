@@ -1,20 +1,33 @@
-import { classifyProblem, type JobWaitsView } from '@askee/client'
+import { type ControlClient, classifyProblem, type JobTasksView, type JobWaitsView } from '@askee/client'
 import { MIB } from '@askee/core/units'
 import type { JSX } from 'preact'
-import { usePolledQuery } from '../agent/polling.ts'
-import { Caption, ErrorAlert, ListSection } from '../components/basics.tsx'
+import { Caption, ListSection } from '../components/basics.tsx'
 import { computerName, count, megabytes, messages, span } from '../i18n/index.ts'
+import { jobHints } from '../i18n/job-hints.ts'
+import { selectRepresentativeCampaign } from './work.ts'
+
+export type JobWithWaits = JobTasksView & { readonly waits?: JobWaitsView }
+
+/** Loads a job's tasks together with what they wait for, so that the squares and the reasons describe the same moment. */
+export async function withWaits(
+  agent: ControlClient,
+  load: () => Promise<JobTasksView>,
+): Promise<JobWithWaits> {
+  const work = await load()
+  const campaign = selectRepresentativeCampaign(work)
+  return campaign?.state === 'running' ? { ...work, waits: await agent.jobWaits(campaign.id) } : work
+}
 
 /** What a running job's tasks wait for, what each volunteer does, and what would help. */
-export function JobWaits({ id }: { id: string }): JSX.Element {
-  const { value, error } = usePolledQuery((agent) => agent.jobWaits(id), id)
-  if (value?.needs === undefined) return <ErrorAlert error={error} />
+export function JobWaits({ waits: value }: { waits: JobWaitsView }): JSX.Element | null {
+  if (value.needs === undefined) return null
+  const open = value.tasks.reduce((sum, { count }) => sum + count, 0)
   const { reasons: text, volunteers } = messages.campaigns
   const needs = describeNeeds(value.needs)
   return (
     <>
       {value.tasks.length > 0 && (
-        <ListSection title={text.title} class="tasks volunteers">
+        <ListSection title={text.title} note={jobHints.openTasks(open)} class="tasks volunteers">
           {value.tasks.map(({ reason, count }) => {
             const [name = reason, advice]: readonly string[] = text.tasks[reason]
             return <Row key={reason} name={name} advice={advice} number={count} />

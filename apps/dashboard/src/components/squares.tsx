@@ -13,10 +13,12 @@ const MAX_PITCH = 56
 const ASPECT = 4
 /** The side of a square, in a cell of 10 by 10. */
 const SIDE = 9
+/** The mark of an own, accepted task, in a square of 9 by 9. */
+export const TICK = 'M2.6 4.7l1.3 1.3 2.5-2.9'
 /** A square with several of these states shows the first. */
 const SIGNS = [
   ['failed', 'M3 3l3 3M6 3l-3 3'],
-  ['ticked', 'M2.6 4.7l1.3 1.3 2.5-2.9'],
+  ['ticked', TICK],
   ['undecidable', 'M3 4.5h3'],
 ] as const
 

@@ -7,8 +7,9 @@ import { ErrorAlert, Headline, ListRow, ListSection, Section } from '../componen
 import { count, delay, lookUp, messages, moment, requesterName } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { CreditNameForm } from './credit-name.tsx'
+import { Farewell } from './farewell.tsx'
 
-/** Shows a granted or refused consent, with its limits, its history and a button to revoke it. */
+/** Shows a granted or refused consent, with its history. One that is in force also has its limits and a button to revoke it. */
 export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: () => void }): JSX.Element {
   const { consent, reload } = props
   const text = messages.consents
@@ -21,7 +22,7 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
     reload()
     history.reload()
   }
-  const isGiven = consent.live || consent.phase === 'suspended'
+  const isGiven = revoked === undefined && (consent.live || consent.phase === 'suspended')
   const say = revoked === undefined ? `${name}: ${text.phases[consent.phase]}.` : text.ended(name)
   const purpose = consent.purpose && messages.quoted(consent.purpose)
   const because = revoked === undefined ? purpose : describeRevocation(revoked)
@@ -41,7 +42,8 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
         </div>
       )}
       <ErrorAlert error={act.error} />
-      <Limits consent={consent} />
+      {isGiven && <Limits consent={consent} />}
+      {!isGiven && consent.textDigest !== null && !consent.isPractice && <Farewell consent={consent} />}
       {consent.textDigest !== null && !consent.isPractice && (
         <CreditNameForm key={consent.id} consent={consent.id} />
       )}

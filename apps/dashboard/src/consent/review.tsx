@@ -16,6 +16,7 @@ import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
 import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
+import { useBatteryQuestion } from '../prompt/battery.tsx'
 import { useLoginQuestion } from '../prompt/login.tsx'
 import { reviewAgain } from '../prompt/review-again.ts'
 import { EssentialTerms } from '../prompt/terms.tsx'
@@ -28,7 +29,7 @@ const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
 /**
- * Shows who asks, then the essential terms, then the buttons, so that Agree is never reached without passing the terms.
+ * Shows who asks and the essential terms. The buttons are pinned to the window's lower edge.
  * Agreeing grants a consent with the limits on screen.
  */
 export function InvitationConsentForm(props: {
@@ -44,6 +45,7 @@ export function InvitationConsentForm(props: {
   const act = useActionRunner()
   const isClickable = useClickGuard()
   const login = useLoginQuestion(isPractice)
+  const battery = useBatteryQuestion()
   const rules = useAgentQuery((agent) => agent.rules()).value?.rules
   const [stayAwake, setStayAwake] = useState<boolean>()
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
@@ -53,6 +55,7 @@ export function InvitationConsentForm(props: {
       const { textDigest } = isTrial
         ? await reviewAgain(agent, shown, { ...choices, ...TRIAL_CHOICES })
         : shown
+      await battery.apply()
       await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
     } catch (error) {
       // The invitation may have expired while the user was reading it.
@@ -98,6 +101,11 @@ export function InvitationConsentForm(props: {
         )}
         <TranslationNote />
       </section>
+      <ul class="rows habits">
+        {battery.row !== null && <li>{battery.row}</li>}
+        {login.row !== null && <li>{login.row}</li>}
+        <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
+      </ul>
       <details>
         <summary>{text.less}</summary>
         <ConsentChoices manifest={manifest} choices={choices} choose={choose} />
@@ -114,10 +122,6 @@ export function InvitationConsentForm(props: {
           {text.termsNote} <code>{review?.textDigest}</code>
         </p>
       </details>
-      <ul class="rows habits">
-        {login.row !== null && <li>{login.row}</li>}
-        <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
-      </ul>
       <div class="impartial answer">
         <ErrorAlert error={act.error ?? error} />
         <ActionButton text={text.decline} class="button" disabled={act.busy} actions={act} act={decline} />

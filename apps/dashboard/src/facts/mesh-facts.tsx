@@ -6,10 +6,11 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Section } from '../components/basics.tsx'
 import { formatReputation } from '../components/mesh-picture.tsx'
 import { factMessages as text } from '../i18n/facts.ts'
-import { computerName, moment, requesterName } from '../i18n/index.ts'
+import { computerName, messages, moment, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { describeHolders } from '../recovery/holders.tsx'
 import { Backup, Gauge, NewcomerGauge, PresenceLanes, Sandbox } from '../simulation/diagrams.tsx'
+import { findOverrideEnd } from '../status/work-now.ts'
 import { Fact, VoteFact } from './fact.tsx'
 import { findDenied, findPresence } from './measures.ts'
 import { useExpiringQuery, useProjects } from './queries.ts'
@@ -121,13 +122,22 @@ function Holders({ projects, peers }: Projects & { peers: number | undefined }):
 function Presence(): JSX.Element | null {
   const { value } = useExpiringQuery(
     async (agent) => {
-      const [{ input }, { rules }] = await Promise.all([agent.signals(), agent.rules()])
-      return { input, rules, ...findPresence(input, rules.awayAfter, Date.now()) }
+      const [{ input }, { rules }, work] = await Promise.all([agent.signals(), agent.rules(), agent.state()])
+      return {
+        input,
+        rules,
+        overrideEnd: findOverrideEnd(work),
+        ...findPresence(input, rules.awayAfter, Date.now()),
+      }
     },
-    ({ state, awayAt }) => (state === 'here' ? awayAt - Date.now() : NEVER),
+    ({ state, awayAt, overrideEnd = NEVER }) =>
+      Math.min(state === 'here' ? awayAt : NEVER, overrideEnd) - Date.now(),
   )
   if (value === undefined) return null
-  const { input, rules, state, awayAt } = value
+  const { input, rules, state, awayAt, overrideEnd } = value
+  // The drawing shows the rules, which do not apply now.
+  if (overrideEnd !== undefined)
+    return <Fact name="presence" line={text.presence[state]} note={messages.rules.overridden(overrideEnd)} />
   const work = (percent: number): [string, 'work' | 'off'] =>
     percent > 0 ? [text.share(percent), 'work'] : [meshMessages.diagram.none, 'off']
   const isTimed = typeof input === 'number'

@@ -43,9 +43,9 @@ export const {
 let translation: Catalog = {}
 
 /** Downloads the translation. Messages are English until then, and if it fails, so do not read them on import. */
-export async function loadTranslation(): Promise<void> {
+export async function loadTranslation(catalog = 'messages'): Promise<void> {
   if (language === 'en') return
-  translation = await fetch(`messages-${language}.json`)
+  translation = await fetch(`${catalog}-${language}.json`)
     .then((response) => (response.ok ? response.json() : {}))
     .catch(() => ({}))
 }

@@ -7,7 +7,7 @@ import { TranslationNote } from '../components/translation-note.tsx'
 import { language, loadTranslation, messages } from '../i18n/index.ts'
 import { pageMessages, tabMessages } from './messages.ts'
 import { InstallationInstructions } from './next-steps.tsx'
-import { AboutProject, ProjectHeader, ProjectPicture } from './project.tsx'
+import { AboutProject, ProjectHeader } from './project.tsx'
 import { TabLeftovers, TabOffer, TabReview } from './tab/review.tsx'
 import { TabSession, type TabState } from './tab/session.ts'
 import { TabStatusView } from './tab/status.tsx'
@@ -55,7 +55,6 @@ function PageWithTab({ data, invitation, storage }: Page & { storage: string }):
   }
   return (
     <>
-      <ProjectPicture invitation={invitation} isLow />
       <TabStatusView session={session} state={state} invitation={invitation} />
       <AboutProject invitation={invitation} />
       {app}

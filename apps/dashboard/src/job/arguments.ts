@@ -24,3 +24,8 @@ export function joinArguments(args: readonly string[]): string {
   const quote = (word: string): string => `'${word.replace(/'/g, `'"'"'`)}'`
   return args.map((word) => (/^[^\s"“„']+$/.test(word) ? word : quote(word))).join(' ')
 }
+
+/** Whether the arguments give the program the name of its input file. Otherwise it gets the input on standard input. */
+export function namesInputFile(args: readonly string[]): boolean {
+  return args.some((word) => /\{[./]*\}/.test(word))
+}

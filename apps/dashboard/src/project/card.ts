@@ -1,6 +1,9 @@
-import { divideIntoSquares, type ProjectView } from '@askee/client'
+import type { ProjectView } from '@askee/client'
+import { divideIntoSquares } from '@askee/client/squares'
 import { saveFile } from '../components/basics.tsx'
 import { drawCode } from '../components/qr-code.tsx'
+import { TICK } from '../components/squares.tsx'
+import { impactMessages as text } from '../i18n/impact.ts'
 import { language, messages, requesterName, span } from '../i18n/index.ts'
 
 /** The size that social networks use for previews. */
@@ -8,8 +11,9 @@ const [WIDTH, HEIGHT] = [1200, 630]
 const PICTURE_WIDTH = 360
 const MARGIN = 64
 const CODE_SIZE = 300
+const GREEN = '#087a4b'
 /** The job's picture: its top edge, and its height in pixels and in squares. */
-const [GRID_TOP, GRID_HEIGHT, GRID_ROWS] = [385, 132, 4]
+const [GRID_TOP, GRID_HEIGHT, GRID_ROWS] = [404, 120, 3]
 
 /** Saves a picture of what this computer did for a project, with the project's public code. It contains nothing that identifies the volunteer. */
 export async function saveContributionCard(
@@ -20,47 +24,57 @@ export async function saveContributionCard(
   const code = offered?.startsWith('https://') ? offered : undefined
   const canvas = Object.assign(document.createElement('canvas'), { width: WIDTH, height: HEIGHT })
   const context = canvas.getContext('2d') as CanvasRenderingContext2D
-  context.fillStyle = '#087a4b'
+  context.fillStyle = GREEN
   context.fillRect(0, 0, WIDTH, HEIGHT)
   if (picture !== undefined) await drawCover(context, picture)
   const left = MARGIN + (picture === undefined ? 0 : PICTURE_WIDTH)
   const { fontFamily } = getComputedStyle(document.body)
   const codeLeft = WIDTH - MARGIN / 2 - CODE_SIZE
   const right = code === undefined ? WIDTH - MARGIN : codeLeft - MARGIN / 2
-  const write = (text: string, font: string, top: number, lineHeight = 0, maxLines = 1): void => {
+  /** Writes text above the code, over the card's whole width. */
+  const writeAbove = (
+    words: string,
+    font: string,
+    top: number,
+    lineHeight: number,
+    maxLines: number,
+  ): number => {
     context.font = `${font} ${fontFamily}`
-    const width = (maxLines === 1 ? right : WIDTH - MARGIN) - left
-    const lines = wrapText(text, maxLines, (line) => context.measureText(line).width <= width)
+    const width = WIDTH - MARGIN - left
+    const lines = wrapText(words, maxLines, (line) => context.measureText(line).width <= width)
     for (const [index, line] of lines.entries()) context.fillText(line, left, top + index * lineHeight, width)
+    return lines.length
   }
-  const text = messages.impact
+  const write = (line: string, font: string, top: number): void => {
+    context.font = `${font} ${fontFamily}`
+    context.fillText(line, left, top, right - left)
+  }
   context.fillStyle = '#fff'
   // A short name stays on one line.
   const title = requesterName(name).replace(/^.{1,24}$/, (all) => all.replace(/ /g, '\u00a0'))
-  write(text.card.helped(title), '600 52px', 110, 66, 2)
-  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 270)
-  if (totals.cpuTimeMs >= 1000) write(describeTime(totals), '28px', 314)
-  if (totals.since !== null)
-    write(
-      text.card.since(new Date(totals.since).toLocaleDateString(language, { dateStyle: 'long' })),
-      '28px',
-      352,
-    )
-  write(text.card.slogan, '24px', HEIGHT - MARGIN)
+  const titleLines = writeAbove(text.card.helped(title), '600 48px', 84, 56, 2)
+  const purpose = jobs.find(({ contributed }) => contributed > 0)?.purpose
+  if (purpose) writeAbove(messages.quoted(purpose), '26px', 74 + 56 * titleLines, 34, 2)
+  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 300)
+  const since = totals.since && new Date(totals.since).toLocaleDateString(language, { dateStyle: 'long' })
+  const facts = [totals.cpuTimeMs >= 1000 && describeTime(totals), since && text.card.since(since)]
+  for (const [index, fact] of facts.filter(Boolean).entries()) write(String(fact), '26px', 342 + 36 * index)
   const job = jobs.find(({ contributed, progress }) => contributed > 0 && progress !== null)
   if (job?.progress) drawSquares(context, { ...job.progress, own: job.contributed }, left, right - left)
+  write(text.card.slogan, '22px', 598)
   if (code !== undefined) {
-    const top = HEIGHT - MARGIN - CODE_SIZE - 36
+    write(code.replace(/^https:\/\/|\/?(#.*)?$/g, ''), '600 26px', 564)
     const image = drawCode(code, CODE_SIZE)
-    context.drawImage(image, codeLeft + Math.floor((CODE_SIZE - image.width) / 2), top)
+    context.drawImage(image, codeLeft + Math.floor((CODE_SIZE - image.width) / 2), 564 - image.height)
     context.textAlign = 'center'
-    context.fillText(text.card.join, codeLeft + CODE_SIZE / 2, HEIGHT - MARGIN, CODE_SIZE)
+    context.font = `22px ${fontFamily}`
+    context.fillText(text.card.join, codeLeft + CODE_SIZE / 2, 598, CODE_SIZE)
   }
   const image = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve))
   if (image !== null) saveFile('askee-card.png', image, 'image/png')
 }
 
-/** Draws a job with this computer's part in white. The squares are sorted, because their positions would identify it. */
+/** Draws a job with this computer's part ticked. The squares are sorted, because their positions would identify it. */
 function drawSquares(
   context: CanvasRenderingContext2D,
   { tasks, done, own }: { tasks: number; done: number; own: number },
@@ -76,15 +90,19 @@ function drawSquares(
     ['open', Math.max(0, tasks - finished)],
   ] as const
   const { squares } = divideIntoSquares(runs, capacity)
-  // A small job gets squares of twice the size.
-  const pitch = ((squares.length <= capacity / 5 ? 2 : 1) * GRID_HEIGHT) / GRID_ROWS
+  // A small job gets larger squares.
+  const pitch = GRID_HEIGHT / (squares.length <= capacity / 3 ? 2 : GRID_ROWS)
   const columns = Math.floor(width / pitch)
+  context.save()
+  Object.assign(context, { strokeStyle: GREEN, lineWidth: 0.9, lineCap: 'round', lineJoin: 'round' })
   for (const [index, square] of squares.entries()) {
     context.globalAlpha = square.own ? 1 : square.others ? 0.4 : 0.12
     const [column, row] = [index % columns, Math.floor(index / columns)]
-    context.fillRect(left + column * pitch, GRID_TOP + row * pitch, pitch - 4, pitch - 4)
+    context.setTransform(pitch / 10, 0, 0, pitch / 10, left + column * pitch, GRID_TOP + row * pitch)
+    context.fill(new Path2D('M1 0h7q1 0 1 1v7q0 1-1 1H1Q0 9 0 8V1Q0 0 1 0'))
+    if (square.own) context.stroke(new Path2D(TICK))
   }
-  context.globalAlpha = 1
+  context.restore()
 }
 
 /** Fills the card's left part with the middle of a picture. */
@@ -98,11 +116,10 @@ async function drawCover(context: CanvasRenderingContext2D, dataUrl: string): Pr
 }
 
 /** Breaks text at spaces, or anywhere in a word that fills a line. An ellipsis replaces what exceeds `maxLines`. */
-function wrapText(text: string, maxLines: number, fits: (line: string) => boolean): string[] {
-  if (maxLines === 1) return [text]
+function wrapText(words: string, maxLines: number, fits: (line: string) => boolean): string[] {
   const lines: string[] = []
   let line = ''
-  for (const character of text) {
+  for (const character of words) {
     if (!fits(line + character)) {
       const end = line.lastIndexOf(' ') + 1 || line.length
       if (lines.length === maxLines - 1) return [...lines, `${line}…`]
@@ -116,5 +133,5 @@ function wrapText(text: string, maxLines: number, fits: (line: string) => boolea
 
 /** A restored computer's totals include the tasks of earlier computers, but not their time. */
 export function describeTime({ cpuTimeMs, inheritedTasks }: ProjectView['totals']): string {
-  return messages.impact[inheritedTasks ? 'timeHere' : 'time'](span(cpuTimeMs))
+  return text[inheritedTasks ? 'timeHere' : 'time'](span(cpuTimeMs))
 }

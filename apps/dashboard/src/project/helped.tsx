@@ -2,13 +2,12 @@ import type { ProjectView, RunningTaskView } from '@askee/client'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
-import { ActionButton, type ActionRunner } from '../components/actions.tsx'
+import type { ActionRunner } from '../components/actions.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
 import { useProjects } from '../facts/queries.ts'
-import { messages, requesterName } from '../i18n/index.ts'
-import { describeTime, saveContributionCard } from './card.ts'
+import { impactMessages as text } from '../i18n/impact.ts'
 import { NewsRow, ProjectText, usePicture } from './content.tsx'
-import { ProjectSquares } from './project-squares.tsx'
+import { Contribution } from './contribution.tsx'
 
 /** Older news is one click away. */
 const OPEN_NEWS = 1
@@ -18,9 +17,9 @@ export function ProjectHomes(props: {
   running: readonly RunningTaskView[]
   only?: string
   controls?(node: string): ComponentChildren
-  actions: ActionRunner
+  actions?: ActionRunner
 }): JSX.Element {
-  const { running, only, actions } = props
+  const { running, only } = props
   const { value = [], reload } = useProjects()
   const shown = value.filter(({ live, node }) => live && (only ?? node) === node)
   // A new project may not answer before it has sent the first task.
@@ -39,7 +38,6 @@ export function ProjectHomes(props: {
           project={project}
           isLinked={only === undefined}
           running={running.filter(({ requester }) => requester === project.node)}
-          actions={actions}
           controls={props.controls?.(project.node)}
         />
       ))}
@@ -48,14 +46,14 @@ export function ProjectHomes(props: {
 }
 
 /** The projects that this computer worked for and no longer helps. */
-export function FormerProjects({ actions }: { actions: ActionRunner }): JSX.Element {
+export function FormerProjects(_: { actions?: ActionRunner }): JSX.Element {
   const { value = [] } = useAgentQuery((agent) => agent.projects())
   return (
     <>
       {value
         .filter(({ live, totals }) => !live && totals.tasks + totals.cpuTimeMs > 0)
         .map((project) => (
-          <HelpedProject key={project.node} project={project} actions={actions} />
+          <HelpedProject key={project.node} project={project} />
         ))}
     </>
   )
@@ -68,42 +66,25 @@ function HelpedProject(props: {
   /** False in the prompt, which is too small for other screens. */
   isLinked?: boolean
   controls?: ComponentChildren
-  actions: ActionRunner
 }): JSX.Element {
-  const { project, running, isLinked = true, actions } = props
-  const { name, consent, profile, totals, jobs, news } = project
-  const text = messages.impact
+  const { project, running = [], isLinked = true } = props
+  const { consent, profile, news } = project
   const isBrief = !isLinked
-  const picture = usePicture(profile?.picture)
-  const title = requesterName(name)
-  const given = [
-    ...(totals.tasks > 0 ? [text.tasks(totals.tasks)] : []),
-    ...(totals.cpuTimeMs >= 1000 ? [describeTime(totals)] : []),
-  ]
   const rows = news.slice(0, isBrief ? 1 : undefined).map((item) => <NewsRow key={item.id} item={item} />)
   return (
-    <section class="part project">
-      <div class="face">
-        {picture !== undefined && <img src={picture} alt="" />}
-        <div>
-          <h2>{consent === null || !isLinked ? title : <a href={`#consent/${consent}`}>{title}</a>}</h2>
-          <p class="total">{given.length > 0 ? `${text.inAll}: ${given.join(' · ')}` : text.none}</p>
-          {given.length > 0 && (
-            <ActionButton
-              text={text.card.save}
-              label={`${text.card.save}: ${title}`}
-              class="link"
-              actions={actions}
-              act={() => saveContributionCard(project, picture)}
-            />
-          )}
-        </div>
-        {props.controls}
-      </div>
-      <ProjectSquares jobs={jobs} />
-      <ul class="tasks meters">
-        {running?.length ? <RunningTasks tasks={running} /> : <Thanks jobs={jobs} />}
-      </ul>
+    <Contribution
+      project={project}
+      picture={usePicture(profile?.picture)}
+      href={consent !== null && isLinked ? `#consent/${consent}` : undefined}
+      controls={props.controls}
+      tasks={
+        running.length > 0 && (
+          <ul class="tasks meters">
+            <RunningTasks tasks={running} />
+          </ul>
+        )
+      }
+    >
       <ul class="news">{rows.slice(0, OPEN_NEWS)}</ul>
       {isBrief && news.length === 0 && profile?.about && <ProjectText text={profile.about} />}
       {rows.length > OPEN_NEWS && (
@@ -119,14 +100,6 @@ function HelpedProject(props: {
           <p class="website">{profile.website}</p>
         </details>
       )}
-    </section>
+    </Contribution>
   )
-}
-
-/** The jobs that have ended share one row. It has no date, because this computer may learn of an end weeks later. */
-function Thanks({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element | null {
-  const over = jobs.filter(({ ended }) => ended !== null)
-  if (over.length === 0) return null
-  const tasks = over.reduce((sum, { contributed }) => sum + contributed, 0)
-  return <li class="thanks">{messages.impact.thanksForJobs({ jobs: over.length, tasks })}</li>
 }

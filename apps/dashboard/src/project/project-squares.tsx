@@ -1,6 +1,8 @@
-import { divideIntoSquares, type ProjectView } from '@askee/client'
+import type { ProjectView } from '@askee/client'
+import { divideIntoSquares } from '@askee/client/squares'
 import type { JSX } from 'preact'
 import { Squares } from '../components/squares.tsx'
+import { impactMessages as text } from '../i18n/impact.ts'
 import { messages } from '../i18n/index.ts'
 import { listOwnRuns } from './own-runs.ts'
 
@@ -14,18 +16,21 @@ export function ProjectSquares({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element
   return (
     <>
       {shown.map((job) => {
-        const { id, purpose, progress, contributed, own = [] } = job
+        const { id, purpose, progress, contributed, began, own = [] } = job
+        // A project's jobs usually share a purpose, and their names are not revealed to volunteers.
+        const facts = [
+          began && text.jobSince(began),
+          progress && text.done({ done: progress.done, all: progress.tasks }),
+        ]
         const picture = divideIntoSquares(listOwnRuns(job), MAX_SQUARES)
         return (
           <div key={id} class="helped-job">
             <p>
               <span>{messages.quoted(purpose)}</span>{' '}
-              <span class="quiet">
-                {progress && messages.now.campaignDone({ done: progress.done, all: progress.tasks })}
-              </span>
+              <span class="quiet">{facts.filter(Boolean).join(' · ')}</span>
             </p>
             {picture.squares.length > 0 && <Squares picture={picture} labels={messages.squares.own} />}
-            {contributed > own.length && <p class="quiet small">{messages.impact.yours(contributed)}</p>}
+            {contributed > own.length && <p class="quiet small">{text.yours(contributed)}</p>}
           </div>
         )
       })}

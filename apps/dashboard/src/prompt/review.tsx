@@ -9,6 +9,7 @@ import { messages } from '../i18n/index.ts'
 import { practiceMessages } from '../i18n/practice.ts'
 import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
+import { useBatteryQuestion } from './battery.tsx'
 import { useLoginQuestion } from './login.tsx'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
 import { reviewAgain } from './review-again.ts'
@@ -20,7 +21,7 @@ const CLICK_GUARD_MS = 1000
 
 type Review = Awaited<ReturnType<ControlClient['review']>>
 
-/** An invitation on one screen. Agree comes after all essential terms, so it is never in view without them. */
+/** An invitation on one screen. If the terms do not fit, they scroll behind the pinned buttons. */
 export function PromptReview(props: {
   id: string
   manifest: Manifest
@@ -32,6 +33,7 @@ export function PromptReview(props: {
   const text = messages.prompt
   const actions = useActionRunner()
   const login = useLoginQuestion(isPractice)
+  const battery = useBatteryQuestion()
   const tier = useStatus().value?.executor.tier
   const [review, setReview] = useState<Review>()
   const [isClickable, setClickable] = useState(false)
@@ -45,6 +47,7 @@ export function PromptReview(props: {
 
   const agree = async (agent: ControlClient, isTrial: boolean): Promise<void> => {
     await login.apply()
+    await battery.apply()
     // Reviewed again, because the main window may have reviewed other limits since.
     const { textDigest } = await reviewAgain(agent, review, isTrial ? TRIAL_CHOICES : {})
     await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
@@ -95,9 +98,10 @@ export function PromptReview(props: {
         isContained={tier === 'contained'}
       />
       <TranslationNote />
+      {battery.row}
       {login.row}
       <ErrorAlert error={actions.error} />
-      <div class="impartial pair">
+      <div class="impartial pair pinned">
         <ActionButton class="button" text={text.decline} actions={actions} act={decline} />
         <ActionButton class="button" text={text.agree} {...agreeing} act={(agent) => agree(agent, false)} />
       </div>

@@ -7,6 +7,7 @@ import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
+import { withWaits } from '../campaign/waits.tsx'
 import { FIRST_TASKS, isRunning } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
@@ -22,7 +23,11 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     value: work,
     error,
     reload,
-  } = usePolledQuery((agent) => agent.campaignTasks(id, query), JSON.stringify([id, query]), isRunning)
+  } = usePolledQuery(
+    (agent) => withWaits(agent, () => agent.campaignTasks(id, query)),
+    JSON.stringify([id, query]),
+    isRunning,
+  )
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />

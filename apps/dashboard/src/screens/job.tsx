@@ -15,19 +15,24 @@ import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { RecordButton, RecordNote } from '../campaign/record-button.tsx'
 import { saveStream } from '../campaign/save-stream.ts'
+import { withWaits } from '../campaign/waits.tsx'
 import { FIRST_TASKS, isRunning as hasRunningCampaign } from '../campaign/work.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
 import { Choice, TextField } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { joinArguments, splitArguments } from '../job/arguments.ts'
+import { jobHints } from '../i18n/job-hints.ts'
+import { joinArguments, namesInputFile, splitArguments } from '../job/arguments.ts'
 import { navigateTo } from '../routes.ts'
 
 /** A job that was started in the window. */
 export function JobScreen({ id }: { id: string }): JSX.Element {
   const [query, setQuery] = useState(FIRST_TASKS)
   const { value, error, reload } = usePolledQuery(
-    async (agent) => ({ job: await agent.job(id), work: await agent.jobTasks(id, query) }),
+    async (agent) => ({
+      job: await agent.job(id),
+      work: await withWaits(agent, () => agent.jobTasks(id, query)),
+    }),
     JSON.stringify([id, query]),
     ({ job, work }) => job.state === 'running' || hasRunningCampaign(work),
   )
@@ -47,6 +52,12 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const isInterrupted = !isRunning && (job.collected < accepted || job.isAborted === true)
   // A retry repeats the job's command, which would also send all tasks of a job that the user has ended.
   const mayRetry = isRunning || accepted + failed === job.tasks
+  const lacksFileName =
+    job.hasInputs &&
+    accepted === 0 &&
+    work.failures.some(({ cause }) => cause === 'exit') &&
+    settings !== null &&
+    !namesInputFile(settings.args)
   const save = async (agent: ControlClient) => saveStream(`${file}.zip`, await agent.jobResults(id))
   const saveTable = async (agent: ControlClient) => saveStream(`${file}.csv`, await agent.jobTable(id))
   const replace = (task: JobTaskView, input: File): void =>
@@ -95,6 +106,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       </div>
       <RecordNote work={work} />
       <ErrorAlert error={act.error} />
+      {lacksFileName && <p class="part">{jobHints.noFileName}</p>}
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
           <ProgramOutput title={text.log} text={omitDetails(job.log)} />

@@ -13,8 +13,10 @@ import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ProgramOutput, Section } from '../components/basics.tsx'
 import { Button, Choice } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { splitArguments } from '../job/arguments.ts'
+import { jobHints } from '../i18n/job-hints.ts'
+import { namesInputFile, splitArguments } from '../job/arguments.ts'
 import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
+import { createExampleJob } from '../job/example.ts'
 import { FilePickerRow } from '../job/file-row.tsx'
 import { ShortageNotice } from '../job/shortage.tsx'
 import { navigateTo } from '../routes.ts'
@@ -34,7 +36,9 @@ interface Form extends FileSelectionsByRole {
 }
 
 type Work = Pick<JobSettings, 'purpose' | 'kind'>
-type Outcome = { readonly trial: JobTrialRunView; readonly input: string } | { readonly refusal: string }
+type Outcome =
+  | { readonly trial: JobTrialRunView; readonly input: string; readonly usedStdin: boolean }
+  | { readonly refusal: string }
 
 const EMPTY_FORM: Form = {
   program: new Map(),
@@ -97,7 +101,8 @@ export function NewJobScreen(): JSX.Element {
     const one = new Map([...form.inputs].filter(([path]) => path === trialInput))
     return withUpload({ ...form, inputs: one }, async (id, args, signal) => {
       setStatus(`${text.trying}${isPython ? ` ${text.python}` : ''}`)
-      setOutcome({ trial: await getControlClient().tryJob(id, args, signal), input: trialInput ?? '' })
+      const trial = await getControlClient().tryJob(id, args, signal)
+      setOutcome({ trial, input: trialInput ?? '', usedStdin: one.size > 0 && !namesInputFile(args) })
     })
   }
   const start = async (): Promise<void> => {
@@ -202,6 +207,12 @@ export function NewJobScreen(): JSX.Element {
       </ul>
       {purpose !== undefined && <ShortageNotice f={form.f} onLower={(f) => change({ f })} />}
       <AdmissionSetting />
+      {form.program.size + form.inputs.size === 0 && (
+        <p class="quiet">
+          <Button text={jobHints.example} class="link" onClick={() => change(createExampleJob())} />{' '}
+          {jobHints.exampleNote}
+        </p>
+      )}
       <div class="acts">
         <ActionButton
           text={text.start(Math.max(1, form.inputs.size))}
@@ -239,6 +250,7 @@ function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
         </Section>
       ) : (
         <Section title={outcome.trial.succeeded ? text.worked : text.failed} note={outcome.input}>
+          {!outcome.trial.succeeded && outcome.usedStdin && <p>{jobHints.noFileName}</p>}
           {outcome.trial.output !== '' && <ProgramOutput title={text.output} text={outcome.trial.output} />}
           {outcome.trial.files.length > 0 && (
             <ProgramOutput title={text.created} text={outcome.trial.files.join('\n')} />

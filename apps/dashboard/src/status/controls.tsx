@@ -6,7 +6,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { canWorkNow, WORK_NOW } from './work-now.ts'
+import { canWorkNow, findOverrideEnd, WORK_NOW } from './work-now.ts'
 
 const PAUSES = {
   quarter: { forMs: 15 * MINUTE },
@@ -34,10 +34,12 @@ export function WorkControls(props: {
   )
   const isPaused = work.state === 'paused' || work.state === 'finishing'
   const offersWork = canWorkNow(work)
+  const overrideEnd = isPaused ? undefined : findOverrideEnd(work)
   return (
     <>
       <div class="acts">
         {offersWork && button(messages.prompt.workNow, (agent) => agent.runAnyway(WORK_NOW), 'button')}
+        {overrideEnd !== undefined && button(messages.why.helps.obey, (agent) => agent.resumeWork())}
         <span class="pair-act">
           {/* Pause and Resume are one element, so that it keeps the keyboard focus. */}
           {isPaused
@@ -59,6 +61,7 @@ export function WorkControls(props: {
         {work.state === 'finishing' && button(text.pauseNow, (agent) => agent.pause(PAUSES.resumed))}
       </div>
       {offersWork && <p class="quiet small">{messages.prompt.workNowNote}</p>}
+      {overrideEnd !== undefined && <p class="quiet small">{messages.rules.overridden(overrideEnd)}</p>}
     </>
   )
 }

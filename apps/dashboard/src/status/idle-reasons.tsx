@@ -8,9 +8,10 @@ import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
 import { describeMeasurement, describeReason, describeStanding } from '../i18n/status-text.ts'
+import { applyOverride } from './work-now.ts'
 
 /**
- * Lists why the computer is or is not working, with a remedy for each reason, and shows when work is expected next.
+ * Lists why the computer is or is not working, with a remedy for each reason, and shows when the rules allow work next.
  * The caller shows the headline and the errors of `actions`.
  */
 export function IdleReasons(props: {
@@ -32,7 +33,9 @@ export function IdleReasons(props: {
         ))}
       </ul>
       {start !== null && <p>{messages.why.probably(start)}</p>}
-      {forecast !== undefined && work.state !== 'unused' && <Next forecast={forecast} />}
+      {forecast !== undefined && work.state !== 'unused' && (
+        <Next forecast={{ ...forecast, stretches: applyOverride(forecast.stretches, work) }} />
+      )}
     </>
   )
 }
@@ -43,7 +46,10 @@ function factsOf(reason: StateReasonView): string {
   return [
     describeMeasurement(reason, messages, count),
     messages.why.since(since),
-    until === null ? '' : messages.why[code.startsWith('admission/') ? 'excludedUntil' : 'until'](until),
+    // The end of an override is exact, and stands below the buttons.
+    until === null || code === 'person/run-anyway'
+      ? ''
+      : messages.why[code.startsWith('admission/') ? 'excludedUntil' : 'until'](until),
     error === undefined ? '' : `(${error.message ?? error.code})`,
   ]
     .filter((text) => text !== '')
@@ -67,8 +73,9 @@ const SCREENS = {
 function Help(props: { reason: StateReasonView; actions: ActionRunner; reload(): void }): JSX.Element | null {
   const { reason, actions, reload } = props
   const { code, source } = reason
+  if (code === 'person/run-anyway') return null
   if (source === 'person') {
-    const text = code === 'person/run-anyway' ? messages.why.helps.obey : messages.why.helps.resume
+    const text = messages.why.helps.resume
     return <ActionButton text={text} actions={actions} act={(agent) => agent.resumeWork().then(reload)} />
   }
   const screen = SCREENS[code as keyof typeof SCREENS]

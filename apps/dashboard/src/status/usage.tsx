@@ -4,6 +4,7 @@ import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ListRow, ListSection, Section } from '../components/basics.tsx'
 import { Timeline } from '../components/timeline.tsx'
+import { impactMessages } from '../i18n/impact.ts'
 import { bytes, energy, messages } from '../i18n/index.ts'
 
 /**
@@ -22,7 +23,7 @@ export function Usage({ traffic }: { traffic: NodeStatusView['traffic'] }): JSX.
   const time = projects.reduce((sum, { totals }) => sum + totals.cpuTimeMs, 0)
   const recorded = quarters.reduce((sum, { worked, paused, waited }) => sum + worked + paused + waited, 0)
   const range = energy(time, WATTS)
-  const text = messages.impact
+  const text = impactMessages
   return (
     <>
       {tasks > 0 && <p>{`${text.say(tasks)} ${text.thanks}`}</p>}

@@ -23,10 +23,12 @@ import { GIB, SECOND } from '@askee/core/units'
 import { createInvitationService } from '@askee/discovery'
 import { createKeyTopicRules } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
+import { Contributions, contributionsSchema, ProjectFollower, ProjectReader } from '@askee/projects'
 import { mountDatabases, openDatabase } from '@askee/store/browser'
 import { useInstrumentationWorker } from '@askee/wasm/browser'
 import { getAsset, startWorker } from '../assets.ts'
 import { openBrowserBlockStore } from '../storage/block-store.ts'
+import { openJsonFile } from '../storage/json-file.ts'
 import { openBrowserKeyStore } from '../storage/key-store.ts'
 import { PORTS } from './ports.ts'
 
@@ -168,8 +170,31 @@ const invitationsFeature = defineFeature({
   },
 })
 
+const projectsFeature = defineFeature({
+  needs: [computeFeature],
+  async create({ folder }, { mesh, consents, worker }) {
+    const stored = await openJsonFile(folder, 'contributions.json', contributionsSchema, PORTS.logger)
+    const contributions = new Contributions(PORTS.clock, stored)
+    const uncached = { read: () => undefined, write: () => {} }
+    const reader = new ProjectReader({ ...PORTS, mesh, stored: uncached, skipsPictures: true })
+    const busyProjects = () => new Set(worker.status().leases.map(({ requester }) => requester))
+    const follower = new ProjectFollower({ ...PORTS, mesh, consents, contributions, reader, busyProjects })
+    worker.onCompleted((task) => follower.addTask(task))
+    worker.onSettled((task) => follower.addVerdict(task))
+    return { contributions, reader, follower }
+  },
+  services: ({ follower }) => [follower],
+})
+
 /** The features of a tab: those of an agent that work for a requester. */
-const FEATURES = [storageFeature, networkFeature, keysFeature, computeFeature, invitationsFeature] as const
+const FEATURES = [
+  storageFeature,
+  networkFeature,
+  keysFeature,
+  computeFeature,
+  invitationsFeature,
+  projectsFeature,
+] as const
 
 export type TabNode = ComponentsOf<typeof FEATURES> & { start(): Promise<unknown> }
 

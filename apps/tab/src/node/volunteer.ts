@@ -8,6 +8,7 @@ import {
 } from '@askee/consent'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { TabAgreement, TabPolicy, TabStatus } from '@askee/dashboard/tab-protocol'
+import { listUnsettledTasks } from '@askee/projects'
 import { getAsset } from '../assets.ts'
 import { createBrowserExecutor } from '../sandbox/executor.ts'
 import { assertEngineAgrees } from '../sandbox/self-test.ts'
@@ -18,7 +19,7 @@ import { PORTS } from './ports.ts'
 /** How long the tab waits for the requester to acknowledge a revocation. */
 const REVOCATION_TIMEOUT: Milliseconds = 3000
 const REVOCATION_POLL: Milliseconds = 50
-/** Each query of the campaign's progress is a request to the requester. */
+/** Each query of the tasks' progress is a request to the requester. */
 const PROGRESS_PERIOD: Milliseconds = 5000
 /** Shorter gaps between tasks count as work, so that the page does not flicker. */
 const IDLE_DELAY: Milliseconds = 3000
@@ -33,7 +34,7 @@ export function describeTerms(invitation: Pick<TabAgreement, 'manifest' | 'isDom
 /** One visitor's help for one requester, from the agreement to its revocation. */
 export class TabVolunteer {
   #node: TabNode | undefined
-  #policy: TabPolicy = { isPaused: true, allowedDownloadBytes: 0 }
+  #policy: TabPolicy = { isPaused: true, isVisible: false, allowedDownloadBytes: 0 }
   #memoryBytes = 0
   #largestDownload = 0
   #isProgramTooLarge = false
@@ -128,7 +129,7 @@ export class TabVolunteer {
     return this.#largestDownload > allowed ? this.#largestDownload : null
   }
 
-  #status({ consents, worker, mesh }: TabNode, id: string): TabStatus {
+  #status({ consents, worker, mesh, contributions, reader, follower }: TabNode, id: string): TabStatus {
     consents.sweep()
     const consent = consents.show(id)
     const { live, manifest } = consent
@@ -144,6 +145,10 @@ export class TabVolunteer {
     }
     if (running.length > 0 || completed > this.#lastWork.completed) this.#lastWork = { at: now, completed }
     const isWorking = now - this.#lastWork.at < IDLE_DELAY
+    const unsettled = listUnsettledTasks(leases)
+    if (this.#policy.isVisible) follower.watch(unsettled)
+    // A tab is closed without warning.
+    contributions.save()
     const admission = worker.admissionOf(manifest.requester) ?? 'admitted'
     return {
       isWorking,
@@ -153,7 +158,9 @@ export class TabVolunteer {
         number: Number(/\d+$/.exec(task)) + 1,
         cpuTime: this.#progress.find((one) => one.lease === lease)?.cpuTimeMs ?? 0,
       })),
-      campaign: (isWorking && this.#progress[0]?.status) || null,
+      jobs: contributions.listJobs(manifest.requester, unsettled),
+      since: contributions.get(manifest.requester)?.since ?? null,
+      code: reader.get(manifest.requester).code,
       completed,
       cpuTime: worked.get(manifest.requester) ?? 0,
       pendingDownloadBytes: this.#pendingDownload(),

@@ -272,6 +272,11 @@ export const consentRoutes = {
     summary: "Renews an expiring consent, or grants the same terms again by the project's invitation",
     response: consentSchema,
   }),
+  /** @throws AskeeError `invitation/expired` if this node knows no open invitation of the project */
+  reopenInvitation: post('/v1/consents/:id/reopen', {
+    summary: "Opens the invitation of a consent's project again, and grants nothing",
+    response: consentSchema,
+  }),
   dismissExpiry: post('/v1/consents/:id/dismiss', {
     summary: 'Lets a consent expire without further reminders',
   }),

@@ -159,7 +159,7 @@ export const jobRoutes = {
     client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
   }),
   jobTable: get('/v1/jobs/:id/table', {
-    summary: "A job's `results.csv`, with one row for each task",
+    summary: "A job's `results.csv`, with one row for each task, and short answers in a last column",
     response: 'bytes',
     client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
   }),

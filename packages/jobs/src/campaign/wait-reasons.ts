@@ -90,7 +90,7 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
     'Its owner can update Askee.',
   ],
   offline: ['offline: switched off, asleep or disconnected'],
-  paused: ['paused by the owner, or by a rule such as hours or battery', ASK_OWNER],
+  paused: ['in use, paused by the owner, or held by a rule such as hours or battery', ASK_OWNER],
   frozen: ['in use by the owner', 'Its tasks continue when it is idle again.'],
   'no-task': ['idle: no task can be handed out now'],
   'failed-task': ['idle: failed at the remaining tasks', 'See the failure', 'askee jobs list JOB'],

@@ -27,6 +27,8 @@ export interface ResultsTableRow {
   readonly entry: Pick<RunRecordEntry, 'failure' | 'cpuTimeMs'> | undefined
   /** Why volunteers could not finish the task, which then has no output. */
   readonly abortReason?: string | undefined
+  /** The task's output as one line. The table has a last column for it if any row has one. */
+  readonly answer?: string | undefined
 }
 
 /** Whether a path or a pattern ends with a name that generated tables have. */
@@ -94,18 +96,21 @@ function listCells(
   root: string,
 ): string[][] {
   const hasInputs = rows.some(({ job }) => job.input.path !== null)
+  const hasAnswers = rows.some(({ answer }) => answer !== undefined)
   const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
   const header = [
     ...(hasInputs ? [own('input')] : []),
     ...parameters,
     ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
+    ...(hasAnswers ? [own('answer')] : []),
   ]
-  const lines = rows.map(({ job, name, entry, abortReason }) => [
+  const lines = rows.map(({ job, name, entry, abortReason, answer = '' }) => [
     ...(hasInputs ? [toTaskPath(job.input.path ?? '', root)] : []),
     ...job.cells.map(({ text }) => text),
     ...(abortReason === undefined
       ? outcomeCells(name.replaceAll(sep, '/'), entry, okExit)
       : ['failed', '', '', '', abortReason]),
+    ...(hasAnswers ? [answer] : []),
   ])
   return [header, ...lines]
 }

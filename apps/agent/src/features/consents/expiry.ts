@@ -24,7 +24,7 @@ export interface ExpiryComponents {
   readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse'>
   readonly invitations: Pick<
     InvitationService,
-    'open' | 'remember' | 'rememberStun' | 'intermediariesOf' | 'peersOf'
+    'open' | 'remember' | 'rememberStun' | 'intermediariesOf' | 'peersOf' | 'inherit'
   >
   readonly domains: Pick<DomainDiscovery, 'invitation'>
   /** The newest token of each consent that the user has chosen to let expire. */
@@ -41,6 +41,8 @@ export interface ExpiryService {
   list(): ExpiringConsentView[]
   /** Returns the consent that continues this one, or an invitation to review if the project's terms have changed. */
   continue(id: string, signal?: AbortSignal): Promise<ConsentEntry>
+  /** Returns an invitation of the consent's project for the user to review. */
+  reopenInvitation(id: string, signal?: AbortSignal): Promise<ConsentEntry>
   dismiss(id: string): void
 }
 
@@ -157,6 +159,13 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         if (errorCode(error) !== 'consent/limits') throw error
       }
       return consents.show(invitation.id)
+    },
+    async reopenInvitation(id, signal) {
+      const entry = consents.show(id)
+      const invitation = await findInvitation(entry, signal)
+      // A private invitation needs its secret.
+      if (invitation.signed === entry.signed) invitations.inherit(invitation.id, entry.id)
+      return invitation
     },
     dismiss(id) {
       const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))

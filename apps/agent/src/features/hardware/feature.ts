@@ -12,7 +12,7 @@ export const hardwareFeature = defineFeature({
   routes: hardwareRoutes,
   handlers: ({ init, governorService: { rulesService } }) => ({
     async hardware() {
-      const { model, memoryBytes: totalBytes } = await readHardwareSummary()
+      const { model, memoryBytes: totalBytes, hasBattery } = await readHardwareSummary()
       const { away, here, awayAfter } = rulesService.rules()
       const total = availableParallelism()
       const allowed = (percent: number): number =>
@@ -23,6 +23,7 @@ export const hardwareFeature = defineFeature({
       return {
         processors: { model, total, away: allowed(away), here: allowed(here) },
         memory: { totalBytes, allowedBytes },
+        hasBattery,
         awayAfter: rulesService.signals().input === 'nobody' ? null : awayAfter,
       }
     },

@@ -17,6 +17,7 @@ import { RunRecord, type RunRecordEntry } from '@askee/jobs/record'
 import { formatResultsTable } from '@askee/jobs/table'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
+import { readAnswerFile } from '../progress/answer.ts'
 import { JobFolder } from './folder.ts'
 import { type JobRunOutcome, type JobRunRequest, runJob } from './run.ts'
 
@@ -129,7 +130,7 @@ export class DashboardJob {
     await this.restart()
   }
 
-  /** The table of `askee run`. It is built on request, so that a job that runs or was ended has one too. */
+  /** The table of `askee run`, with the answers. It is built on request, so that a job that runs or was ended has one too. */
   async table(): Promise<Buffer> {
     const aborted = new Map<string, string>()
     for (const { id } of await this.#storedCampaigns())
@@ -141,7 +142,11 @@ export class DashboardJob {
       entry,
       abortReason: aborted.get(`${entry.campaign} ${entry.index}`),
     })).sort((a, b) => (a.name < b.name ? -1 : 1))
-    return formatResultsTable([], rows, undefined, join(this.folder.path, 'inputs'))
+    const answered = await Array.fromAsync(rows, async (row) => {
+      const output = join(this.folder.path, 'results', `${row.name}.out`)
+      return { ...row, answer: row.entry.failure === null ? await readAnswerFile(output) : undefined }
+    })
+    return formatResultsTable([], answered, undefined, join(this.folder.path, 'inputs'))
   }
 
   async archive(): Promise<Readable> {

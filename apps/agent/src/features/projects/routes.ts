@@ -4,8 +4,7 @@ import { MINUTE, SECOND } from '@askee/core/units'
 import {
   type Contributions,
   type CreditNames,
-  listOwnTasks,
-  type OwnTask,
+  listUnsettledTasks,
   type ProjectFollower,
   type ProjectPublisher,
   type ProjectReader,
@@ -27,13 +26,6 @@ interface ProjectComponents
   readonly contributions: Contributions
   readonly creditNames: CreditNames
 }
-
-const OWN_STATES = {
-  fetching: 'running',
-  running: 'running',
-  committed: 'answered',
-  revealed: 'answered',
-} as const
 
 export function createProjectHandlers(components: ProjectComponents): RouteHandlers<typeof projectRoutes> {
   const {
@@ -130,9 +122,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
 function listProjects(components: ProjectComponents, isLive = false): ProjectView[] {
   const { clock, consents, worker, contributions, projectReader, projectFollower } = components
   const { worked, leases } = worker.status()
-  const unsettled = leases.flatMap(({ state, task, ...lease }): (OwnTask & typeof lease)[] =>
-    state === 'queued' ? [] : [{ ...lease, task: Number(task.split('/')[1]), state: OWN_STATES[state] }],
-  )
+  const unsettled = listUnsettledTasks(leases)
   const staleIn = isLive ? projectFollower.watch(unsettled) : undefined
   // A later entry replaces an earlier one, so a live consent wins, and then the latest.
   const granted = consents.list().filter(({ tokens }) => tokens.length > 0)
@@ -141,15 +131,7 @@ function listProjects(components: ProjectComponents, isLive = false): ProjectVie
   const nodes = new Set([...consentOf.keys(), ...worked.keys(), ...(contributions.projects() as NodeId[])])
   const projects = [...nodes].map((node): ProjectView => {
     const consent = consentOf.get(node)
-    const {
-      tasks = 0,
-      since = null,
-      jobs = [],
-      inherited,
-      parts = [],
-      rating,
-      lastVote,
-    } = contributions.get(node) ?? {}
+    const { tasks = 0, since = null, inherited, parts = [], rating, lastVote } = contributions.get(node) ?? {}
     const offset = parts.find(({ campaign }) => campaign === lastVote?.campaign)?.offset ?? 0
     // A restored computer's totals arrive with its standing, soon after the consent and without an event.
     const awaitsStanding =
@@ -164,12 +146,9 @@ function listProjects(components: ProjectComponents, isLive = false): ProjectVie
       live: consent?.live ?? false,
       ...projectReader.get(node),
       ...(isSuspected && { news: [] }),
-      jobs: (isSuspected ? [] : jobs)
-        .filter(({ contributed }) => isLive || contributed > 0)
-        .map(({ campaign, ...job }) => ({
-          ...job,
-          own: listOwnTasks(parts, { id: job.id, campaign }, unsettled),
-        })),
+      jobs: (isSuspected ? [] : contributions.listJobs(node, unsettled)).filter(
+        ({ contributed }) => isLive || contributed > 0,
+      ),
       ...(rating && { rating }),
       ...(lastVote && { lastVote: { ...lastVote, index: offset + lastVote.task } }),
       ...(staleInMs && { staleInMs }),

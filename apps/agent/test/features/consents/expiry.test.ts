@@ -212,6 +212,19 @@ describe('an expiring consent', () => {
     expect(await volunteer.continueConsent(id)).toMatchObject({ live: true, limits: { ramMbMax: 2048 } })
   })
 
+  it('DIS-6 offers its invitation again after a revocation, and grants nothing', async () => {
+    const { id } = await agree('again', { private: { maxMachines: 1 } })
+    await volunteer.revoke(id, 'enough')
+    const reopened = await volunteer.reopenInvitation(id)
+    expect(reopened).toMatchObject({ phase: 'invited', live: false, purpose: 'again' })
+    expect((await volunteer.reopenInvitation(id)).id).toBe(reopened.id)
+    const { textDigest } = await volunteer.review(reopened.id, {})
+    expect(await volunteer.agree(reopened.id, textDigest)).toMatchObject({ live: true })
+    await volunteer.revoke(reopened.id, 'enough')
+    skipped += 31 * DAY
+    await expect(volunteer.reopenInvitation(id)).rejects.toMatchObject({ code: 'invitation/expired' })
+  })
+
   it('DSK-4 is not continued after a withdrawal or a revocation', async () => {
     const revoked = await agree('revoked', { lifetimeMs: DAY })
     await volunteer.revoke(revoked.id, 'enough')

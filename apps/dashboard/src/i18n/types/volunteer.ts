@@ -14,21 +14,6 @@ export type VolunteerMessages = MessagesOf<typeof english, {
   timeline: {
     waits: Record<string, string>
   }
-  impact: {
-    say: (tasks: number) => string
-    ofCap: (values: { cap: string | number; used: string | number }) => string
-    range: (values: { least: string | number; most: string | number }) => string
-    assumed: (values: { least: string | number; most: string | number }) => string
-    tasks: (tasks: number) => string
-    time: (time: string | number) => string
-    timeHere: (time: string | number) => string
-    yours: (tasks: number) => string
-    card: {
-      helped: (name: string | number) => string
-      since: (day: string | number) => string
-    }
-    thanksForJobs: (values: { jobs: number; tasks: number }) => string
-  }
   days: [string, string, string, string, string, string, string]
   rules: {
     say: (hours: number) => string
@@ -38,5 +23,7 @@ export type VolunteerMessages = MessagesOf<typeof english, {
     minutes: (value: number) => string
     unmeasured: (rule: string | number) => string
     contradictions: Record<string, string>
+    onBatteryAbove: (percent: number) => string
+    overridden: (until: number) => string
   }
 }>

@@ -2,8 +2,14 @@ export type PauseReason = 'battery' | 'metered'
 
 /** Only Chromium has these. */
 interface DeviceApis {
-  getBattery?(): Promise<EventTarget & { charging: boolean }>
+  getBattery?(): Promise<EventTarget & { charging: boolean; level: number; chargingTime: number }>
   readonly connection?: EventTarget & { saveData?: boolean; type?: string }
+}
+
+/** Whether the device has a battery, or undefined if the browser does not report it. A full one on mains power looks like none. */
+export async function detectBattery(): Promise<boolean | undefined> {
+  const battery = await (navigator as DeviceApis).getBattery?.().catch(() => undefined)
+  return battery && !(battery.charging && battery.level === 1 && battery.chargingTime === 0)
 }
 
 /** Calls `onChange` with the reasons to pause: once before it resolves, and then whenever they may have changed. */

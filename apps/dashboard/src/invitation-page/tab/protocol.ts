@@ -1,4 +1,5 @@
 /** The messages between the invitation page and the node that it runs in a Web Worker (apps/tab). */
+import type { ProjectView } from '@askee/client'
 import type { Milliseconds } from '@askee/core'
 
 /** What the visitor agreed to. */
@@ -26,6 +27,8 @@ export type TabRefusal =
 
 export interface TabPolicy {
   readonly isPaused: boolean
+  /** A hidden page draws nothing, so the node asks the project for progress less often. */
+  readonly isVisible: boolean
   /** The largest download that the visitor has allowed. */
   readonly allowedDownloadBytes: number
 }
@@ -35,7 +38,11 @@ export interface TabStatus {
   readonly isConnected: boolean
   readonly isFetching: boolean
   readonly tasks: readonly { readonly number: number; readonly cpuTime: Milliseconds }[]
-  readonly campaign: { readonly tasks: number; readonly decided: number } | null
+  readonly jobs: ProjectView['jobs']
+  /** When the first task was counted. */
+  readonly since: number | null
+  /** The text of a QR code with which others can join. */
+  readonly code: string | undefined
   /** Tasks finished since the page was loaded. */
   readonly completed: number
   /** Time given since the agreement. */

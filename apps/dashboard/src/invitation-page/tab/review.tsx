@@ -7,6 +7,7 @@ import { tabMessages as text } from '../messages.ts'
 import { ProjectPicture } from '../project.tsx'
 import { FullTerms, ShortTerms } from '../terms.tsx'
 import type { VerifiedInvitation } from '../verify.ts'
+import { BatteryRow } from './battery.tsx'
 import type { TabSession } from './session.ts'
 import { eraseStorage, listStorageNames } from './storage.ts'
 
@@ -35,12 +36,13 @@ export function TabReview(props: Props & { terms: string; taskMemoryBytes: reado
   const { manifest, signed, secret, isDomainConfirmed } = props.invitation
   const whole = navigator.hardwareConcurrency
   const [processors, setProcessors] = useState(Math.ceil(maxProcessors / 2))
+  const [worksOnBattery, setWorksOnBattery] = useState(false)
   const options = Array.from(
     { length: maxProcessors },
     (_, i) => [i + 1, text.outOf({ part: i + 1, whole })] as const,
   )
   const agree = (): Promise<void> =>
-    session.agree({ manifest: signed, terms, processors, secret, isDomainConfirmed })
+    session.agree({ manifest: signed, terms, processors, secret, isDomainConfirmed }, worksOnBattery)
   return (
     <>
       <ProjectPicture invitation={props.invitation} isLow />
@@ -55,6 +57,7 @@ export function TabReview(props: Props & { terms: string; taskMemoryBytes: reado
           options={options}
           onChange={setProcessors}
         />
+        <BatteryRow checked={worksOnBattery} onChange={setWorksOnBattery} />
       </ul>
       <div class="acts impartial decision">
         <Button text={text.decline} class="button" onClick={() => session.decline()} />

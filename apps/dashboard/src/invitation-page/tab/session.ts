@@ -21,15 +21,21 @@ const FINAL_FAILURES = /^(tab\/(engine|expired|storage|unsupported)|invitation\/
 /** Marks a tab that is reloading to become cross-origin isolated, so that it does so only once. Other tabs must not see it. */
 const ISOLATING = 'isolating'
 
+/** What the visitor agreed to, and what the tab has done since. */
+export interface Contributed {
+  readonly status: TabStatus
+  readonly agreement: TabAgreement
+}
+
 export type TabState =
-  | { readonly step: 'offer' | 'loading' | 'starting' | 'elsewhere' | 'erasing' | 'erased' }
+  | { readonly step: 'offer' | 'loading' | 'starting' | 'elsewhere' | 'erasing' }
+  | { readonly step: 'erased'; readonly last: Contributed | undefined }
   | { readonly step: 'review'; readonly terms: string; readonly taskMemoryBytes: readonly number[] }
-  | {
+  | (Contributed & {
       readonly step: 'helping'
-      readonly status: TabStatus
-      readonly agreement: TabAgreement
       readonly pause: PauseReason | 'paused' | undefined
-    }
+      readonly worksOnBattery: boolean
+    })
   | {
       readonly step: 'failed'
       readonly code: string
@@ -37,6 +43,7 @@ export type TabState =
       readonly hasData: boolean
       /** What the visitor had agreed to before the failure. */
       readonly agreement: TabAgreement | undefined
+      readonly last: Contributed | undefined
     }
 
 interface TabSessionInit {
@@ -54,6 +61,8 @@ export class TabSession {
   #reasons: readonly PauseReason[] = []
   #node: Worker | undefined
   #earlierCompleted = 0
+  /** The latest status, for the farewell. It is only in memory. */
+  #last: Contributed | undefined
   #terminateWorkers = (): void => {}
   #releaseLock = (): void => {}
   #hasLock = false
@@ -66,6 +75,7 @@ export class TabSession {
     addEventListener('storage', () => {
       if (this.#hasLock && hasEnded(init.storage)) void this.end()
     })
+    document.addEventListener('visibilitychange', () => this.#sendPolicy())
   }
 
   /** Downloads the node and shows the terms. Nothing is stored, and no peer is contacted. */
@@ -81,11 +91,12 @@ export class TabSession {
     this.#init.onChange({ step: 'offer' })
   }
 
-  agree(agreement: TabAgreement): Promise<void> {
+  agree(agreement: TabAgreement, worksOnBattery = false): Promise<void> {
     const { storage } = this.#init
     return this.#attempt('starting', async () => {
       // Another tab may have agreed meanwhile.
-      if (!hasStorage(storage)) writeSettings(storage, { agreement, allowedDownloadBytes: 0, completed: 0 })
+      if (!hasStorage(storage))
+        writeSettings(storage, { agreement, worksOnBattery, allowedDownloadBytes: 0, completed: 0 })
       await this.resume()
     })
   }
@@ -120,6 +131,12 @@ export class TabSession {
     this.#sendPolicy()
   }
 
+  setWorksOnBattery(worksOnBattery: boolean): void {
+    this.#ignoredReasons.delete('battery')
+    this.#update({ worksOnBattery })
+    this.#sendPolicy()
+  }
+
   renew(): void {
     this.#send({ type: 'renew' })
   }
@@ -148,7 +165,7 @@ export class TabSession {
         setTimeout(resolve, this.#node === undefined ? 0 : REVOKE_TIMEOUT_MS)
       })
       await this.#erase()
-      onChange({ step: 'erased' })
+      onChange({ step: 'erased', last: this.#last })
     })
     return this.#ending
   }
@@ -168,7 +185,7 @@ export class TabSession {
     this.#terminate()
     // If the erasure fails, the page offers it again.
     if (FINAL_FAILURES.test(code)) await this.#erase().catch(() => undefined)
-    onChange({ step: 'failed', code, message, hasData: hasStorage(storage), agreement })
+    onChange({ step: 'failed', code, message, hasData: hasStorage(storage), agreement, last: this.#last })
   }
 
   async #erase(): Promise<void> {
@@ -239,13 +256,11 @@ export class TabSession {
       const agreement = this.#update({ completed })?.agreement
       // Clearing the website's data in the browser also ends the consent.
       if (agreement === undefined) void this.end()
-      else
-        this.#init.onChange({
-          step: 'helping',
-          status: { ...event.status, completed },
-          agreement,
-          pause: this.#pause(),
-        })
+      else {
+        this.#last = { status: { ...event.status, completed }, agreement }
+        const worksOnBattery = this.#isIgnored('battery')
+        this.#init.onChange({ step: 'helping', ...this.#last, pause: this.#pause(), worksOnBattery })
+      }
     }
   }
 
@@ -258,12 +273,18 @@ export class TabSession {
 
   #pause(): PauseReason | 'paused' | undefined {
     if (readSettings(this.#init.storage)?.isPaused) return 'paused'
-    return this.#reasons.find((reason) => !this.#ignoredReasons.has(reason))
+    return this.#reasons.find((reason) => !this.#isIgnored(reason))
+  }
+
+  #isIgnored(reason: PauseReason): boolean {
+    const isAllowed = reason === 'battery' && readSettings(this.#init.storage)?.worksOnBattery === true
+    return isAllowed || this.#ignoredReasons.has(reason)
   }
 
   #sendPolicy(): void {
     const allowedDownloadBytes = readSettings(this.#init.storage)?.allowedDownloadBytes ?? 0
-    this.#send({ type: 'policy', policy: { isPaused: this.#pause() !== undefined, allowedDownloadBytes } })
+    const isPaused = this.#pause() !== undefined
+    this.#send({ type: 'policy', policy: { isPaused, isVisible: !document.hidden, allowedDownloadBytes } })
   }
 
   #send(command: TabCommand): void {

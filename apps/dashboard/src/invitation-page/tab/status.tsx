@@ -3,11 +3,13 @@ import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Headline, ListRow, ListSection, RawError, Section } from '../../components/basics.tsx'
 import { Button } from '../../components/controls.tsx'
-import { bytes, count, messages, moment, requesterName, span } from '../../i18n/index.ts'
+import { bytes, messages, moment, requesterName, span } from '../../i18n/index.ts'
 import { type Manifest, verifyAndParseManifest } from '../../invitation/manifest.ts'
 import { tabMessages as text } from '../messages.ts'
 import { FullTerms } from '../terms.tsx'
 import type { VerifiedInvitation } from '../verify.ts'
+import { BatteryRow } from './battery.tsx'
+import { describeTotals, TabContribution } from './contribution.tsx'
 import type { TabSession, TabState } from './session.ts'
 
 type Helping = Extract<TabState, { step: 'helping' }>
@@ -24,8 +26,10 @@ interface Props {
 export function TabStatusView(props: Props): JSX.Element {
   const { session, state } = props
   const helping = state.step === 'helping' ? state : undefined
+  const hasEnded = state.step === 'erased' || (state.step === 'failed' && state.code === 'tab/expired')
+  const given = hasEnded ? state.last : helping
   // The page may have a newer invitation than the one that the visitor agreed to.
-  const signed = helping?.agreement.manifest
+  const signed = given?.agreement.manifest
   const manifest = useMemo(
     () => (signed === undefined ? undefined : verifyAndParseManifest(signed)),
     [signed],
@@ -34,8 +38,7 @@ export function TabStatusView(props: Props): JSX.Element {
   const canEnd = state.step === 'failed' ? state.hasData : state.step !== 'erasing' && state.step !== 'erased'
   const isPaused = helping?.pause === 'paused'
   // Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile.
-  const totals =
-    helping && `${text.completed}: ${count(helping.status.completed)} · ${span(helping.status.cpuTime)}`
+  const totals = helping && describeTotals(helping.status)
   useEffect(() => {
     document.title = `${say} ${totals ?? 'Askee'}`
   }, [say, totals])
@@ -56,6 +59,15 @@ export function TabStatusView(props: Props): JSX.Element {
         )}
         {canEnd && <Button text={text.end} onClick={once(() => session.end())} />}
       </div>
+      {helping && <Renewal session={session} state={helping} />}
+      {given && manifest && (
+        <TabContribution
+          status={given.status}
+          manifest={manifest}
+          isLive={!hasEnded}
+          invitation={props.invitation}
+        />
+      )}
       {helping && manifest && <Work session={session} state={helping} manifest={manifest} />}
     </>
   )
@@ -102,7 +114,7 @@ function NextStep({ session, state, invitation }: Props): JSX.Element | null {
   const earlier = state.step === 'failed' && state.code === 'tab/expired' ? state.agreement : undefined
   // Other terms must be read first.
   if (earlier?.manifest !== signed || Date.now() >= manifest.exp * 1000)
-    return <Button text={text.back} onClick={reload} />
+    return <Button text={state.step === 'erased' ? text.helpAgain : text.back} onClick={reload} />
   return (
     <Button
       text={text.again(span(manifest.lifetime_s * 1000))}
@@ -112,43 +124,32 @@ function NextStep({ session, state, invitation }: Props): JSX.Element | null {
   )
 }
 
-function Work({
-  session,
-  state,
-  manifest,
-}: {
-  session: TabSession
-  state: Helping
-  manifest: Manifest
-}): JSX.Element {
-  const { status, agreement, pause } = state
-  const { campaign, consent } = status
-  // The end is announced even if no renewal is left.
-  const endsSoon = isDueForRenewal({ ...consent, live: true, renewalsLeft: 1 }, Date.now())
+/** Announces the end of the consent, even if no renewal is left. */
+function Renewal({ session, state }: { session: TabSession; state: Helping }): JSX.Element | null {
+  const { consent } = state.status
+  if (!isDueForRenewal({ ...consent, live: true, renewalsLeft: 1 }, Date.now())) return null
+  return (
+    <div class="acts">
+      <p role="alert">{text.endsSoon(moment(consent.expires))}</p>
+      {consent.renewalsLeft > 0 && (
+        <Button text={text.renew} class="button" onClick={once(() => session.renew())} />
+      )}
+    </div>
+  )
+}
+
+function Work(props: { session: TabSession; state: Helping; manifest: Manifest }): JSX.Element {
+  const { session, state, manifest } = props
+  const { status, agreement, pause, worksOnBattery } = state
   return (
     <>
-      {endsSoon && (
-        <div class="acts">
-          <p role="alert">{text.endsSoon(moment(consent.expires))}</p>
-          {consent.renewalsLeft > 0 && (
-            <Button text={text.renew} class="button" onClick={once(() => session.renew())} />
-          )}
-        </div>
-      )}
-      {campaign !== null && (
-        <label class="part quiet small note">
-          {text.campaign}: {text.outOf({ part: campaign.decided, whole: campaign.tasks })}
-          <progress max={campaign.tasks} value={campaign.decided} />
-        </label>
-      )}
-      <ListSection title={text.gave}>
-        <ListRow name={text.completed} value={count(status.completed)} />
-        <ListRow name={text.time} value={span(status.cpuTime)} />
+      <ListSection title={text.settings}>
         <ListRow
           name={text.processors}
           value={text.outOf({ part: agreement.processors, whole: navigator.hardwareConcurrency })}
         />
-        <ListRow name={text.ends} value={moment(consent.expires)} />
+        <ListRow name={text.ends} value={moment(status.consent.expires)} />
+        <BatteryRow checked={worksOnBattery} onChange={(checked) => session.setWorksOnBattery(checked)} />
         {'wakeLock' in navigator && <KeepAwake isPaused={pause !== undefined} />}
       </ListSection>
       <FullTerms terms={agreement.terms} />

@@ -21,6 +21,7 @@ const settingsSchema = z.object({
   allowedDownloadBytes: z.number(),
   /** Tasks finished in all visits. */
   completed: z.number(),
+  worksOnBattery: z.boolean().optional(),
   isPaused: z.boolean().optional(),
 })
 export type TabSettings = z.output<typeof settingsSchema>

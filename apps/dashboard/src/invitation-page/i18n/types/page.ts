@@ -7,9 +7,6 @@ export type PageMessages = MessagesOf<typeof english, {
   page: {
     asks: (name: string | number) => string
     confirmed: (domain: string | number) => string
-    download: (system: string | number) => string
-    downloadPackage: (name: string | number) => string
-    missing: (system: string | number) => string
     terms: {
       limits: (values: { disk: string | number; memory: string | number }) => string
       duration: (span: string | number) => string
