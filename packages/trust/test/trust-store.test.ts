@@ -133,7 +133,7 @@ describe('the trust store', () => {
     const store = await open()
     for (let i = 0; i < 11; i++) store.observe(ANNA, 'right')
     store.accuse(BERT, WRONG)
-    await time.advance(365 * DAY)
+    await time.advance(60 * DAY)
     expect([ANNA, BERT].map((node) => store.history(node).at(-1)?.cause)).toEqual(['time', 'expired'])
   })
 
