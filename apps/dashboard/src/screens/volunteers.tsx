@@ -12,7 +12,17 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, Fold, Headline, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
-import { bytes, computerName, count, duration, lookUp, messages, moment, shortId } from '../i18n/index.ts'
+import {
+  bytes,
+  computerName,
+  count,
+  duration,
+  lookUp,
+  messages,
+  moment,
+  roughSpan,
+  shortId,
+} from '../i18n/index.ts'
 import { pairingMessages } from '../i18n/pairing.ts'
 import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
@@ -194,7 +204,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         {transfer && (
           <div class="quiet">
             {describeTransfer({ ...transfer, direction: OPPOSITE[transfer.direction] }, messages)}{' '}
-            {formatTransferProgress(transfer, messages, { bytes, count })}
+            {formatTransferProgress(transfer, messages, { bytes, roughSpan })}
           </div>
         )}
       </td>
