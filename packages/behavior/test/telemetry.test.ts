@@ -5,12 +5,18 @@ import {
   mkdtempSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { chooseCaseCount } from '@askee/core/testing'
+import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
 import { type BehavioralEvent, readFolder, type TelemetryFileState } from '../src/monitor/index.ts'
+import { repeatVisit, toCombinedLog } from './access-logs.ts'
 
 const NOW = Date.UTC(2027, 0, 1)
 const AT = '2026-12-20T10:00:05Z'
@@ -35,7 +41,8 @@ async function readNext() {
   const damages = read.damages.flatMap(({ file, first }) =>
     first.map((one) => `${file.slice(folder.length + 1)}:${one.line}: ${one.why}`),
   )
-  return { types: events.map(({ type }) => type), events, damages }
+  const skipped = read.skipped.map(({ file, why }) => `${file.slice(folder.length + 1)}: ${why}`)
+  return { ...read, types: events.map(({ type }) => type), events, damages, skipped }
 }
 
 describe('reading telemetry from a folder', () => {
@@ -196,5 +203,129 @@ describe('reading telemetry from a folder', () => {
     mkdirSync(path('blog'))
     writeFileSync(path('blog/visits.jsonl'), `{"type":"view","timestamp":${seconds}}`)
     expect((await readNext()).events[0]?.agent).toBe('blog/visits')
+  })
+})
+
+describe('reading access logs from a folder', () => {
+  const START = Date.parse(AT)
+  /** Entries whose times are the given range of seconds after `START`. */
+  const log = (from: number, to: number): string =>
+    toCombinedLog(repeatVisit(to - from, START + from * 1000, 1000))
+  const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i)
+  const readSeconds = async (): Promise<number[]> =>
+    (await readNext()).events.map(({ at }) => (at - START) / 1000)
+
+  it('MON-4 reads rotated and compressed files as one source, in time order', async () => {
+    writeFileSync(path('access.log'), log(1500, 1600))
+    writeFileSync(path('access.log.1'), `\uFEFF${log(1000, 1500).replaceAll('\n', '\r\n')}`)
+    writeFileSync(path('access.log.2.gz'), gzipSync(log(1, 1000)))
+    writeFileSync(path('access.log.10.gz'), gzipSync(log(0, 1)))
+    const { events, damages, skipped } = await readNext()
+    expect(events.map(({ agent, at }) => [agent, (at - START) / 1000])).toEqual(
+      range(0, 1600).map((i) => ['access.log', i]),
+    )
+    expect([damages, skipped, await readSeconds()]).toEqual([[], [], []])
+  })
+
+  it('MON-4 reads each entry once, at whichever steps of a rotation it polls', async () => {
+    const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 500 }), fc.infiniteStream(fc.boolean())), {
+      maxLength: 3,
+    })
+    const property = fc.asyncProperty(steps, async (days) => {
+      rmSync(folder, { recursive: true })
+      mkdirSync(folder)
+      files = []
+      const seen: number[] = []
+      let total = 0
+      for (const [day, [count, polls]] of days.entries()) {
+        const text = log(total, total + count)
+        const [rotated, compressed] = [path('access.log.1'), path(`access.log.${9 - day}.gz`)]
+        total += count
+        for (const step of [
+          () => writeFileSync(path('access.log'), text.slice(0, 1000)),
+          () => appendFileSync(path('access.log'), text.slice(1000)),
+          () => copyFileSync(path('access.log'), rotated),
+          () => writeFileSync(path('access.log'), ''),
+          () => writeFileSync(compressed, gzipSync(text).subarray(0, 500)),
+          () => writeFileSync(compressed, gzipSync(text)),
+          () => rmSync(rotated),
+        ]) {
+          step()
+          if (polls.next().value) seen.push(...(await readSeconds()))
+        }
+      }
+      expect([...seen, ...(await readSeconds())]).toEqual(range(0, total))
+    })
+    await fc.assert(property, { numRuns: chooseCaseCount(15, 500) })
+  })
+
+  it('MON-4 reads two sites whose logs begin with the same line', async () => {
+    writeFileSync(path('blog.log'), log(0, 9))
+    writeFileSync(path('shop.log'), log(0, 1) + log(20, 22))
+    writeFileSync(path('wiki.log'), log(0, 1) + log(30, 50))
+    expect(await readSeconds()).toEqual([...range(0, 9), 0, 20, 21, 0, ...range(30, 50)])
+    expect(await readSeconds()).toEqual([])
+  })
+
+  it('MON-4 recognizes a format by the content, also if it changes within a file', async () => {
+    const json = JSON.stringify({ time: AT, request: 'GET / HTTP/1.1', status: 200 })
+    writeFileSync(path('a.json'), log(0, 1))
+    writeFileSync(path('b'), gzipSync(`${line('event')}\n`))
+    writeFileSync(path('c.log'), `${json}\n${log(5, 6)}`)
+    expect(await readNext()).toMatchObject({
+      types: ['POST wp-login.php', 'status 200', 'POST wp-login.php', 'event'],
+      damages: [],
+    })
+  })
+
+  it('MON-4 names each skipped file with its reason, at every read', async () => {
+    writeFileSync(path('access.log'), log(0, 2))
+    writeFileSync(path('access.log.bak'), log(0, 2))
+    writeFileSync(path('access.log.3.bz2'), 'BZh91AY')
+    writeFileSync(path('access.log.4.gz'), Buffer.of(0x1f, 0x8b, 1, 2, 3))
+    writeFileSync(path('debug.log'), '[20-Dec-2026 10:00:05 UTC] PHP Notice: x\n')
+    writeFileSync(path('docker.log'), '{"log":"a"}\n{"log":"b"}\n')
+    writeFileSync(path('empty.log'), '')
+    writeFileSync(path('error.log'), '2026/12/20 10:00:05 [error] 7#7: *1 open() failed\n')
+    writeFileSync(path('notes.txt'), 'hello\n')
+    symlinkSync(folder, path('loop'), 'junction')
+    const skipped = [
+      'access.log.3.bz2: it is compressed, but not with gzip',
+      'access.log.4.gz: its compressed data is damaged or incomplete',
+      'access.log.bak: it repeats the lines of access.log',
+      'debug.log: it is an error log',
+      'docker.log: its JSON has neither requests (time, request, status) nor events (type, timestamp)',
+      'empty.log: it is empty',
+      'error.log: it is an error log',
+      'notes.txt: it is neither an access log in the common or combined format, nor JSON',
+    ]
+    expect(await readNext()).toMatchObject({ events: { length: 2 }, skipped })
+    expect(await readNext()).toMatchObject({ events: [], skipped })
+  })
+
+  it('MON-4 reports an invalid line once, and then only its count', async () => {
+    writeFileSync(path('access.log'), `rest of a line\n${log(0, 2)}`)
+    expect((await readNext()).damages).toEqual([
+      'access.log:1: it is not in the common or combined log format',
+    ])
+    expect(await readNext()).toMatchObject({ damages: [], earlierDamages: [{ count: 1 }] })
+  })
+
+  it('MON-4 resumes from a read position that 0.6.0 saved', async () => {
+    writeFileSync(path('a.jsonl'), `${line('one')}\n`)
+    await readNext()
+    files = files.map(({ tail: _tail, invalid: _invalid, ...released }) => released)
+    appendFileSync(path('a.jsonl'), `${line('two')}\n`)
+    expect((await readNext()).types).toEqual(['two'])
+  })
+
+  it('MON-4 counts nothing twice in any mutation of a log', async () => {
+    const inputs = mutationsOf(log(0, 3), gzipSync(log(0, 3)), `${line('one')}\n${line('two')}\n`)
+    await expectToSurvive(inputs, chooseCaseCount(100, 3000), async (bytes) => {
+      files = []
+      writeFileSync(path('log'), bytes)
+      await readNext()
+      expect((await readNext()).events).toEqual([])
+    })
   })
 })

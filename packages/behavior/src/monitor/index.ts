@@ -6,13 +6,18 @@
 export * from '../../compat/monitor.ts'
 export { type TelemetryFileState, telemetryFileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
+export type { SkippedFile } from '../telemetry/listing.ts'
 export {
   createSentinel,
   type Sentinel,
   sentinelSettingsSchema,
   sentinelStateSchema,
 } from '../telemetry/sentinel.ts'
-export { createSourceReport, type TelemetrySourceReport } from '../telemetry/source-report.ts'
+export {
+  createSourceReport,
+  type GuessingReport,
+  type TelemetrySourceReport,
+} from '../telemetry/source-report.ts'
 export type { ScoreWeights } from './baseline.ts'
 export {
   type BehaviorMonitor,

@@ -5,6 +5,7 @@ import { demotedUntil } from './demotion.ts'
 import {
   addEventToProfile,
   createProfile,
+  drainFullBuffer,
   type EvaluationOptions,
   evaluateWindows,
   STEPS_PER_WINDOW,
@@ -62,6 +63,7 @@ export function createBehaviorMonitor(
     )
   }
   const step = window / STEPS_PER_WINDOW
+  const evaluation = { step, weights, prognose }
   const profiles = new Map(state?.profiles.map((profile) => [profile.agent, profile]))
   return {
     record(event) {
@@ -71,12 +73,13 @@ export function createBehaviorMonitor(
         profile = createProfile(event.agent, event.at, step)
         profiles.set(event.agent, profile)
       }
+      drainFullBuffer(profile, evaluation)
       return addEventToProfile(profile, event, step)
     },
     judge(now = Number.POSITIVE_INFINITY) {
       for (const profile of profiles.values()) {
         const before = profile.demotion?.at
-        evaluateWindows(profile, { step, weights, prognose }, now)
+        evaluateWindows(profile, evaluation, now)
         const { agent, demotion } = profile
         if (demotion !== undefined && demotion.at !== before && demotedUntil(profile, now) !== null)
           onDemotion?.(agent, demotion.score)

@@ -11,6 +11,7 @@ import {
   WARMUP_WINDOWS,
 } from './baseline.ts'
 import { recordAnomalousWindow } from './demotion.ts'
+import { recordLoginAttempt } from './password-guessing.ts'
 import type {
   AgentBehavioralProfile,
   AnomalyEvidence,
@@ -26,11 +27,14 @@ export const STEPS_PER_WINDOW = 5
 const CALM_STEPS = 30
 /** Evaluation skips over a period without events that is longer than this many window steps (by default one day). */
 const LONG_PAUSE = 1440
-/** Maximum number of buffered steps. Older ones are dropped unevaluated. */
+/** Maximum number of buffered steps. */
 const MAX_STEPS = 14_400
 const MAX_EPISODES = 20
 const TIER_2_THRESHOLD = 0.5
 const TIER_3_THRESHOLD = 0.8
+/** A web site's window is scored only if it has this many failures, and their share exceeds the baseline's by this much. */
+const MIN_SITE_FAILURES = 100
+const MIN_SITE_FAILURE_RISE = 0.25
 
 export interface EvaluationOptions {
   /** How far the window slides at a time. */
@@ -62,9 +66,13 @@ export function createProfile(agent: string, at: Timestamp, step: Milliseconds):
 /** Adds an event to a profile. Returns false if the event's window was already evaluated. */
 export function addEventToProfile(
   profile: AgentBehavioralProfile,
-  { type, at, failed }: BehavioralEvent,
+  { type, at, failed, request }: BehavioralEvent,
   step: Milliseconds,
 ): boolean {
+  if (request !== undefined) {
+    profile.site ??= { recent: [], episodes: [] }
+    if (request.login !== null) recordLoginAttempt(profile.site, request.login, at)
+  }
   const number = Math.floor(at / step)
   if (number <= profile.judged) {
     // Until the first window is learned, files may arrive in any order.
@@ -77,7 +85,6 @@ export function addEventToProfile(
     events: 1,
     failed: failed ? 1 : 0,
   })
-  if (profile.steps.length > MAX_STEPS) profile.judged = profile.steps.shift()?.at ?? number
   profile.events++
   if (at > profile.last) {
     // Average long pauses in, so that a single one does not set the norm.
@@ -85,6 +92,12 @@ export function addEventToProfile(
     profile.last = at
   }
   return true
+}
+
+/** Evaluates the older half of a full buffer, so that a log of several weeks is evaluated completely. */
+export function drainFullBuffer(profile: AgentBehavioralProfile, options: EvaluationOptions): void {
+  const middle = profile.steps.length >= MAX_STEPS ? profile.steps[MAX_STEPS / 2] : undefined
+  if (middle !== undefined) evaluateWindows(profile, options, middle.at * options.step)
 }
 
 /** Evaluates all windows up to the last event, but not past `now`. An incomplete window's score is provisional. */
@@ -134,7 +147,8 @@ function evaluateWindow(
   { step, weights, prognose }: EvaluationOptions,
 ): void {
   const surprising = computeWindowAnomalyScores(profile.baseline, window, weights)
-  const found = { ...surprising, score: Math.max(surprising.score, forecastScore(profile, prognose)) }
+  const score = profile.site === undefined || isFloodOfFailures(profile, window) ? surprising.score : 0
+  const found = { ...surprising, score: Math.max(score, forecastScore(profile, prognose)) }
   const tier = riskTierForScore(found.score)
   if (tier > 1 && tier >= profile.tier) {
     profile.tier = tier
@@ -157,6 +171,16 @@ function evaluateWindow(
   }
   last.until = until
   if (found.score > last.evidence.score) Object.assign(last, { tier, evidence })
+}
+
+/** A web site's traffic changes with every morning and every crawler, so only such a flood counts as an anomaly there. */
+function isFloodOfFailures(
+  { baseline }: AgentBehavioralProfile,
+  { events, failed }: WindowEventTotals,
+): boolean {
+  return (
+    failed >= MIN_SITE_FAILURES && failed / events >= expectedFailureRate(baseline) + MIN_SITE_FAILURE_RISE
+  )
 }
 
 function forecastScore(profile: AgentBehavioralProfile, prognose: EvaluationOptions['prognose']): number {

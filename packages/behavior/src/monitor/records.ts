@@ -7,6 +7,8 @@ export interface BehavioralEvent {
   readonly type: string
   readonly at: Timestamp
   readonly failed: boolean
+  /** Set if the event is an entry of a web server's access log. */
+  readonly request?: { readonly login: LoginAttempt | null }
 }
 
 const time = z.number()
@@ -85,6 +87,43 @@ export type AnomalyEpisode = z.output<typeof episode>
 const step = z.object({ at: z.int(), types: z.array(typeCount) })
 export type WindowStepEvents = z.output<typeof step>
 
+const loginScript = z.enum(['wp-login.php', 'xmlrpc.php'])
+
+/** A request that can try a WordPress password. */
+const loginAttempt = z.object({
+  script: loginScript,
+  address: name,
+  /**
+   * `accepted`: the redirect after a correct password. `answered`: status 200, which wp-login.php returns after a failure,
+   * and xmlrpc.php in either case. `blocked`: the server refused the request.
+   */
+  outcome: z.enum(['accepted', 'answered', 'blocked']),
+})
+export type LoginAttempt = Readonly<z.output<typeof loginAttempt>>
+
+/** A period of password guessing, from its first attempt to its last. */
+const guessingEpisode = z.object({
+  script: loginScript,
+  since: time,
+  until: time,
+  /** The number of attempts that were not accepted, including the `blocked` ones. */
+  attempts: amount,
+  blocked: amount,
+  addresses: z.array(z.object({ address: name, attempts: amount })),
+  /** Whether rare addresses were evicted. The counts in `addresses` are then lower bounds. */
+  hasMoreAddresses: z.boolean(),
+  /** Accepted logins from addresses that had been guessing. */
+  logins: z.array(z.object({ address: name, at: time })),
+})
+export type GuessingEpisode = z.output<typeof guessingEpisode>
+
+const loginHistory = z.object({
+  /** The latest attempts, and whether each is counted in an episode. */
+  recent: z.array(loginAttempt.extend({ at: time, isCounted: z.boolean() })),
+  episodes: z.array(guessingEpisode),
+})
+export type LoginHistory = z.output<typeof loginHistory>
+
 /** One agent's baseline and current anomalies, as serializable data. */
 export const profileSchema = z.object({
   agent: name,
@@ -107,5 +146,7 @@ export const profileSchema = z.object({
   judged: z.int(),
   /** Buffered event counts, from the first step of the current window on. */
   steps: z.array(step),
+  /** Present if the agent is a web site whose access log is read. */
+  site: loginHistory.optional(),
 })
 export type AgentBehavioralProfile = z.output<typeof profileSchema>

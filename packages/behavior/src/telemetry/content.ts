@@ -1,4 +1,5 @@
 import { orUndefined } from '@askee/core'
+import { parseJsonRequest } from './access-log.ts'
 
 /** The JSON values parsed from some text, and the reason if parsing stopped early. */
 export interface ParsedJsonValues {
@@ -12,11 +13,18 @@ export function parseJsonLine(text: string): ParsedJsonValues {
   for (const part of text.split('\r')) {
     const line = part.replace(/^\uFEFF/, '').trim()
     if (line === '') continue
-    const value = tryParse(line) ?? tryParse(line.replace(/,$/, ''))
+    const value = tryParse(line) ?? tryParse(toJsonEscapes(line.replace(/,$/, '')))
     if (value === undefined) return { values, why: syntaxErrorOf(line) }
     values.push(value)
   }
   return { values }
+}
+
+/** Converts the escapes `\xHH` and `\v`, which web servers write even into JSON. A client could otherwise hide its requests. */
+function toJsonEscapes(line: string): string {
+  return line.replace(/\\./g, (sequence) =>
+    sequence === '\\x' ? '\\u00' : sequence === '\\v' ? '\\u000b' : sequence,
+  )
 }
 
 /** Whether the text is JSON Lines rather than a single JSON document. */
@@ -25,7 +33,16 @@ export function isJsonLines(text: string): boolean {
   if (bare.startsWith('[')) return false
   // A multi-line document may contain an event on a line of its own.
   if (bare.includes('\n') && (tryParse(bare) !== undefined || isTruncated(bare))) return false
-  return text.split('\n').some((line) => parseJsonLine(line).values.some(hasEventField))
+  const entries = bare.split('\n').flatMap((line) => (line.includes('{') ? parseJsonLine(line).values : []))
+  // A single object with other fields may be a document that contains the list of events.
+  return (
+    (entries.length > 1 && /^\{.*\}\s*\n/.test(bare)) ||
+    entries.some((entry) => hasEventField(entry) || isRequest(entry))
+  )
+}
+
+function isRequest(value: unknown): boolean {
+  return isObject(value) && parseJsonRequest(value) !== undefined
 }
 
 function hasEventField(value: unknown): boolean {

@@ -1,7 +1,9 @@
 import type { Timestamp } from '@askee/core'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
+import { parseJsonRequest } from './access-log.ts'
 import { isObject } from './content.ts'
+import { requestToEvent } from './request.ts'
 import { parseTimestamp } from './time.ts'
 
 const MAX_NAME = 200
@@ -24,13 +26,20 @@ const FAILED_WORD = /^(?:fail(?:ed|ure)?|error|denied|refused|rejected|blocked|c
 const FIRST_HTTP_ERROR = 400
 
 /**
- * Parses a telemetry event. Field names are case-insensitive.
+ * Parses a telemetry event, or an entry of a JSON access log. Field names are case-insensitive.
  * @param source the default if the event names none
  * @returns the event, or the reason why it is invalid
  */
 export function parseEvent(value: unknown, source: string, now: Timestamp): BehavioralEvent | string {
   if (!isObject(value) || Array.isArray(value)) {
     return 'an event is an object like {"type":"login","source":"shop","timestamp":"2026-12-20T10:00:05Z"}'
+  }
+  const names = Object.keys(value).map((key) => key.toLowerCase())
+  if (!names.includes('type') || !names.includes('timestamp')) {
+    const request = parseJsonRequest(value)
+    if (request !== undefined) return requestToEvent(request, source, now)
+    if (!names.includes('type'))
+      return 'it is neither a request with "time", "request" and "status", nor an event with a "type"'
   }
   const fields = Object.fromEntries(Object.entries(value).map(([key, item]) => [key.toLowerCase(), item]))
   const read = eventSchema.safeParse(fields)

@@ -1,11 +1,11 @@
-import { createHash } from 'node:crypto'
-import type { FileHandle } from 'node:fs/promises'
-import type { Timestamp } from '@askee/core'
-import { decodeText, detectEncoding, type TextEncoding } from '@askee/core/text'
+import { fileErrorReason, type Timestamp } from '@askee/core'
+import { decodeText } from '@askee/core/text'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { firstInvalidLineNumber, isJsonLines, parseJsonDocument, parseJsonLine } from './content.ts'
+import { firstInvalidLineNumber, parseJsonDocument } from './content.ts'
 import { parseEvent } from './event.ts'
+import { type FileContent, readRange } from './file-content.ts'
+import { type FileFormat, hashOf, isCompleteLine, parseLine } from './format.ts'
 import { endOfLastLine } from './text.ts'
 
 /** The read position in one file. */
@@ -13,12 +13,16 @@ export const telemetryFileStateSchema = z.object({
   path: z.string(),
   /** Hash of the first line, which identifies a log after it is renamed, copied or truncated. */
   id: z.string(),
-  /** For JSON Lines: the bytes and lines read so far. */
+  /** For a file of lines: the bytes and lines read so far. The bytes of a compressed file are counted after decompression. */
   position: z.int().min(0),
   lines: z.int().min(0),
-  /** For a file that is one JSON document: its size and modification time at the last read. */
+  /** Hash of the bytes before `position`, which distinguishes logs that have the same first line. */
+  tail: z.string().optional(),
+  /** The number of invalid lines or entries so far. */
+  invalid: z.int().min(0).optional(),
+  /** For a file that is compressed or one JSON document: its size and modification time at the last read. */
   version: z.string(),
-  /** For such a file: the time of its newest event, and the number of events with that time. */
+  /** For a JSON document: the time of its newest event, and the number of events with that time. */
   newest: z.number(),
   atNewest: z.int().min(0),
 })
@@ -32,7 +36,8 @@ export interface ParseError {
 }
 
 export interface FileReader {
-  readonly path: string
+  readonly content: FileContent
+  readonly format: FileFormat
   /** The source name given to events that do not name their source. */
   readonly source: string
   readonly now: Timestamp
@@ -40,76 +45,91 @@ export interface FileReader {
   readonly onError: (damage: ParseError) => void
 }
 
-/** The file id shared by all files that hold one JSON document. Such files are distinguished by their path. */
-export const JSON_DOCUMENT_FILE_ID = 'whole'
-const HEAD_BYTES = 65_536
-const ID_CHARACTERS = 4096
-const CHUNK_BYTES = 4 * 1024 * 1024
+const TAIL_BYTES = 1024
+/** A longer line is treated as invalid. */
+const MAX_LINE_BYTES = 4 * 1024 * 1024
 /** Size limit for single-document files, which must be read whole. */
 const MAX_DOCUMENT_BYTES = 64 * 1024 * 1024
 
-/** Reads the events added to a file since the last read. `known` returns the earlier read position for a file id. */
+export function initialFileState(path: string, id: string): TelemetryFileState {
+  return { path, id, position: 0, lines: 0, version: '', newest: 0, atNewest: 0 }
+}
+
+/** Compares a file with what was read of a log that has the same first line. */
+export async function compareWithState(
+  content: FileContent,
+  { position, tail, version }: TelemetryFileState,
+): Promise<'continues' | 'shorter' | 'differs'> {
+  if (position === 0 || version === content.version) return 'continues'
+  const bytes = await readTail(content, position)
+  if (bytes.byteLength < Math.min(position, TAIL_BYTES)) return 'shorter'
+  return tail === undefined || tail === hashOf(bytes) ? 'continues' : 'differs'
+}
+
+function readTail(content: FileContent, position: number): Promise<Uint8Array> {
+  const length = Math.min(position, TAIL_BYTES)
+  return readRange(content, position - length, length)
+}
+
+/** Reads the events that were added to a file since `state`, and returns the new state. */
 export async function readNewEvents(
   reader: FileReader,
-  file: FileHandle,
-  known: (id: string) => TelemetryFileState | undefined,
-): Promise<TelemetryFileState | undefined> {
-  const { size, mtimeMs } = await file.stat()
-  const head = await readBytes(file, 0, Math.min(size, HEAD_BYTES))
-  const encoding = detectEncoding(head)
-  const start = decodeText(head.subarray(0, endOfLastLine(head, encoding) || head.byteLength), encoding)
-  const first = /\S[^\r\n]*/.exec(start.replace(/^\uFEFF/, ''))?.[0].trimEnd()
-  if (first === undefined) return undefined
-  const isDocument = !isJsonLines(start)
-  const id = isDocument ? JSON_DOCUMENT_FILE_ID : idOf(first)
-  const fresh = { path: reader.path, id, position: 0, lines: 0, version: '', newest: 0, atNewest: 0 }
-  const state = { ...(known(id) ?? fresh), path: reader.path }
-  if (!isDocument) return readLines(reader, file, size < state.position ? fresh : state, encoding, size)
-  const version = `${size} ${mtimeMs}`
+  state: TelemetryFileState,
+): Promise<TelemetryFileState> {
+  const { content, format } = reader
+  const { version } = content
   if (version === state.version) return state
-  if (size > MAX_DOCUMENT_BYTES) {
+  if (format.kind !== 'json-document')
+    return { ...(await readLines(reader, state)), version: content.isCompressed ? version : '' }
+  const bytes = await readRange(content, 0, MAX_DOCUMENT_BYTES + 1)
+  if (bytes.byteLength > MAX_DOCUMENT_BYTES) {
     reader.onError({ line: 0, why: 'it is too large to be read as a whole. Write one event per line' })
     return { ...state, version }
   }
-  return { ...readNewEntries(reader, decodeText(await readBytes(file, 0, size), encoding), state), version }
+  return { ...readNewEntries(reader, decodeText(bytes, format.encoding), state), version }
 }
 
-async function readLines(
-  reader: FileReader,
-  file: FileHandle,
-  state: TelemetryFileState,
-  encoding: TextEncoding,
-  size: number,
-): Promise<TelemetryFileState> {
+async function readLines(reader: FileReader, state: TelemetryFileState): Promise<TelemetryFileState> {
+  const { content, format, source, now, onEvent, onError } = reader
   let { position, lines } = state
-  while (position < size) {
-    const bytes = await readBytes(file, position, Math.min(CHUNK_BYTES, size - position))
-    if (bytes.byteLength === 0) break
-    const isLast = position + bytes.byteLength >= size
-    // A line longer than one chunk is treated as invalid.
-    const end = endOfLastLine(bytes, encoding) || (isLast ? 0 : bytes.byteLength)
-    const texts = decodeText(bytes.subarray(0, end), encoding).split('\n')
-    for (const [i, text] of texts.entries()) takeLine(reader, text, lines + i + 1)
-    position += end
+  const before = Math.min(position, TAIL_BYTES)
+  /** The last bytes before `position`, followed by those that are not parsed yet. */
+  let buffer: Uint8Array = new Uint8Array()
+  let parsed = before
+  const parse = (length: number): void => {
+    const texts = decodeText(buffer.subarray(parsed, parsed + length), format.encoding).split('\n')
+    for (const [i, text] of texts.entries()) {
+      for (const event of parseLine(format.kind, text, source, now)) {
+        if (typeof event === 'string') onError({ line: lines + i + 1, why: event })
+        else onEvent(event)
+      }
+    }
+    position += length
     lines += texts.length - 1
-    if (!isLast) continue
-    const rest = decodeText(bytes.subarray(end), encoding)
-    // Leave an incomplete last line for the next read.
-    if (parseJsonLine(rest).why !== undefined) break
-    takeLine(reader, rest, lines + 1)
-    position += bytes.byteLength - end
+    buffer = buffer.subarray(Math.max(0, parsed + length - TAIL_BYTES))
+    parsed = Math.min(parsed + length, TAIL_BYTES)
   }
-  return { ...state, position, lines }
+  try {
+    for await (const bytes of content.chunks(position - before)) {
+      buffer = Buffer.concat([buffer, bytes])
+      const pending = buffer.subarray(parsed)
+      const end = endOfLastLine(pending, format.encoding)
+      if (end > 0 || pending.byteLength >= MAX_LINE_BYTES) parse(end || MAX_LINE_BYTES)
+    }
+    // An incomplete last line is left for the next read.
+    const rest = buffer.subarray(parsed)
+    if (content.isCompressed || isCompleteLine(decodeText(rest, format.encoding))) parse(rest.byteLength)
+  } catch (error) {
+    // The position must be saved even so, or the events before the error would be counted again.
+    onError({ line: 0, why: explainReadError(error) })
+  }
+  if (position === state.position) return state
+  return { ...state, position, lines, tail: hashOf(buffer.subarray(0, parsed)) }
 }
 
-function takeLine({ source, now, onEvent, onError }: FileReader, text: string, line: number): void {
-  const { values, why } = parseJsonLine(text)
-  for (const value of values) {
-    const event = parseEvent(value, source, now)
-    if (typeof event === 'string') onError({ line, why: event })
-    else onEvent(event)
-  }
-  if (why !== undefined) onError({ line, why })
+export function explainReadError(error: unknown): string {
+  const isZlibError = String((error as NodeJS.ErrnoException).code).startsWith('Z_')
+  return isZlibError ? 'its compressed data is damaged or incomplete' : fileErrorReason(error)
 }
 
 /** Reads the new events of a JSON document that is rewritten whenever it grows. Events from earlier reads are skipped. */
@@ -133,15 +153,6 @@ function readNewEntries(
     if (event.at === newest) atNewest++
     onEvent(event)
   }
-  return { ...state, newest, atNewest }
-}
-
-function idOf(line: string): string {
-  return createHash('sha256').update(line.slice(0, ID_CHARACTERS)).digest('hex').slice(0, 32)
-}
-
-async function readBytes(file: FileHandle, position: number, length: number): Promise<Uint8Array> {
-  const bytes = new Uint8Array(length)
-  const { bytesRead } = await file.read(bytes, 0, length, position)
-  return bytes.subarray(0, bytesRead)
+  // The whole document was parsed again, so its errors are counted anew.
+  return { ...state, newest, atNewest, invalid: 0 }
 }

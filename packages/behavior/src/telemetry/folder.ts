@@ -1,8 +1,18 @@
-import { open, readdir, stat } from 'node:fs/promises'
-import { join, relative, sep } from 'node:path'
-import { fileErrorReason, type Timestamp, toFileError } from '@askee/core'
+import { type FileHandle, open } from 'node:fs/promises'
+import { relative, sep } from 'node:path'
+import type { Timestamp } from '@askee/core'
 import type { BehavioralEvent } from '../monitor/records.ts'
-import { JSON_DOCUMENT_FILE_ID, type ParseError, readNewEvents, type TelemetryFileState } from './file.ts'
+import {
+  compareWithState,
+  explainReadError,
+  initialFileState,
+  type ParseError,
+  readNewEvents,
+  type TelemetryFileState,
+} from './file.ts'
+import { type FileContent, openContent } from './file-content.ts'
+import { detectFormat, type FileFormat, JSON_DOCUMENT_FILE_ID } from './format.ts'
+import { defaultSourceOf, hasJsonName, listFiles, type SkippedFile } from './listing.ts'
 
 /** The parse errors in one file. */
 export interface FileErrors {
@@ -15,17 +25,20 @@ export interface FileErrors {
 export interface FolderReadResult {
   /** Read positions, to pass to the next call. */
   readonly files: readonly TelemetryFileState[]
+  /** The errors that this call found. */
   readonly damages: readonly FileErrors[]
+  /** The files in which only earlier calls found errors, with the number of those. */
+  readonly earlierDamages: readonly Pick<FileErrors, 'file' | 'count'>[]
+  readonly skipped: readonly SkippedFile[]
 }
 
-/** Matches the names of telemetry files, including rotated ones such as events.jsonl.1 and events.jsonl-20261220. */
-const TELEMETRY = /\.jsonl?(?:[.-]\d+)?$/i
 const MAX_SHOWN = 3
 /** Maximum number of missing files to remember, in case they reappear under another name. */
 const MAX_MISSING_FILES = 10_000
 
 /**
- * Reads new telemetry from a folder, recursively. Files may grow, rotate, be truncated or vanish meanwhile.
+ * Reads new telemetry and access logs from a folder, recursively, starting with the oldest file. Files may grow, rotate, be
+ * compressed, be truncated or vanish meanwhile.
  * @param known `files` from the previous call
  * @param onEvent called with each event
  * @throws AskeeError `file/*` if the folder cannot be read
@@ -36,51 +49,82 @@ export async function readFolder(
   now: Timestamp,
   onEvent: (event: BehavioralEvent) => void,
 ): Promise<FolderReadResult> {
-  const paths = await listTelemetryFiles(folder)
-  const files = new Map<string, TelemetryFileState>()
+  const { paths, skipped } = await listFiles(folder)
+  const files = new Set<TelemetryFileState>()
   const damages: FileErrors[] = []
-  const keyOf = (path: string, id: string): string => `${id} ${path}`
-  const byPathAndId = new Map(known.map((one) => [keyOf(one.path, one.id), one]))
-  /** The previous read positions by file id, so that a renamed file is recognized. */
-  const logs = new Map(known.toReversed().map((one) => [one.id, one]))
-  for (const path of paths) {
+  const earlierDamages: Pick<FileErrors, 'file' | 'count'>[] = []
+  const sourceOf = (path: string): string => defaultSourceOf(relative(folder, path).replaceAll(sep, '/'))
+  const keyOf = ({ id, path }: Pick<TelemetryFileState, 'id' | 'path'>): string =>
+    id === JSON_DOCUMENT_FILE_ID ? `${id} ${path}` : id
+  const states = Map.groupBy(known, keyOf)
+
+  /** Opens a file, and passes it to `use` unless it is skipped. */
+  async function withFile(
+    path: string,
+    use: (content: FileContent, format: FileFormat) => unknown,
+  ): Promise<void> {
+    let file: FileHandle | undefined
+    try {
+      file = await open(path, 'r')
+      const content = await openContent(file)
+      const format = await detectFormat(content, hasJsonName(path), now)
+      if (typeof format === 'string') skipped.push({ file: path, why: format })
+      else await use(content, format)
+    } catch (error) {
+      // The file was deleted after the folder was listed.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
+      const why = explainReadError(error)
+      if (hasJsonName(path)) damages.push({ file: path, count: 1, first: [{ line: 0, why }] })
+      else skipped.push({ file: path, why })
+    } finally {
+      await file?.close()
+    }
+  }
+
+  async function read(path: string, content: FileContent, format: FileFormat): Promise<void> {
+    const key = keyOf({ id: format.id, path })
+    const source = sourceOf(path)
+    // Rotation renames and copies files, so any log with the same first line may be this one.
+    const candidates = states.get(key) ?? []
+    const skipAsCopy = (original: TelemetryFileState): void =>
+      void skipped.push({ file: path, why: `it repeats the lines of ${relative(folder, original.path)}` })
+    let start = initialFileState(path, format.id)
+    for (const candidate of candidates.toSorted((a, b) => b.position - a.position)) {
+      const relation = await compareWithState(content, candidate)
+      if (relation === 'continues') {
+        start = candidate
+        break
+      }
+      if (relation === 'shorter' && files.has(candidate) && sourceOf(candidate.path) === source)
+        return skipAsCopy(candidate)
+    }
     const errors: FileErrors = { file: path, count: 0, first: [] }
     const onError = (one: ParseError): void => {
       if (++errors.count <= MAX_SHOWN) errors.first.push(one)
     }
-    const source = relative(folder, path).replaceAll(sep, '/').replace(TELEMETRY, '')
-    // Rotation renames and copies files, so the same first line means the same log.
-    const find = (id: string) =>
-      byPathAndId.get(keyOf(path, id)) ?? (id === JSON_DOCUMENT_FILE_ID ? undefined : logs.get(id))
-    try {
-      const file = await open(path, 'r')
-      const reader = { path, source, now, onEvent, onError }
-      try {
-        const state = await readNewEvents(reader, file, find)
-        if (state !== undefined) files.set(path, state)
-        if (state !== undefined && !logs.has(state.id)) logs.set(state.id, state)
-      } finally {
-        await file.close()
-      }
-    } catch (error) {
-      // The file was deleted after the folder was listed.
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') continue
-      onError({ line: 0, why: fileErrorReason(error) })
-    }
+    const end = await readNewEvents({ content, format, source, now, onEvent, onError }, start)
+    if (files.has(start) && end.position === start.position) return skipAsCopy(start)
+    const state = { ...end, path, invalid: (end.invalid ?? 0) + errors.count }
+    files.add(state)
+    states.set(key, [state, ...candidates])
     if (errors.count > 0) damages.push(errors)
+    else if (state.invalid > 0) earlierDamages.push({ file: path, count: state.invalid })
   }
-  const missing = known.filter((one) => !files.has(one.path))
-  return { files: [...files.values(), ...missing.slice(0, MAX_MISSING_FILES)], damages }
-}
 
-/** @throws AskeeError `file/*` if the folder cannot be read */
-export async function listTelemetryFiles(folder: string): Promise<readonly string[]> {
-  try {
-    const names = await readdir(folder, { recursive: true })
-    const paths = names.filter((name) => TELEMETRY.test(name)).map((name) => join(folder, name))
-    const entries = await Promise.all(paths.map((path) => stat(path).catch(() => undefined)))
-    return paths.filter((_, i) => entries[i]?.isFile()).sort()
-  } catch (error) {
-    throw toFileError(error, folder) ?? error
+  const logs: { path: string; start: Timestamp; isCompressed: boolean }[] = []
+  for (const path of paths)
+    await withFile(path, ({ isCompressed }, { start }) => logs.push({ path, start, isCompressed }))
+  // A file that is still being compressed is read after its original.
+  logs.sort((a, b) => a.start - b.start || Number(a.isCompressed) - Number(b.isCompressed))
+  for (const { path } of logs) await withFile(path, (content, format) => read(path, content, format))
+
+  const present = new Set([...files].map(keyOf))
+  const missing = known.filter((one) => !present.has(keyOf(one))).slice(0, MAX_MISSING_FILES)
+  const byName = (a: { file: string }, b: { file: string }): number => (a.file < b.file ? -1 : 1)
+  return {
+    files: [...files, ...missing],
+    damages: damages.sort(byName),
+    earlierDamages,
+    skipped: skipped.sort(byName),
   }
 }

@@ -14,7 +14,8 @@ import { demotedUntil, dismissDemotion } from '../monitor/demotion.ts'
 import { behaviorMonitorStateSchema, createBehaviorMonitor } from '../monitor/monitor.ts'
 import type { RiskTier } from '../monitor/records.ts'
 import { telemetryFileStateSchema } from './file.ts'
-import { type FileErrors, listTelemetryFiles, readFolder } from './folder.ts'
+import { type FileErrors, readFolder } from './folder.ts'
+import { listFiles, type SkippedFile } from './listing.ts'
 import { createSourceReport, type TelemetrySourceReport } from './source-report.ts'
 
 const POLL_INTERVAL = MINUTE
@@ -61,6 +62,7 @@ interface SentinelStatus {
   /** Some of the sources that were seen since the start, but are mapped to no node. */
   readonly unmapped: string[]
   readonly damages: FileErrors[]
+  readonly skipped: SkippedFile[]
 }
 
 /** Watches a telemetry folder inside the agent, and demotes the nodes whose sources stay anomalous. */
@@ -97,12 +99,25 @@ export function createSentinel(components: SentinelComponents): Sentinel {
   let files = saved?.files ?? []
   let problem: string | null = null
   let damages: FileErrors[] = []
+  let skipped: SkippedFile[] = []
   const unmapped = new Set<string>()
   let stopPolling = (): void => {}
 
   const save = (): void => memory.write({ files, monitor: monitor.state() })
   const profilesOf = (node: string) =>
     mapped().flatMap((one) => (one.node === node && monitor.profileOf(one.source)) || [])
+
+  /** The start of the latest attack that was logged for each source. */
+  const loggedAttacks = new Map<string, Timestamp>()
+  function logGuessing(now: Timestamp): void {
+    for (const profile of monitor.profiles()) {
+      const { source, guessing = [] } = createSourceReport(profile, now)
+      const attack = guessing.findLast(({ isOver }) => !isOver)
+      if (attack === undefined || attack.since <= (loggedAttacks.get(source) ?? 0)) continue
+      loggedAttacks.set(source, attack.since)
+      logger.warn({ source }, 'the log of a mapped site shows password guessing: askee monitor sources')
+    }
+  }
 
   async function read(folder: string): Promise<void> {
     const now = clock.now()
@@ -121,7 +136,9 @@ export function createSentinel(components: SentinelComponents): Sentinel {
     })
     files = [...result.files]
     if (result.damages.length > 0) damages = result.damages.slice(0, MAX_LISTED)
+    skipped = [...result.skipped]
     monitor.judge(now)
+    logGuessing(now)
     if (hasChanged) save()
   }
 
@@ -144,7 +161,7 @@ export function createSentinel(components: SentinelComponents): Sentinel {
           report: profile && createSourceReport(profile, now),
         }
       })
-      return { folder: settings?.folder ?? null, problem, sources, unmapped: [...unmapped], damages }
+      return { folder: settings?.folder ?? null, problem, sources, unmapped: [...unmapped], damages, skipped }
     })
 
   function tierOf(node: NodeId): RiskTier {
@@ -158,7 +175,7 @@ export function createSentinel(components: SentinelComponents): Sentinel {
   return {
     configure: (next) =>
       queue.run(async () => {
-        if (next !== null) await listTelemetryFiles(next.folder)
+        if (next !== null) await listFiles(next.folder)
         settings = next
         const state = monitor.state()
         const profiles = state.profiles.filter(({ agent }) => mapped().some(({ source }) => source === agent))
@@ -166,6 +183,7 @@ export function createSentinel(components: SentinelComponents): Sentinel {
         // A newly mapped source learns from the events that are already there.
         files = []
         damages = []
+        skipped = []
         unmapped.clear()
         save()
         components.settings.write(next)

@@ -7,6 +7,8 @@ const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
 export const behaviorListSchema = z.array(
   z.object({
     peer: z.string(),
+    /** The partner's name, as untrusted text. Older agents omit it. */
+    name: z.string().nullable().optional(),
     /**
      * The phase of impostor detection for this partner. `genesis`: the two nodes share no secret yet. `baseline`: their first
      * day with a secret, in which no alarms are raised. `active`: impostors raise alarms.
@@ -20,7 +22,7 @@ export const behaviorListSchema = z.array(
     alarm: z.object({ at: z.number(), cause: z.enum(['impostor', 'copy']) }).nullable(),
     /** Set while the kinds or the rate of the partner's messages are unusual. This is no alarm: a campaign can be the cause. */
     odd: z.object({ since: z.number() }).nullable(),
-    /** The isolation tier for the partner's tasks: 2 during an anomaly, and 3 for an hour after an alarm or a demotion. */
+    /** The isolation tier for the partner's tasks: 2 during an anomaly, and 3 for an hour after a demotion. */
     tier,
   }),
 )
@@ -41,18 +43,36 @@ const evidenceSchema = z.object({
   mostly: z.object({ type: z.string(), share: z.number(), usualShare: z.number() }).nullable(),
 })
 
+/** A period of password guessing against WordPress, from its first attempt to its last. */
+const guessingSchema = z.object({
+  script: z.enum(['wp-login.php', 'xmlrpc.php']),
+  since: z.number(),
+  until: z.number(),
+  isOver: z.boolean(),
+  /** The number of attempts, of which the server refused `blocked`. */
+  attempts: z.number(),
+  blocked: z.number(),
+  addresses: z.array(z.object({ address: z.string(), attempts: z.number() })),
+  hasMoreAddresses: z.boolean(),
+  /** Logins that were answered like a correct password, from addresses that had been guessing. */
+  logins: z.array(z.object({ address: z.string(), at: z.number() })),
+})
+
 /** A source's state, in the format of `askee monitor watch --json`. */
 const sourceReportSchema = z.object({
   source: z.string(),
   state: z.enum(['learning', 'usual', 'odd', 'silent']),
   tier,
   events: z.number(),
+  first: z.number().optional(),
   last: z.number(),
   odd: z
     .array(
       z.object({ since: z.number(), until: z.number(), isOver: z.boolean(), tier, evidence: evidenceSchema }),
     )
     .readonly(),
+  /** Present only for a source that has an access log. */
+  guessing: z.array(guessingSchema).readonly().optional(),
 })
 
 const telemetrySchema = z.object({
@@ -74,6 +94,8 @@ const telemetrySchema = z.object({
       first: z.array(z.object({ line: z.number(), why: z.string() })),
     }),
   ),
+  /** The files that are not read, each with the reason. Agents up to 0.6.0 omit it. */
+  skipped: z.array(z.object({ file: z.string(), why: z.string() })).optional(),
 })
 export type TelemetryView = z.output<typeof telemetrySchema>
 

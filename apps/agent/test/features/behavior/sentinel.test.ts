@@ -4,6 +4,7 @@ import { createControlClient } from '@askee/client'
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, expect, it } from 'vitest'
+import { repeatVisit, toCombinedLog } from '../../../../../packages/behavior/test/access-logs.ts'
 import {
   generateEvents,
   MINUTE,
@@ -51,4 +52,18 @@ it('MON-6 quarantines the node that an attacked site is mapped to, across a rest
   expect((await monitor('sources')).stdout).not.toContain('DEMOTED')
   expect((await client.trustHistory(shop)).zone).toBe('monitored')
   expect(await client.detachTelemetry()).toMatchObject({ folder: null, sources: [] })
+})
+
+it('MON-4 reports password guessing in an attached access log, and names the files that it skips', async () => {
+  await mesh.host('web')
+  const [logs, data] = [join(mesh.directory, 'nginx'), ['--data', join(mesh.directory, 'web')]]
+  mkdirSync(logs)
+  writeFileSync(join(logs, 'access.log'), toCombinedLog(repeatVisit(30, Date.now() - MINUTE, 1000)))
+  writeFileSync(join(logs, 'error.log'), '')
+  const attach = ['attach', logs, '--map', `access.log=${createIdentity(systemRandom).id}`]
+  for (const command of [attach, ['sources'], attach]) {
+    const { stdout, stderr } = await runAskeeInReusedProcess(['monitor', ...command, ...data])
+    expect(stdout).toContain('  30 failed logins at wp-login.php')
+    expect(stderr).toBe('skipped error.log: it is empty\n')
+  }
 })

@@ -5,7 +5,7 @@ import {
   behaviorMonitorStateSchema,
   createBehaviorMonitor,
   createSourceReport,
-  type FileErrors,
+  type FolderReadResult,
   readFolder,
   type ScoreWeights,
   type TelemetryFileState,
@@ -34,7 +34,7 @@ import {
   printToStdout,
   stdoutFailureSignal,
 } from '../../terminal/output.ts'
-import { formatParseErrors, formatSourceReport } from './report.ts'
+import { formatParseErrors, formatSkippedFiles, formatSourceReport } from './report.ts'
 
 export interface TelemetryWatchOptions extends JsonOption {
   once?: boolean
@@ -43,12 +43,11 @@ export interface TelemetryWatchOptions extends JsonOption {
 }
 
 /** The result of reading the folder once. */
-interface Poll {
+interface Poll extends Omit<FolderReadResult, 'files'> {
   /** The number of new telemetry events, including the `tooLate` ones, which arrived after their time period was evaluated. */
   readonly events: number
   readonly tooLate: number
   readonly sources: readonly TelemetrySourceReport[]
-  readonly damages: readonly FileErrors[]
 }
 
 const POLL_INTERVAL_MS = 5_000
@@ -65,22 +64,26 @@ export async function watchTelemetryFolder(folder: string, options: TelemetryWat
   const poll = async (): Promise<Poll> => {
     const now = systemClock.now()
     let [events, tooLate] = [0, 0]
-    const read = await readFolder(folder, files, now, (event) => {
+    const { files: positions, ...problems } = await readFolder(folder, files, now, (event) => {
       events++
       if (!monitor.record(event)) tooLate++
     })
-    files = read.files
+    files = positions
     monitor.judge(now)
     const sources = monitor.profiles().map((profile) => createSourceReport(profile, now))
-    return { events, tooLate, sources, damages: read.damages }
+    return { events, tooLate, sources, ...problems }
   }
-  const print = options.json === true ? printJson : printPoll
+  const print = options.json === true ? printJson : (result: Poll) => printPoll(folder, result)
 
   const stopped = new AbortController()
   const stop = (): void => stopped.abort()
   const first = await poll()
   save()
   print(first)
+  if (first.sources.length === 0 && options.json !== true) {
+    printToStdout('no events')
+    printNote('Nothing was checked. The formats that can be read: askee help operators/web-logs')
+  }
   if (options.once === true) return
   process.once('SIGINT', stop).once('SIGTERM', stop)
   if (options.json !== true) printNote('watching; Ctrl+C ends it')
@@ -90,7 +93,7 @@ export async function watchTelemetryFolder(folder: string, options: TelemetryWat
   for (let polls = 1; await hasSlept(AbortSignal.any([stopped.signal, stdoutFailureSignal])); polls++) {
     try {
       const next = changed(await poll(), states)
-      if (next.sources.length + next.damages.length > 0) print(next)
+      if (next.sources.length + next.damages.length + next.skipped.length > 0) print(next)
       lastError = ''
     } catch (error) {
       // The folder may return, for example when its disk is mounted again.
@@ -103,15 +106,19 @@ export async function watchTelemetryFolder(folder: string, options: TelemetryWat
   save()
 }
 
-/** Filters a poll down to the telemetry sources whose state changed since the previous poll, and updates `states`. */
+/** Filters a poll down to the sources and skipped files that changed since the previous poll, and updates `states`. */
 function changed(poll: Poll, states: Map<string, string>): Poll {
-  const sources = poll.sources.filter(({ source, state, tier }) => {
-    const now = `${state} ${tier}`
-    const isNew = states.get(source) !== now
-    states.set(source, now)
+  const update = (key: string, state: string): boolean => {
+    const isNew = states.get(key) !== state
+    states.set(key, state)
     return isNew
+  }
+  const sources = poll.sources.filter(({ source, state, tier, guessing = [] }) => {
+    const attacks = guessing.map(({ since, isOver, logins }) => [since, isOver, logins.length])
+    return update(`source ${source}`, `${state} ${tier} ${attacks}`)
   })
-  return { ...poll, sources }
+  const skipped = poll.skipped.filter(({ file, why }) => update(`file ${file}`, why))
+  return { ...poll, sources, skipped, earlierDamages: [] }
 }
 
 async function hasSlept(signal: AbortSignal): Promise<boolean> {
@@ -123,11 +130,16 @@ async function hasSlept(signal: AbortSignal): Promise<boolean> {
   }
 }
 
-function printPoll({ events, tooLate, sources, damages }: Poll): void {
+function printPoll(folder: string, poll: Poll): void {
+  const { tooLate, sources, damages, earlierDamages, skipped } = poll
+  for (const line of formatSkippedFiles(folder, skipped)) printNote(line)
+  for (const { file, count } of earlierDamages)
+    printNote(
+      `${escapeTerminalText(file)}: an earlier run skipped ${formatCount(count, 'invalid part')} of it`,
+    )
   for (const damage of damages) for (const line of formatParseErrors(damage)) printNote(line)
   if (tooLate > 0)
     printNote(`${formatCount(tooLate, 'event')} arrived too late: that period was already judged`)
-  if (sources.length === 0) printToStdout(events === 0 ? 'no events' : 'no change')
   for (const source of sources) for (const line of formatSourceReport(source)) printToStdout(line)
 }
 

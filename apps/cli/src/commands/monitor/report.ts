@@ -1,16 +1,29 @@
-import type { AnomalyEpisode, FileErrors, TelemetrySourceReport } from '@askee/behavior/monitor'
+import { relative } from 'node:path'
+import type { AnomalyEpisode, FileErrors, SkippedFile, TelemetrySourceReport } from '@askee/behavior/monitor'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
+import { formatGuessing, summarizeGuessing } from './guessing.ts'
 
 /** Formats a telemetry source's current state, the reasons for it, and its earlier periods of anomalous behavior. */
-export function formatSourceReport({ source, state, last, odd }: TelemetrySourceReport): string[] {
+export function formatSourceReport(report: TelemetrySourceReport): string[] {
+  const { source, state, last, odd, guessing } = report
   const name = escapeTerminalText(source)
   const open = odd.at(-1)
   const before = (state === 'odd' ? odd.slice(0, -1) : odd).map(
     (one) =>
       `  was odd ${formatUtcMinute(one.since)} to ${formatUtcMinute(one.until)}: ${reasons(one.evidence).join('; ')}`,
   )
+  if (guessing !== undefined) {
+    const period = `from ${formatUtcMinute(report.first ?? last)} to ${formatUtcMinute(last)}`
+    return [
+      `${name}: ${summarizeGuessing(guessing)} (read ${formatCount(report.events, 'request')} ${period})`,
+      ...formatGuessing(guessing),
+      ...(state === 'odd' && open !== undefined ? oddLines('traffic', open).map((line) => `  ${line}`) : []),
+      ...(state === 'silent' ? [`  silent since ${formatUtcMinute(last)}`] : []),
+      ...before,
+    ]
+  }
   switch (state) {
     case 'learning':
       return [`${name}: too new to judge; the baseline needs an hour of events`]
@@ -59,6 +72,14 @@ export function formatParseErrors({ file, count, first }: FileErrors): string[] 
   )
   const rest = count - first.length
   return rest === 0 ? lines : [...lines, `${name}: and ${formatCount(rest, 'more line')} like these`]
+}
+
+/** Names the skipped files, with one line for each reason. */
+export function formatSkippedFiles(folder: string, skipped: readonly SkippedFile[]): string[] {
+  return [...Map.groupBy(skipped, ({ why }) => why)].map(([why, files]) => {
+    const names = files.map(({ file }) => relative(folder, file)).join(', ')
+    return escapeTerminalText(`skipped ${names}: ${why}`)
+  })
 }
 
 function percent(share: number): string {

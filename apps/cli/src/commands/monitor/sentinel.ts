@@ -7,7 +7,7 @@ import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { formatParseErrors, formatSourceReport } from './report.ts'
+import { formatParseErrors, formatSkippedFiles, formatSourceReport } from './report.ts'
 
 interface Mapping {
   source: string
@@ -19,7 +19,10 @@ export function createAttachCommand(): Command {
     .description(
       'let the agent watch a folder of telemetry, and demote a computer while its source stays very odd',
     )
-    .argument('<folder>', 'folder with .json and .jsonl files; it replaces the earlier folder and mappings')
+    .argument(
+      '<folder>',
+      'folder with access logs or JSON events; it replaces the earlier folder and mappings',
+    )
     .requiredOption(
       '--map <source=id>',
       'a source, and the id of the computer that it describes; repeatable',
@@ -53,7 +56,7 @@ function collectMappings(text: string, earlier: Mapping[] = []): Mapping[] {
 }
 
 function show(view: TelemetryView, { json }: ClientOptions): void {
-  const { folder, problem, sources, unmapped, damages } = view
+  const { folder, problem, sources, unmapped, damages, skipped = [] } = view
   if (problem !== null) process.exitCode = EXIT_CODES.failure
   if (json === true) {
     printJson(view)
@@ -62,6 +65,7 @@ function show(view: TelemetryView, { json }: ClientOptions): void {
   printToStdout(`The agent watches ${folder === null ? 'no telemetry' : escapeTerminalText(folder)}.`)
   for (const line of sources.flatMap(formatSource)) printToStdout(line)
   if (unmapped.length > 0) printNote(`mapped to no node: ${escapeTerminalText(unmapped.join(', '))}`)
+  for (const line of formatSkippedFiles(folder ?? '', skipped)) printNote(line)
   for (const line of damages.flatMap(formatParseErrors)) printNote(line)
   if (problem !== null) printNote(escapeTerminalText(problem))
 }
