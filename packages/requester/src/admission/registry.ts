@@ -176,6 +176,15 @@ export class AdmissionRegistry implements Admission {
     this.#listeners.emit(record.site === undefined ? node : undefined)
   }
 
+  transfer(former: NodeId, node: NodeId): void {
+    const retired = this.#mover.transfer(former, node)
+    for (const changed of [retired, node]) this.#listeners.emit(changed)
+  }
+
+  holderOf(node: NodeId): NodeId {
+    return this.#mover.holderOf(node)
+  }
+
   siteOf(node: NodeId): NodeId | undefined {
     return this.#store?.members.get(node)?.site
   }
@@ -265,8 +274,7 @@ export class AdmissionRegistry implements Admission {
     previous?: PersonalityClaim,
   ): ReplacementOutcome {
     // A volunteer repeats its notice in case this project was restored. A repetition must not move the standing.
-    let holder = this.#recordOf(former.node)
-    while (holder.successor !== undefined) holder = this.#recordOf(holder.successor)
+    const holder = this.#recordOf(this.holderOf(former.node))
     const valid = personalitiesOf(holder)
     if (valid.includes(next.personality) || holder.replaced?.includes(former.personality))
       return valid.includes(former.personality) ? 'shared' : 'voided'

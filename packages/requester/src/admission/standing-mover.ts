@@ -1,7 +1,7 @@
-import type { Clock, NodeId } from '@askee/core'
+import { AskeeError, type Clock, type NodeId } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import type { MoveHandler, PersonalityClaim, ReplacementOutcome } from '../api.ts'
-import { type MemberRecord, mergeMembers, personalitiesOf, subtractTotals } from './member.ts'
+import type { InheritedTotals, MoveHandler, PersonalityClaim, ReplacementOutcome } from '../api.ts'
+import { applyDecision, type MemberRecord, mergeMembers, personalitiesOf, subtractTotals } from './member.ts'
 import type { AdmissionStore } from './store.ts'
 
 /** How many retired nodes one standing can leave behind. A move back adds none. */
@@ -38,19 +38,13 @@ export class StandingMover {
     if (claim.since <= last.since && last.since <= latest) return undefined
     const holder = last.node
     const [from, to] = [recordOf(holder), recordOf(claim.node)]
+    if (to.replaced?.includes(claim.personality)) return undefined
     const isReturn = from.predecessors?.includes(claim.node) === true
     if (from.successor !== undefined || (to.successor !== undefined && !isReturn)) return undefined
     const lineage = [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder]
     const predecessors = lineage.filter((node) => node !== claim.node)
     if (predecessors.length > MAX_MOVES) return undefined
-    // This record is written last, so that a move that a crash interrupts is repeated.
-    const credit = String(store.creditOf(holder) + BigInt(from.inherited?.credit ?? 0))
-    const totals = { ...this.moveOthers(holder, claim.node), credit }
-    const retired = {
-      created: from.created,
-      successor: claim.node,
-      earned: subtractTotals(totals, from.inherited),
-    }
+    const { totals, retired } = this.#retire(holder, claim.node)
     // Otherwise a thief could put the standing out of its owner's reach, by merging it with another.
     const aliases = new Set([...personalitiesOf(from), ...(to.predecessors ? personalitiesOf(to) : [])])
     aliases.delete(claim.personality)
@@ -62,6 +56,40 @@ export class StandingMover {
       replaced: from.replaced,
       // Version 0.4.0 did not record what a retired node had earned.
       inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
+    })
+    return holder
+  }
+
+  holderOf(node: NodeId): NodeId {
+    const { successor } = this.#components.recordOf(node)
+    return successor === undefined ? node : this.holderOf(successor)
+  }
+
+  /**
+   * Gives the standing that `former` has or had to `node`, on the researcher's decision, and lifts its block. A thief of the disk
+   * has every earlier personality too, so none of them moves the standing again.
+   * @returns the node that was retired
+   * @throws AskeeError `admission/not-moved`
+   */
+  transfer(former: NodeId, node: NodeId): NodeId {
+    const { recordOf } = this.#components
+    const holder = this.holderOf(former)
+    const [from, to] = [recordOf(holder), recordOf(node)]
+    if (from.site || to.site)
+      throw new AskeeError('admission/not-moved', 'the standing of a site cannot move')
+    if (holder === node || to.successor !== undefined) {
+      const text = `${node} has this standing already, or is retired. After a theft, name a new identity that has not used the old recovery code`
+      throw new AskeeError('admission/not-moved', text)
+    }
+    const replaced = [...new Set([...(from.replaced ?? []), ...personalitiesOf(from)])]
+    const { totals, retired } = this.#retire(holder, node)
+    this.#components.store().writeMove(holder, retired, node, {
+      ...mergeMembers(from.decision === 'blocked' ? applyDecision(from, null, 0) : from, to),
+      personality: to.personality && !replaced.includes(to.personality.id) ? to.personality : undefined,
+      predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder],
+      aliases: undefined,
+      replaced: [...(to.replaced ?? []), ...replaced],
+      inherited: totals,
     })
     return holder
   }
@@ -100,10 +128,19 @@ export class StandingMover {
       record.site ||
       record.personality ||
       record.successor ||
+      record.replaced?.includes(id) ||
       this.#storedClaim(id)
     )
       return
     this.#components.store().write(['member', node, { ...record, personality: { id, since } }])
+  }
+
+  /** Moves what other stores hold. The caller then writes the records, so that a move that a crash interrupts is repeated. */
+  #retire(holder: NodeId, successor: NodeId): { totals: InheritedTotals; retired: MemberRecord } {
+    const { created, inherited } = this.#components.recordOf(holder)
+    const credit = String(this.#components.store().creditOf(holder) + BigInt(inherited?.credit ?? 0))
+    const totals = { ...this.moveOthers(holder, successor), credit }
+    return { totals, retired: { created, successor, earned: subtractTotals(totals, inherited) } }
   }
 
   /** @param previous the personality's last greeting, which counts only if its node has not replaced it since */

@@ -111,7 +111,7 @@ export async function warnOfRefusedVolunteers(client: Pick<ControlClient, 'volun
 /** The subcommands of `askee volunteers`. */
 export function createAdmissionCommands(): Command[] {
   const decisions = Object.entries(DECISIONS).map(([name, decision]) => createDecisionCommand(name, decision))
-  return [createAdmitCommand(), ...decisions, createLabelCommand()]
+  return [createAdmitCommand(), ...decisions, createMoveCommand(), createLabelCommand()]
 }
 
 function createAdmitCommand(): Command {
@@ -175,6 +175,26 @@ function createDecisionCommand(name: string, { description, change, done, note }
       }
       if (note === undefined) return
       printNote(makeCommandsPasteable(`${note} ${LOOPHOLES[(await client.admission()).mode] ?? ''}`.trim()))
+    })
+}
+
+function createMoveCommand(): Command {
+  return createClientCommand('move')
+    .description("after a theft, give a volunteer's standing to its owner's new identity")
+    .argument('<stolen>', NODE_HELP)
+    .argument('<new>', 'the id that the owner gave you in person or by phone')
+    .action(async (stolen: string, successor: string, options: ClientOptions) => {
+      const { node, standing } = await createClient(options).changeVolunteer(successor, { replaces: stolen })
+      printResult(
+        options,
+        { nodes: [node], standings: [standing] },
+        `${node} has the standing now. The stolen identity is retired, and its recovery codes no longer work in this project.`,
+      )
+      printNote(
+        makeCommandsPasteable(
+          'The thief may have your invitation too. Withdraw it with: askee invite withdraw ID',
+        ),
+      )
     })
 }
 
