@@ -43,14 +43,22 @@ export {
 } from './log.ts'
 export { type Hash, leafHash, verifyConsistency, verifyInclusion } from './merkle.ts'
 export type { AlarmCode, AuditAlarm } from './own/alarms.ts'
+export { CheckpointTable } from './own/checkpoint-table.ts'
 export * from './own/log-health.ts'
-export { type FormerLog, type LogStartRecord, verifyLogStartRecord } from './own/log-start-record.ts'
+export {
+  describeLogStart,
+  type FormerLog,
+  type LogStartRecord,
+  verifyLogStartRecord,
+} from './own/log-start-record.ts'
 export { type LogStartStore, type LogStartStoreComponents, openLogStartStore } from './own/log-start-store.ts'
 export { type LogSealingComponents, sealLog } from './own/seals.ts'
 export { listRemovals, type RemovalSummary } from './removals/list.ts'
 export { AUDIT_MIGRATIONS } from './schema.ts'
 export { type VerificationFinding, type VerificationReport, verifyLog } from './verification.ts'
 export * from './witness/checkpointing.ts'
+export * from './witness/conflict-reporter.ts'
+export * from './witness/conflict-store.ts'
 export { evidenceDigest, type ForkEvidence, verifyForkEvidence } from './witness/evidence.ts'
 export * from './witness/evidence-exchange.ts'
 export * from './witness/evidence-store.ts'

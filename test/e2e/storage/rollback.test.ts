@@ -1,12 +1,13 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { EventView } from '@askee/client'
+import type { AlarmView, EventView } from '@askee/client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { askee, runAskeeInReusedProcess } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
   type RunningAgent,
+  submitPrimesCampaign,
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 
@@ -27,7 +28,7 @@ const acts = async (agent: RunningAgent, about: string) =>
   )
 
 /** Waits until `by` witnesses have cosigned the agent's audit log up to its current end. */
-async function witnessed(agent: RunningAgent, by: number): Promise<void> {
+async function witnessed(agent: Pick<RunningAgent, 'client'>, by: number): Promise<void> {
   await waitForCondition('connected', async () => (await agent.client.status()).peers.length >= by)
   await waitForCondition('cosigned', async () => {
     const { verdict, latest } = await agent.client.verifyAudit()
@@ -78,7 +79,7 @@ describe('a node that is rolled back to an older state', () => {
       expect(held.state).toBe('held')
       expect([one.node, two.node]).toContain(held.alarms[0]?.witness)
       const status = await askee(['status', '--data', inMesh('node')])
-      expect(status.stdout).toMatch(/ALARM {5}audit\/(rolled-back|forked)/)
+      expect(status.stdout).toMatch(/^ALARM {5}.*(\n {10}.*)*audit\/(rolled-back|forked)/m)
       const verified = await audit('node', 'verify', '--json')
       expect(verified.code).toBe(1)
       const { verdict, alarms } = JSON.parse(verified.stdout)
@@ -148,6 +149,122 @@ describe('a node that is rolled back to an older state', () => {
       const later = await mesh.start('new', peer.addresses)
       await witnessed(later, 1)
       expect((await later.client.status()).audit).toMatchObject({ state: 'good', alarms: [] })
+    },
+    DEADLINE_MS,
+  )
+})
+
+describe('a copy of a disk whose user accepts its alarm', () => {
+  type Agent = Awaited<ReturnType<AgentMeshFixture['host']>>
+  const alarmsOf = async ({ client }: Agent) =>
+    (await client.alarms()).filter(({ kind }) => /identity|audit/.test(kind))
+  const alarmed = async (agent: Agent, kind: string) => {
+    await waitForCondition(kind, async () => (await alarmsOf(agent)).some((alarm) => alarm.kind === kind))
+    return (await alarmsOf(agent))[0] as AlarmView
+  }
+  const standingAt = async ({ client }: Agent, node: string) =>
+    (await client.changeVolunteer(node, {})).standing?.status
+
+  async function runTask(project: Agent): Promise<void> {
+    const id = await submitPrimesCampaign(project, { tasks: 1 })
+    await waitForCondition(
+      'computed',
+      async () => (await project.client.campaign(id)).tasks[0]?.state === 'accepted',
+    )
+  }
+
+  /** Copies an agent's disk, lets the agent continue its log and stop, and starts the copy with a new log. */
+  async function takeOver(name: string, agent: Agent, partner: Agent): Promise<Agent> {
+    await agent.stop()
+    cpSync(inMesh(name), inMesh('copy'), { recursive: true })
+    const original = await mesh.host(name, partner.addresses)
+    // Each verification appends an entry.
+    for (let i = 0; i < 2; i++) await witnessed(original, 1)
+    await original.stop()
+    const copy = await mesh.host('copy', partner.addresses)
+    await alarmed(copy, 'audit')
+    const { suspended } = await copy.client.acceptAudit({ reason: 'restored' })
+    for (const id of suspended) await copy.client.resume(id)
+    await witnessed(copy, 1)
+    // So far, this is an innocent restore.
+    expect([await alarmsOf(copy), await alarmsOf(partner)]).toEqual([[], []])
+    return copy
+  }
+
+  it(
+    'BEH-7 is reported to the original and the project, whose owner moves the standing out of its reach',
+    async () => {
+      const project = await mesh.host('project')
+      const volunteer = await mesh.hostVolunteer('volunteer', project)
+      await runTask(project)
+      const copy = await takeOver('volunteer', volunteer, project)
+      // The disk holds the recovery code, which therefore cannot identify the owner.
+      const { code } = await copy.client.recoveryCode()
+      await copy.stop()
+
+      const original = await mesh.host('volunteer', project.addresses)
+      const own = await alarmed(original, 'own-identity')
+      expect(own.details.join(' ')).toMatch(/began at \d{4}-.* UTC, for this reason: "restored".*stolen/)
+      expect((await askee(['why', '--data', inMesh('volunteer')])).stdout).not.toMatch(/erase|lost/)
+      expect(await original.client.answerAlarm(own.id, { answer: 'real' })).toContainEqual(own)
+      const reported = await alarmed(project, 'partner-identity')
+      await original.stop()
+
+      const again = await mesh.host('copy', project.addresses)
+      await again.client.answerAlarm((await alarmed(again, 'own-identity')).id, { answer: 'false' })
+      for (const { id } of await again.client.consents()) await again.client.resume(id)
+      expect([await alarmsOf(project), await standingAt(project, volunteer.node)]).toEqual([
+        [reported],
+        'blocked',
+      ])
+
+      const renewed = await mesh.hostVolunteer('renewed', project)
+      const moved = await askee([
+        'volunteers',
+        'move',
+        volunteer.node,
+        renewed.node,
+        '--data',
+        inMesh('project'),
+      ])
+      expect([moved.code, await alarmsOf(project)]).toEqual([0, []])
+      await runTask(project)
+      const finished = async () => (await project.client.trustHistory(renewed.node)).seen.finished
+      await waitForCondition('credited with both tasks', async () => (await finished()) === 2)
+      expect((await again.client.status()).worker).toMatchObject({ completed: 0 })
+      await again.stop()
+
+      const thief = await mesh.host('thief', project.addresses)
+      await thief.client.restoreComputer({ code, withoutFragment: true })
+      await grantTestConsent(thief, project)
+      await waitForCondition('applied', async () => (await thief.client.participation()).projects.length > 0)
+      expect(await standingAt(project, renewed.node)).toBe('admitted')
+      expect(await standingAt(project, volunteer.node)).toBe('retired')
+    },
+    DEADLINE_MS,
+  )
+
+  it(
+    "BEH-7 stops a volunteer's work for a project when the original returns, until the volunteer's owner decides",
+    async () => {
+      const project = await mesh.host('project')
+      const volunteer = await mesh.hostVolunteer('volunteer', project)
+      await runTask(project)
+      await (await takeOver('project', project, volunteer)).stop()
+
+      const original = await mesh.host('project', volunteer.addresses)
+      const own = await alarmed(original, 'own-identity')
+      const reported = await alarmed(volunteer, 'partner-identity')
+      const [consent] = await volunteer.client.consents()
+      expect(consent?.phase).toBe('suspended')
+      await expect(volunteer.client.resume(consent?.id ?? '')).rejects.toMatchObject({
+        code: 'consent/impostor',
+      })
+
+      await original.client.answerAlarm(own.id, { answer: 'false' })
+      await volunteer.client.answerAlarm(reported.id, { answer: 'false' })
+      await runTask(original)
+      expect([await alarmsOf(original), await alarmsOf(volunteer)]).toEqual([[], []])
     },
     DEADLINE_MS,
   )

@@ -17,6 +17,8 @@ export type AlarmCode =
   | 'audit/forked'
   /** A witness holds a checkpoint that this node signed, but this node has no record of the log that the checkpoint names. */
   | 'audit/log-anew'
+  /** Another computer uses this node's identity. */
+  | 'audit/copied'
   /** A peer has proof that this log has two histories. */
   | 'audit/convicted'
   /** A database is older than a checkpoint states. */
@@ -27,7 +29,7 @@ export type AlarmCode =
 /** A reason why this node's stored state cannot be trusted. */
 export interface AuditAlarm {
   readonly code: AlarmCode
-  /** The witness that supplied the evidence for the alarm. Null if the evidence is one of this node's own stored checkpoints. */
+  /** The witness that supplied the evidence for the alarm. Null if the evidence is this node's own. */
   readonly witness: NodeId | null
   readonly text: string
   /** The signed checkpoint that contradicts this node's data. `verifyLog` accepts it in its `known` parameter. */
@@ -144,7 +146,7 @@ function isSame(open: AuditAlarm, alarm: AuditAlarm): boolean {
   if (open.note !== null && open.note === alarm.note) return true
   if (open.code !== alarm.code) return false
   // A witness may know several missing logs. Each needs its own alarm, so that accepting covers them all.
-  return alarm.code !== 'audit/log-anew' || logOf(open) === logOf(alarm)
+  return !['audit/log-anew', 'audit/copied'].includes(alarm.code) || logOf(open) === logOf(alarm)
 }
 
 function logOf({ note }: AuditAlarm): string | undefined {

@@ -9,12 +9,24 @@ import {
 } from '@askee/core'
 import type { Database } from '@askee/store'
 import { type SignedCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
+import { rivalLogOf } from '../conflict-report.ts'
+import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
 import { type AlarmCode, type AuditAlarm, createAlarmStore } from './alarms.ts'
 import { CheckpointTable } from './checkpoint-table.ts'
-import type { FormerLog, LogStartRecord } from './log-start-record.ts'
+import { describeLogStart, type FormerLog, type LogStartRecord } from './log-start-record.ts'
 import type { LogStartStore } from './log-start-store.ts'
 import { findStoreRollback } from './store-fingerprints.ts'
+
+const STEPS_AFTER_THEFT = 'askee help operators/keys#another-computer-uses-my-identity'
+const ACCEPT = 'askee audit accept --reason WHY'
+const RESTORE_ADVICE = `If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. If you restored it, put the newest copy back, or accept this state with ${ACCEPT}. If you did neither, treat the keys as stolen: ${STEPS_AFTER_THEFT}`
+const COPY_ADVICE = `If the other computer is not yours, the keys were stolen. Keep this data, and ask each project's owner to move your standing to a new identity: ${STEPS_AFTER_THEFT}. If it is yours, stop it for good, and continue here with ${ACCEPT}.`
+
+/** What the owner can do about an alarm. */
+export function adviceFor(code: AlarmCode): string {
+  return code === 'audit/copied' ? COPY_ADVICE : RESTORE_ADVICE
+}
 
 export interface LogHealthTrackerComponents {
   readonly log: AuditLog
@@ -47,6 +59,16 @@ export interface LogHealthTracker {
    * @throws AskeeError `audit/checkpoint`, `audit/signature`, or `audit/origin` for another node's checkpoint
    */
   judge(note: string, witness: NodeId): boolean
+  /**
+   * Finds the checkpoints of logs that another computer began after this node's log, provided that the witness confirms this log
+   * as intact. After a restore it is shorter than the witness's checkpoint, so nothing is found.
+   * @param notes a witness's checkpoints, newest log first. Invalid ones are skipped
+   */
+  findRivals(notes: readonly string[]): SignedCheckpoint[]
+  /** Raises an alarm for a checkpoint that `findRivals` returned, with the start record of its log if that is known. */
+  copied(rival: SignedCheckpoint, witness: NodeId, start: LogStartRecord | undefined): void
+  /** Records the owner's statement that nothing was restored here. A witness's contradicting checkpoint is then a copy's. */
+  confirmCopy(): void
   /** Raises an alarm because the peer `from` has proved that this node signed two different histories of the log named `log`. */
   convicted(log: string, from: NodeId, text: string): void
   /**
@@ -94,15 +116,29 @@ export function createLogHealthTracker(components: LogHealthTrackerComponents): 
     return older === undefined || raise(older.code as AlarmCode, witness, older.message, note)
   }
 
+  /** @param reporter the log of the computer that reported the conflict */
+  function raiseReported(reporter: string, witness: NodeId): false {
+    // The report may be this computer's own.
+    if (tracker.alarms().some(({ code }) => code === 'audit/copied')) return false
+    const text = 'another computer uses this identity, and has reported this computer as a copy'
+    const isEarlier = reporter !== currentLog() && startRecords.knows(reporter)
+    return raise(
+      'audit/copied',
+      witness,
+      isEarlier ? `${text}. ${describeLogStart(startRecords.current())}` : text,
+      null,
+    )
+  }
+
   const tracker: LogHealthTracker = {
     alarms: () => store.of(currentLog()),
     isHeld: () => tracker.alarms().length > 0,
     assertGood() {
-      const [first] = tracker.alarms()
+      const first = tracker.alarms().find(({ code }) => code === 'audit/copied') ?? tracker.alarms()[0]
       if (first === undefined) return
       throw new AskeeError(
         first.code,
-        `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. Otherwise put the newest copy back, or accept this state with askee audit accept --reason WHY.`,
+        `${first.text}. Nothing new is granted or taken on, and nothing removed from the log. ${adviceFor(first.code)}`,
       )
     },
     assertHeld() {
@@ -135,10 +171,38 @@ export function createLogHealthTracker(components: LogHealthTrackerComponents): 
       if (origin !== node) {
         throw new AskeeError('audit/origin', `${witness} showed a checkpoint of ${origin}, not of this node`)
       }
+      const rival = rivalLogOf(checkpoint)
+      if (rival !== undefined) return rival !== currentLog() || raiseReported(checkpoint.log, witness)
       if (checkpoint.log === currentLog()) return compare(checkpoint, witness)
       if (startRecords.knows(checkpoint.log)) return true
-      const text = `this node had a log of ${size} entries that is not here: it was lost, or the data directory was recreated`
+      const text = `another node has seen a log of ${size} entries with this identity that is not here: either another computer uses the identity, or it was restored here without that log`
       return raise('audit/log-anew', witness, text, note)
+    },
+    findRivals(notes) {
+      // Another witness may have seen more of this log than this one has.
+      if (tracker.alarms().some(({ code }) => code === 'audit/rolled-back' || code === 'audit/forked'))
+        return []
+      const checkpoints = notes
+        .flatMap((note) => attemptOr(() => verifyAuditCheckpoint(note), []))
+        .filter((checkpoint) => checkpoint.origin === node && rivalLogOf(checkpoint) === undefined)
+      const index = checkpoints.findIndex((checkpoint) => checkpoint.log === currentLog())
+      const own = checkpoints[index]
+      if (own === undefined || own.size > log.size() || !bytesEqual(log.root(own.size), own.root)) return []
+      return checkpoints.slice(0, index).filter((checkpoint) => !startRecords.knows(checkpoint.log))
+    },
+    copied({ note }, witness, start) {
+      const text =
+        "another computer uses this identity: it began a newer audit log, although this computer's log is intact"
+      raise('audit/copied', witness, start ? `${text}. ${describeLogStart(start)}` : text, note)
+    },
+    confirmCopy() {
+      if (tracker.alarms().some(({ code }) => code === 'audit/copied')) return
+      const seen = tracker
+        .alarms()
+        .find(({ code, witness, note }) => code.startsWith('audit/') && witness && note)
+      const text =
+        'another computer uses this identity: a witness has seen entries that are not here, and nothing was restored here'
+      if (seen !== undefined) raise('audit/copied', null, text, seen.note)
     },
     convicted(name, from, text) {
       if (name === currentLog()) raise('audit/convicted', from, text, null)

@@ -61,6 +61,12 @@ export function signLogStartRecord(
   return verifyLogStartRecord(signDocument(owner, DOMAIN, body))
 }
 
+/** A sentence on when and why a log began. Whoever began it chose both, so neither is verified. */
+export function describeLogStart({ at, reason }: Pick<LogStartRecord, 'at' | 'reason'>): string {
+  const time = new Date(at).toJSON()?.replace(/T(\d\d:\d\d).*/, ' $1 UTC') ?? 'an invalid time'
+  return `The newer log states that it began at ${time}, for this reason: "${reason}"`
+}
+
 /** Parses a log start record and verifies its signature. @throws AskeeError `audit/beginning` */
 export function verifyLogStartRecord(bytes: Uint8Array): LogStartRecord {
   return withErrorCode('audit/beginning', 'not a signed statement that a log begins', () => {

@@ -5,7 +5,6 @@ import {
   confirmedTime,
   decode,
   encode,
-  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -25,6 +24,7 @@ import { buildFingerprintLines } from '../own/store-fingerprints.ts'
 import { signConsistencyClaim } from './claim.ts'
 import {
   MAX_WITNESS_MESSAGE_BYTES,
+  refusalCodeOf,
   WITNESS_PROTOCOL,
   type WitnessResponse,
   witnessResponseSchema,
@@ -122,7 +122,10 @@ export function createCheckpointService(
       try {
         if (await cosignWith(peer, newest, signal)) cosigners.add(peer)
       } catch (error) {
-        if (isDeclined(error)) declinedUntil.set(peer, now + DECLINE_BACKOFF_MS)
+        const refusal = refusalCodeOf(error)
+        if (refusal === 'audit/witness-full') declinedUntil.set(peer, now + DECLINE_BACKOFF_MS)
+        // Another computer has begun a newer log.
+        if (refusal === 'audit/ended') await rollbackDetector.ask(peer, signal)
         logger.debug({ peer, error: errorText(error) }, 'a witness did not cosign')
       }
       if (health.isHeld()) return 0
@@ -244,9 +247,4 @@ export function createCheckpointService(
     },
   }
   return service
-}
-
-function isDeclined(error: unknown): boolean {
-  if (errorCode(error) !== 'mesh/refused') return false
-  return (error as AskeeError<string, { code?: unknown }>).details.code === 'audit/witness-full'
 }

@@ -42,4 +42,15 @@ export const WITNESS_MIGRATIONS: readonly Migration[] = [
       ALTER TABLE evidence ADD COLUMN told INTEGER NOT NULL DEFAULT 1;
     `,
   },
+  {
+    version: 4,
+    sql: `
+      -- partners whose identity two computers use
+      CREATE TABLE identity_conflicts (
+        node TEXT PRIMARY KEY, log TEXT NOT NULL, rival TEXT NOT NULL, began INTEGER, reason TEXT, report TEXT,
+        at INTEGER NOT NULL,
+        closed INTEGER NOT NULL -- whether this node's owner has decided it
+      ) STRICT;
+    `,
+  },
 ]

@@ -1,4 +1,4 @@
-import type { ProtocolLimits, ProtocolName } from '@askee/core'
+import { type AskeeError, errorCode, type ProtocolLimits, type ProtocolName } from '@askee/core'
 import { bytesUpTo } from '@askee/core/schemas'
 import { z } from 'zod'
 import { MAX_START_RECORD_BYTES } from '../own/log-start-record.ts'
@@ -9,6 +9,8 @@ import { MAX_EVIDENCE_BYTES } from './evidence.ts'
 export const WITNESS_PROTOCOL: ProtocolName = '/askee/audit/witness/2'
 /** The protocol by which a node fetches the copies of its own checkpoints that a witness has stored. */
 export const STORED_CHECKPOINTS_PROTOCOL: ProtocolName = '/askee/audit/kept/1'
+/** The protocol by which a node fetches the start record of one of its own logs from a witness. */
+export const START_RECORD_PROTOCOL: ProtocolName = '/askee/audit/start-record/1'
 /** The protocol by which peers send each other evidence of a forked audit log. */
 export const EVIDENCE_PROTOCOL: ProtocolName = '/askee/audit/evidence/1'
 
@@ -65,8 +67,19 @@ export type WitnessResponse = z.output<typeof witnessResponseSchema>
 
 export const storedCheckpointsRequestSchema = z.strictObject({ v: z.literal(1) })
 export const storedCheckpointsResponseSchema = z.strictObject({
-  /** The last checkpoint that the witness cosigned for each of the caller's logs, newest log first. */
+  /** The last checkpoint that the witness cosigned for each of the caller's logs, newest log first, and then any conflict report. */
   notes: z.array(z.string().max(MAX_WITNESSED_CHECKPOINT_LENGTH)).max(MAX_LOGS_PER_NODE),
 })
+
+export const startRecordRequestSchema = z.strictObject({ v: z.literal(1), log: z.string().max(32) })
+export const startRecordResponseSchema = z.strictObject({
+  beginning: signed(MAX_START_RECORD_BYTES).nullable(),
+})
+
+/** The code with which a peer's handler refused a request, if it did. */
+export function refusalCodeOf(error: unknown): unknown {
+  if (errorCode(error) !== 'mesh/refused') return undefined
+  return (error as AskeeError<string, { code?: unknown }>).details.code
+}
 
 export const evidenceResponseSchema = z.strictObject({ state: z.enum(['new', 'known', 'full']) })

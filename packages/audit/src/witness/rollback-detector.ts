@@ -12,10 +12,13 @@ import {
   type Timers,
 } from '@askee/core'
 import type { LogHealthTracker } from '../own/log-health.ts'
+import { type LogStartRecord, verifyLogStartRecord } from '../own/log-start-record.ts'
 import { createBackgroundTasks } from './background.ts'
 import {
   MAX_WITNESS_MESSAGE_BYTES,
+  START_RECORD_PROTOCOL,
   STORED_CHECKPOINTS_PROTOCOL,
+  startRecordResponseSchema,
   storedCheckpointsResponseSchema,
 } from './protocol.ts'
 
@@ -29,6 +32,9 @@ const MAX_QUERIED = 8
 /** A peer whose checkpoints matched is not asked again on reconnecting, for up to this long. */
 const RECHECK_MS = 3_600_000
 const MAX_CHECKED = 20_000
+/** Interval at which a few connected witnesses are asked again, so that an idle node also learns of a copy of itself. */
+const POLL_MS = 600_000
+const MAX_POLLED = 3
 
 /** The error codes with which `LogHealthTracker.judge` rejects a checkpoint that is malformed or belongs to another node. */
 const INVALID_NOTE_CODES = ['audit/checkpoint', 'audit/signature', 'audit/origin']
@@ -50,6 +56,10 @@ export interface WitnessSurveyResult {
 export interface RollbackDetectorComponents {
   readonly mesh: Mesh
   readonly standing: LogHealthTracker
+  /** The owner that signs this node's start records. */
+  readonly owner?: NodeId
+  /** The peers that have cosigned this node's log recently. */
+  readonly witnesses?: () => readonly NodeId[]
   readonly timers: Timers
   readonly logger: Logger
 }
@@ -75,7 +85,7 @@ export interface RollbackDetector extends Startable {
 }
 
 export function createRollbackDetector(
-  { mesh, standing: health, timers, logger }: RollbackDetectorComponents,
+  { mesh, standing: health, owner, witnesses = () => [], timers, logger }: RollbackDetectorComponents,
   { retryPeriod = RETRY_MS }: { readonly retryPeriod?: Milliseconds } = {},
 ): RollbackDetector {
   const tasks = createBackgroundTasks(logger, 'a witness could not be asked')
@@ -98,9 +108,38 @@ export function createRollbackDetector(
     }
   }
 
-  function check({ witness, notes }: CheckpointsAtWitness): boolean {
-    let isConsistent = true
+  /** Returns undefined if the witness sends no valid record of that log. Witnesses up to 0.6.0 send none. */
+  async function fetchStartRecord(witness: NodeId, log: string): Promise<LogStartRecord | undefined> {
+    try {
+      const options = {
+        maxResponseBytes: MAX_WITNESS_MESSAGE_BYTES,
+        timeout: TIMEOUT_MS,
+        signal: tasks.signal,
+      }
+      const bytes = await mesh.request(witness, START_RECORD_PROTOCOL, encode({ v: 1, log }), options)
+      const { beginning } = decode(bytes, startRecordResponseSchema, MAX_WITNESS_MESSAGE_BYTES)
+      const record = beginning && verifyLogStartRecord(beginning)
+      // Anybody can sign a start record, so a witness could otherwise invent the reason.
+      return record?.log === log && record.owner === owner ? record : undefined
+    } catch (error) {
+      logger.debug({ peer: witness, error: errorText(error) }, 'a witness did not send a start record')
+      return undefined
+    }
+  }
+
+  async function check({ witness, notes }: CheckpointsAtWitness): Promise<boolean> {
+    const rivals = health.findRivals(notes)
+    const starts = await Promise.all(rivals.map(({ log }) => fetchStartRecord(witness, log)))
+    // The owner may have accepted an alarm during the requests.
+    for (const rival of rivals.length > 0 ? health.findRivals(notes).reverse() : [])
+      health.copied(
+        rival,
+        witness,
+        starts.find((start) => start?.log === rival.log),
+      )
+    let isConsistent = rivals.length === 0
     for (const note of notes) {
+      if (rivals.some((rival) => rival.note === note)) continue
       try {
         // Check every note, so that all alarms are raised.
         isConsistent = health.judge(note, witness) && isConsistent
@@ -126,7 +165,7 @@ export function createRollbackDetector(
       return false
     }
     try {
-      const isConsistent = check({ witness: peer, notes })
+      const isConsistent = await check({ witness: peer, notes })
       if (isConsistent) checked.set(peer, true)
       attempts.delete(peer)
       isAnswered = true
@@ -147,6 +186,10 @@ export function createRollbackDetector(
           if (state === 'connected' && !checked.has(peer)) tasks.track(ask(peer))
         }),
         timers.every(RECHECK_MS, () => checked.clear()),
+        timers.every(POLL_MS, () => {
+          const connected = witnesses().filter((peer) => mesh.isConnected(peer))
+          for (const peer of connected.slice(0, MAX_POLLED)) tasks.track(ask(peer))
+        }),
         timers.every(retryPeriod, () => {
           for (const peer of attempts.keys()) tasks.track(ask(peer))
         }),
@@ -163,7 +206,7 @@ export function createRollbackDetector(
       )
       const answered = answers.flatMap(({ witness, notes }) => (notes ? [{ witness, notes }] : []))
       const kept = answered.filter(({ notes }) => notes.length > 0)
-      for (const answer of kept) check(answer)
+      for (const answer of kept) await check(answer)
       return { asked: peers.length, answered: answered.length, kept }
     },
   }

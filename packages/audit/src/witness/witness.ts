@@ -16,17 +16,21 @@ import {
 } from '@askee/core'
 import { commitInBackground, type Database, whenSynced } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
+import { rivalLogOf } from '../conflict-report.ts'
 import { verifyConsistency } from '../merkle.ts'
 import { type LogStartRecord, verifyLogStartRecord } from '../own/log-start-record.ts'
 import { decideWitnessAdmission, EVICTION_PROTECTION_AGE_MS } from './admission.ts'
 import { type ConsistencyClaim, verifyConsistencyClaim } from './claim.ts'
+import type { IdentityConflictStore } from './conflict-store.ts'
 import { findForkEvidence } from './evidence.ts'
 import type { EvidenceStore, StoredForkEvidence } from './evidence-store.ts'
 import {
   MAX_LOGS_PER_NODE,
   MAX_WITNESS_MESSAGE_BYTES,
+  START_RECORD_PROTOCOL,
   STORED_CHECKPOINTS_PROTOCOL,
   STORED_CHECKPOINTS_PROTOCOL_LIMITS,
+  startRecordRequestSchema,
   storedCheckpointsRequestSchema,
   WITNESS_PROTOCOL,
   WITNESS_PROTOCOL_LIMITS,
@@ -51,6 +55,8 @@ export interface WitnessComponents {
   readonly database: Database
   /** The store of fork evidence, which must use `database`. */
   readonly evidence: EvidenceStore
+  /** Receives the evidence that two computers use one identity. It must use `database`. */
+  readonly conflicts?: IdentityConflictStore
   /** Receives an audit event when a peer starts a new log or forks one. */
   readonly audit: AuditSink
   /** Whether this node has a live consent with the given node. If so, the witness never evicts that node's checkpoints. */
@@ -72,7 +78,7 @@ export interface Witness extends Startable {
 }
 
 export function createWitness(components: WitnessComponents, init: WitnessInit = {}): Witness {
-  const { mesh, identity, database, evidence, audit, clock, logger } = components
+  const { mesh, identity, database, evidence, conflicts, audit, clock, logger } = components
   const { maxNodes = MAX_NODES, newcomers = NEWCOMER_RATE } = init
   const store = new WitnessedLogStore(database)
   const mayAdd = createTokenBucket(clock, newcomers)
@@ -104,12 +110,32 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
     if (origin !== request.from) {
       throw new AskeeError('audit/origin', `${request.from} asks for the log of ${origin}`)
     }
-    if (evidence.has(origin, log)) throw forkError(origin)
     const logs = store.of(origin)
     const stored = logs.find((one) => one.log === log)
-    if (stored === undefined) return startLog(claim.checkpoint, body.beginning, logs)
-    if (stored.ended !== null) throw new AskeeError('audit/ended', `the owner of ${origin} ended this log`)
-    return extendLog(claim, stored)
+    const isEnded = stored !== undefined && stored.ended !== null
+    const reported = rivalLogOf(claim.checkpoint)
+    // An agent compares its log with this witness before it asks, so one that was merely restored never continues an ended log.
+    const rival = reported ?? (isEnded ? logs[0]?.log : undefined)
+    if (rival !== undefined) {
+      const bytes = isEnded && startRecordOf(origin, rival)
+      const { at: began = null, reason = null } = bytes ? verifyLogStartRecord(bytes) : {}
+      const report = reported === undefined ? null : claim.checkpoint.note
+      conflicts?.add({ node: origin, log, rival, began, reason, report })
+      throw new AskeeError('audit/ended', `the owner of ${origin} ended this log`)
+    }
+    if (evidence.has(origin, log)) throw forkError(origin)
+    return stored ? extendLog(claim, stored) : startLog(claim.checkpoint, body.beginning, logs)
+  }
+
+  function startRecordOf(node: NodeId, log: string): Uint8Array | null {
+    const bytes = store.of(node).find((one) => one.log === log)?.beginning
+    return bytes ? Uint8Array.from(bytes) : null
+  }
+
+  /** Adds the node's conflict report, from which the computer with the newer log learns of the other one. */
+  function notesFor(node: NodeId): string[] {
+    const report = conflicts?.of(node)?.report
+    return report ? [...kept(node).slice(0, MAX_LOGS_PER_NODE - 1), report] : kept(node)
   }
 
   function extendLog(claim: ConsistencyClaim, { size, root, note }: WitnessedLog): WitnessResponse {
@@ -215,9 +241,17 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
           STORED_CHECKPOINTS_PROTOCOL_LIMITS,
           async ({ from, body }) => {
             decode(body, storedCheckpointsRequestSchema, STORED_CHECKPOINTS_PROTOCOL_LIMITS.maxRequestBytes)
-            return encode({ notes: kept(from) })
+            return encode({ notes: notesFor(from) })
           },
         ),
+        mesh.handle(START_RECORD_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS, async ({ from, body }) => {
+          const { log } = decode(
+            body,
+            startRecordRequestSchema,
+            STORED_CHECKPOINTS_PROTOCOL_LIMITS.maxRequestBytes,
+          )
+          return encode({ beginning: startRecordOf(from, log) })
+        }),
         evidence.onNew(logEvidence),
       )
       for (const stored of evidence.listUnlogged()) logEvidence(stored)

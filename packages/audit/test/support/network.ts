@@ -1,4 +1,4 @@
-import { encode, type Mesh, type NodeId, silentLogger, systemRandom } from '@askee/core'
+import { encode, type Mesh, type NodeId, type Startable, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
@@ -6,12 +6,14 @@ import {
   type AuditLog,
   type CheckpointService,
   createCheckpointService,
+  createConflictReporter,
   createEvidenceExchange,
   createEvidenceStore,
   createLogHealthTracker,
   createRollbackDetector,
   createWitness,
   type EvidenceStore,
+  IdentityConflictStore,
   type LogHealthTracker,
   type LogStartStore,
   openLogStartStore,
@@ -29,6 +31,7 @@ export interface LogServices {
   readonly standing: LogHealthTracker
   readonly inquiry: RollbackDetector
   readonly checkpointing: CheckpointService
+  readonly reporter: Startable
   /** The name of the active log. */
   readonly name: () => string
   readonly beginning: () => Uint8Array
@@ -58,7 +61,8 @@ async function createLogServices(
     random: systemRandom,
   })
   const standing = createLogHealthTracker({ ...components, log, database, beginnings, node, stores })
-  const inquiry = createRollbackDetector({ ...components, mesh, standing })
+  const witnesses = () => mesh.peers()
+  const inquiry = createRollbackDetector({ ...components, mesh, standing, owner: owner.id, witnesses })
   const own = { ...components, log, database, identity, mesh, beginnings, standing, inquiry, stores }
   const { current } = beginnings
   return {
@@ -66,6 +70,7 @@ async function createLogServices(
     standing,
     inquiry,
     checkpointing: createCheckpointService(own),
+    reporter: createConflictReporter({ ...own, health: standing, isPartner: () => true }),
     name: () => current().log,
     beginning: () => current().bytes,
   }
@@ -76,6 +81,7 @@ export interface TestWitness {
   readonly mesh: Mesh
   readonly witness: Witness
   readonly evidence: EvidenceStore
+  readonly conflicts: IdentityConflictStore
   /** The audit events that the witness logged. */
   readonly events: string[]
   /** Stops the witness and its node. */
@@ -120,8 +126,9 @@ export class TestNetwork {
       database,
       concerns: (node) => isConsented(node) || witness.kept(node).length > 0,
     })
+    const conflicts = new IdentityConflictStore({ ...this.components, database, concerns: isConsented })
     const witness = createWitness(
-      { ...this.components, identity, mesh, database, evidence, audit, isConsented },
+      { ...this.components, identity, mesh, database, evidence, conflicts, audit, isConsented },
       init,
     )
     const exchange = createEvidenceExchange({ ...this.components, mesh, book: evidence })
@@ -133,7 +140,7 @@ export class TestNetwork {
       await mesh.stop()
     }
     this.#stops.push(stop)
-    return { id: identity.id, mesh, witness, evidence, events, stop }
+    return { id: identity.id, mesh, witness, evidence, conflicts, events, stop }
   }
 
   async stop(): Promise<void> {

@@ -2,13 +2,16 @@ import {
   type AuditAlarm,
   type AuditLog,
   type CheckpointService,
+  CheckpointTable,
   createCheckpointService,
+  createConflictReporter,
   createEvidenceExchange,
   createEvidenceStore,
   createLogHealthTracker,
   createRollbackDetector,
   createWitness,
   type EvidenceStore,
+  IdentityConflictStore,
   type LogHealthTracker,
   type LogStartStore,
   openLogStartStore,
@@ -33,6 +36,8 @@ export interface AuditMonitorComponents extends SystemPorts {
   readonly identity: Identity
   readonly owner: Identity
   readonly mesh: Mesh
+  /** Whether the peer has offered work to this node, or has ever finished a task for it. */
+  readonly isVolunteer?: (peer: NodeId) => boolean
   readonly onLog?: (name: string) => void
 }
 
@@ -49,6 +54,8 @@ export interface AuditMonitor {
   readonly checkpointing: CheckpointService
   readonly witness: Witness
   readonly evidence: EvidenceStore
+  readonly conflicts: IdentityConflictStore
+  isVolunteer(peer: NodeId): boolean
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
   /**
@@ -62,12 +69,20 @@ export interface AuditMonitor {
 
 export async function createAuditMonitor(components: AuditMonitorComponents): Promise<AuditMonitor> {
   const { log, database, witnessDatabase, consentsDatabase, consents } = components
-  const { identity, mesh, clock, timers, logger } = components
+  const { identity, mesh, clock, timers, logger, isVolunteer = () => false } = components
   const stores = [consentsDatabase, witnessDatabase]
   const node = identity.id
   const beginnings = await openLogStartStore({ ...components, node })
   const health = createLogHealthTracker({ log, database, beginnings, node, stores, clock, logger })
-  const inquiry = createRollbackDetector({ mesh, standing: health, timers, logger })
+  const checkpoints = new CheckpointTable(database)
+  const inquiry = createRollbackDetector({
+    mesh,
+    standing: health,
+    owner: components.owner.id,
+    witnesses: () => checkpoints.recentWitnesses(),
+    timers,
+    logger,
+  })
 
   const isConsented = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
   const witnessed = new WitnessedLogStore(witnessDatabase)
@@ -78,7 +93,21 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     concerns: (peer) => isConsented(peer) || witnessed.of(peer).length > 0 || peer === node,
   })
   const shared = { mesh, identity, clock, logger }
-  const witness = createWitness({ ...shared, database: witnessDatabase, evidence, audit: log, isConsented })
+  const isPartner = (peer: NodeId): boolean =>
+    isVolunteer(peer) ||
+    consents
+      .list()
+      .some(({ manifest, live, phase }) => manifest.requester === peer && (live || phase === 'suspended'))
+  const conflicts = new IdentityConflictStore({ database: witnessDatabase, clock, concerns: isPartner })
+  const witness = createWitness({
+    ...shared,
+    database: witnessDatabase,
+    evidence,
+    conflicts,
+    audit: log,
+    isConsented,
+  })
+  const reporter = createConflictReporter({ ...shared, log, beginnings, health, isPartner, timers })
   const exchange = createEvidenceExchange({ mesh, book: evidence, timers, logger })
   const logState = { log, database, stores, beginnings, standing: health, inquiry }
   const checkpointing = createCheckpointService({ ...shared, ...logState, timers })
@@ -96,7 +125,9 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     checkpointing,
     witness,
     evidence,
-    parts: [witness, inquiry, exchange, checkpointing],
+    conflicts,
+    isVolunteer,
+    parts: [witness, reporter, inquiry, exchange, checkpointing],
     gate(inner) {
       const gate = createSuspendableGate(inner, () => suspensionReason(health))
       return { ...gate, covering: (work) => (inquiry.isAnswered() ? gate.covering(work) : undefined) }

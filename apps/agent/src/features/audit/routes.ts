@@ -10,6 +10,7 @@ import { errorCode, parse, toHex } from '@askee/core'
 import { z } from 'zod'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { acceptAuditState } from './acceptance.ts'
 import { describeVerificationVerdict, toAuditHealthView, toWitnessView } from './views.ts'
 
 type Components = Uses<'audit' | 'consents' | 'nodeKeys'>
@@ -24,7 +25,7 @@ const indexSchema = z
 
 export function createAuditHandlers(components: Components): RouteHandlers<typeof auditRoutes> {
   const { log, watch, exporter } = components.audit
-  const { checkpointing, health } = watch
+  const { checkpointing } = watch
 
   return {
     auditLog: async ({ query: { about, limit, before } }) => {
@@ -45,15 +46,8 @@ export function createAuditHandlers(components: Components): RouteHandlers<typeo
     },
     verifyAudit: ({ body }) => verifyAuditLog(components, body.key),
     acceptAudit: async ({ body: { reason } }) => {
-      health.assertHeld()
-      // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
-      const suspended = components.consents.suspendAfterRestore(
-        'its record comes from an older state of this node',
-      )
-      await health.accept(reason)
-      checkpointing.sign()
-      await checkpointing.cosign()
-      return { audit: toAuditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
+      const suspended = await acceptAuditState(components, reason)
+      return { audit: toAuditHealthView(log, watch), suspended }
     },
     exportAudit: ({ body: { reason, content, from, to } }) => {
       const range = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) }

@@ -6,7 +6,7 @@ import {
   type RetentionService,
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
-import { errorText, type Mesh, type Timers } from '@askee/core'
+import { errorText, type Mesh, type NodeId, type Timers } from '@askee/core'
 import { storeAuditLogName } from '@askee/recovery/node'
 import { closeWhenSynced, type Database, openDatabase, type Vault } from '@askee/store'
 import type { AgentContext } from '../../runtime/context.ts'
@@ -29,6 +29,7 @@ export async function openAuditService(
   base: AgentContext,
   stores: AgentStores,
   mesh: Mesh,
+  isVolunteer: (peer: NodeId) => boolean,
 ): Promise<AuditService> {
   const { paths, opened, secrets, clock, timers, random, logger } = base
   const { audit: log, auditDatabase: database, consentsDatabase, consents, vault } = stores
@@ -46,6 +47,7 @@ export async function openAuditService(
     identity,
     owner,
     mesh,
+    isVolunteer,
     onLog,
   })
   // An event stays in the log after the owner has acknowledged the notice.
