@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { type Content, parsePage, type Section } from '@askee/manual'
+import { type Content, createSearch, parsePage, type Section } from '@askee/manual'
 import { readPicture, readSources } from '@askee/manual/files'
 import { describe, expect, it } from 'vitest'
 import { createProgram } from '../../apps/cli/src/program.ts'
@@ -60,6 +60,11 @@ describe('the manual', () => {
       .filter(({ target }) => !others.includes(target))
     expect(references.length).toBeGreaterThan(30)
     expect(references.filter(({ target }) => !exists(target))).toEqual([])
+  })
+
+  it('DIS-6 answers the question about friends with the page on inviting', () => {
+    const [first] = createSearch(sources)('how do I get my friends to join', 1)
+    expect(first?.target).toBe('researchers/inviting')
   })
 
   it('OPS-8 is never named by a path, which an installed user cannot open', () => {

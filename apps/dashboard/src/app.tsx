@@ -33,6 +33,7 @@ import { SimulationScreen } from './screens/simulation.tsx'
 import { StatusScreen } from './screens/status.tsx'
 import { VolunteerScreen } from './screens/volunteer.tsx'
 import { VolunteersScreen } from './screens/volunteers.tsx'
+import { hasInvitationOrServes } from './status/own-project.tsx'
 
 /** The menu of a volunteer. */
 const MENU = ['now', 'join', 'rules', 'simulation', 'diagnostics', 'settings', 'help'] as const
@@ -166,12 +167,12 @@ function Side({ route, shape }: { route: Route<ScreenName>; shape: IconName }): 
 
 /**
  * Whether to show the menu entries for researchers. Unless the user has set a preference, they are shown once this node has
- * created an invitation or a campaign.
+ * created an invitation or a campaign, and on a server.
  */
 function useResearcherMenu(screen: string): boolean {
   const [chosen, setChosen] = useState(getPreference('asking'))
   const { value } = usePolledQuery(
-    async (agent) => (await agent.invitations()).length > 0 || (await agent.campaigns()).length > 0,
+    async (agent) => (await hasInvitationOrServes(agent)) || (await agent.campaigns()).length > 0,
     screen,
     () => false,
   )

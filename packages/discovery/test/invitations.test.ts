@@ -93,6 +93,17 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
   })
 
+  it("DIS-6 explains that a code with a private address works only in the project's own network", async () => {
+    const { time, requester, volunteer } = await setUp([`/ip4/192.168.5.2/tcp/4001/p2p/${IDS[0]}`])
+    const { code } = (await requester.open()).add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
+    await requester.mesh.stop()
+    await expect((await volunteer.open()).open(code)).rejects.toMatchObject({
+      code: 'invitation/unreachable',
+      message: expect.stringContaining("works only in the project's own network"),
+      details: { reason: 'own-network' },
+    })
+  })
+
   it('NET-4 names the relay in the code and the link, however many direct addresses there are', async () => {
     const addresses = [1, 2, 3, 4].map((port) => `/ip4/9.9.9.9/tcp/${port}/p2p/${IDS[0]}`)
     const { time, requester, volunteer } = await setUp(addresses)

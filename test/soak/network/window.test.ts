@@ -67,6 +67,7 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
       await createInvitation(page)
       await page.getByText('Only computers in this network can use this code.').waitFor()
       await saveScreenshot(page, 'relay-missing')
+      await page.check('#elsewhere')
       await page.click('text=Add a relay')
       await page.waitForSelector('#relay:focus')
 
@@ -101,6 +102,7 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
       const [researcher, page] = await openHome(at, 'home1', 'invite')
       const [volunteer, volunteerPage] = await openHome(at, 'home2', 'join')
       await createInvitation(page)
+      await page.check('#elsewhere')
       await page.click('text=Add a relay')
       await enterRelay(page, kubo.address, '', 'No STUN server answers: enter one')
       await saveScreenshot(page, 'relay-limited')

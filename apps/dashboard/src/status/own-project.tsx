@@ -16,10 +16,15 @@ export interface OwnProject {
   readonly computers: VolunteerPageView
 }
 
+/** A server counts as a project from its first start, so that its window leads to Invite. */
+export async function hasInvitationOrServes(agent: ControlClient): Promise<boolean> {
+  return (await agent.invitations()).length > 0 || (await agent.ownProject()).domain !== undefined
+}
+
 /** Returns null if this computer has never asked anybody for help. */
 export async function loadOwnProject(agent: ControlClient): Promise<OwnProject | null> {
   const campaigns = await agent.campaigns()
-  if (campaigns.length === 0 && (await agent.invitations()).length === 0) return null
+  if (campaigns.length === 0 && !(await hasInvitationOrServes(agent))) return null
   const [jobs, computers] = await Promise.all([
     agent.jobs(),
     agent.volunteers({ sort: 'state', limit: MAX_COMPUTERS }),

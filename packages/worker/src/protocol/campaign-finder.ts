@@ -171,7 +171,7 @@ export class CampaignFinder {
     this.#recent.clear()
     for (const [peer, listing] of this.#listed) {
       // The requester learns of a new consent from the next application, which waits until there is one.
-      if (checksCredentials && !hasLiveConsent?.(peer)) this.#unasked.add(peer)
+      if (!hasLiveConsent?.(peer)) this.#unasked.add(peer)
       const isStale = checksCredentials && (this.#isOutdated(peer, listing) || this.#hasEnded(listing))
       if (now < listing.refreshAt && !isStale) continue
       listing.refreshAt = now + MAX_LISTING_REFRESH

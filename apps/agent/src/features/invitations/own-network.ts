@@ -1,4 +1,5 @@
 /** Detects invitations that cannot work here, because their addresses belong to another private network. */
+import { isIP } from 'node:net'
 import type { StateReasonView } from '@askee/client'
 import type { ConsentEntry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
@@ -14,9 +15,11 @@ interface OwnNetworkContext {
   hasWorkedFor(requester: NodeId): boolean
 }
 
-/** Whether no address lies in a subnet of this computer. Many homes use the same subnet, so false does not prove the opposite. */
+/** Whether all hosts are IP addresses outside this computer's subnets. Many homes use the same subnet, so false proves nothing. */
 function isOutside(peers: readonly string[]): boolean {
-  return !peers.map(getHost).some((host) => !LOOPBACK_HOST.test(host) && isInLocalSubnet(host))
+  return !peers
+    .map(getHost)
+    .some((host) => isIP(host) === 0 || (!LOOPBACK_HOST.test(host) && isInLocalSubnet(host)))
 }
 
 /** Warns before the user agrees. It dials nothing, because opening a link must not reveal this computer to the project. */
