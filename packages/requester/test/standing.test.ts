@@ -256,6 +256,47 @@ describe('a restored personality', () => {
   })
 })
 
+describe('a volunteer’s name', () => {
+  function createNamedVolunteer() {
+    const { admission, clock, trust } = createProject()
+    const apply = (name: string | null, instance: string) => {
+      admission.apply(A, {
+        v: 3,
+        name,
+        instance,
+        certificate: null,
+        isStopped: false,
+        invitations: [],
+        personality: null,
+      })
+      return admission.members()[0]?.name
+    }
+    apply('Attic', 'first')
+    return { apply, clock, trust }
+  }
+
+  it('BEH-7 is removed at once by the process that gave it', () => {
+    expect(createNamedVolunteer().apply(null, 'first')).toBeUndefined()
+  })
+
+  it('BEH-7 is removed by another process after ten minutes', async () => {
+    const { apply, clock } = createNamedVolunteer()
+    expect(apply(null, 'second')).toBe('Attic')
+    await clock.advance(HOUR / 6)
+    expect(apply(null, 'second')).toBeUndefined()
+  })
+
+  it('BEH-7 is neither removed nor changed by a detected impostor', async () => {
+    const { apply, clock, trust } = createNamedVolunteer()
+    apply(null, 'second')
+    // Only a volunteer with a trust record can be suspected.
+    trust.reportBehavior(A, 0.9, 'behavior')
+    trust.suspect(A)
+    await clock.advance(HOUR / 6)
+    expect([apply(null, 'second'), apply('Other', 'second')]).toEqual(['Attic', 'Attic'])
+  })
+})
+
 describe('a replaced personality', () => {
   const claim = (personality: string, node: NodeId, since = 3) => ({
     personality: personality as NodeId,

@@ -31,6 +31,7 @@ import type {
   Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
+import { type ApplicantName, updateApplicantName } from './applicant-name.ts'
 import { applyDecision, asApplicant, imposedStatus, type MemberRecord, personalitiesOf } from './member.ts'
 import { StandingMover } from './standing-mover.ts'
 import { AdmissionStore } from './store.ts'
@@ -55,8 +56,7 @@ type Components = Pick<
   | 'restrictions'
 >
 
-interface Applicant {
-  readonly name: string | undefined
+interface Applicant extends ApplicantName {
   readonly seen: Timestamp
   /** Why the invitation that it presented did not admit it. */
   readonly refusal: 'invitation-ended' | 'invitation-full' | undefined
@@ -237,7 +237,12 @@ export class AdmissionRegistry implements Admission {
       if (greeting?.node === node) this.identify(greeting)
     }
     const isOfSite = invitations.some(({ key }) => store.invitations.get(key)?.site !== undefined)
-    const applicant = { name: name ?? undefined, seen, refusal: undefined, isOfSite, stop }
+    const named = updateApplicantName(
+      { ...this.#applicants.get(node), name: this.#recordOf(node).name },
+      { name, instance: application.v === 3 ? application.instance : undefined, at: seen },
+      this.#components.restrictions?.restriction(node)?.status === 'suspected',
+    )
+    const applicant = { ...named, seen, refusal: undefined, isOfSite, stop }
     this.#applicants.set(node, applicant)
     const { decision, successor, isForgotten } = store.members.get(node) ?? {}
     // An open project takes a forgotten machine that returns for a newcomer.
@@ -253,7 +258,7 @@ export class AdmissionRegistry implements Admission {
     }
     if (claim !== undefined) this.#mover.bind(claim, store.members.get(node))
     const status = this.#overallStatus(node, this.#modes())
-    if (status === 'admitted' && name === null && stop === undefined) this.#applicants.delete(node)
+    if (status === 'admitted' && named.name === undefined && stop === undefined) this.#applicants.delete(node)
     return status
   }
 
