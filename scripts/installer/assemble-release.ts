@@ -6,7 +6,6 @@
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { errorText } from '@askee/core'
 import { buildWheel } from '../wheel.ts'
 import { ASKEE_PACKAGE_VERSION as VERSION } from './build.ts'
 import { writeReleaseManifest } from './release-manifest.ts'
@@ -23,7 +22,7 @@ const REQUIRED_FILES = [
 try {
   await main()
 } catch (error) {
-  process.stderr.write(`No release was assembled: ${errorText(error)}\n`)
+  process.stderr.write(`No release was assembled: ${error instanceof Error ? error.message : error}\n`)
   process.exitCode = 1
 }
 

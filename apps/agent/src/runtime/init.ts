@@ -26,6 +26,8 @@ export interface AgentInit {
   readonly domain?: string
   /** Returns what is wrong with that website's certificate, if anything is. */
   readonly certificateProblem?: () => string | undefined
+  /** The folder with the built node for browser tabs. Without it, a page that this agent saves offers no tab. */
+  readonly tabAssets?: string
   /** The certificate for listen addresses that end in `/tls/ws`. */
   readonly tls?: TlsCertificate
   /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */

@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import {
   AskeeError,
   assertDiskSpace,
-  errorText,
   orUndefined,
   renameWithRetry,
   systemTimers,
@@ -135,7 +134,7 @@ async function* readSource(
       yield chunk
     }
   } catch (error) {
-    const reason = idle.signal.aborted ? 'the download has stalled' : errorText(error)
+    const reason = idle.signal.aborted ? 'the download has stalled' : (error as Error).message
     throw releaseError(`cannot read ${source}: ${reason}`, error)
   } finally {
     stopChecks()

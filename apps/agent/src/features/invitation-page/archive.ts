@@ -8,9 +8,11 @@ export async function archivePage(
   invitation: OwnInvitationView,
   url: string,
   profile: PageProfile | undefined,
+  tabAssets: string | undefined,
 ): Promise<Readable> {
   const zip = new ZipFile()
-  for (const [name, content] of await renderPageFiles(invitation, url, { installers: [], profile }))
+  const page = { installers: [], profile, offersTab: tabAssets !== undefined }
+  for (const [name, content] of await renderPageFiles(invitation, url, page, tabAssets))
     zip.addBuffer(Buffer.from(content), name)
   zip.end()
   return zip.outputStream as Readable

@@ -10,21 +10,26 @@ import { type PageContent, type PageProfile, PREVIEW_PICTURE, renderPageHtml } f
 export { type InstallerDownload, type PageProfile, renderClosedPageHtml, renderPageHtml } from './html.ts'
 export { findTabPeers } from './tab-peers.ts'
 
-/** The folders with the page's script, styles and icon, and with the node that it runs in a tab. */
-const ASSET_FOLDERS = [
-  join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation'),
-  fileURLToPath(new URL('../../../../tab/build/', import.meta.url)),
-]
+/** The folder with the page's script, styles and icon. */
+const PAGE_ASSETS = join(
+  fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)),
+  'invitation',
+)
 
 /** File contents by file name. */
 export type PageFiles = Map<string, string | Uint8Array>
 
-/** Returns the paths of the page's assets, by file name. @throws AskeeError `cli/not-built` */
-export function findPageAssets(): Map<string, string> {
-  if (!ASSET_FOLDERS.every(existsSync))
+/**
+ * Returns the paths of the page's assets, by file name.
+ * @param tabAssets the folder with the node that the page runs in a tab
+ * @throws AskeeError `cli/not-built`
+ */
+export function findPageAssets(tabAssets: string | undefined): Map<string, string> {
+  const folders = tabAssets === undefined ? [PAGE_ASSETS] : [PAGE_ASSETS, tabAssets]
+  if (!folders.every(existsSync))
     throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
   return new Map(
-    ASSET_FOLDERS.flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
+    folders.flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
   )
 }
 
@@ -49,8 +54,9 @@ export async function renderPageFiles(
   invitation: OwnInvitationView,
   url: string,
   content: PageContent,
+  tabAssets: string | undefined,
 ): Promise<PageFiles> {
   const files = await renderSharingFiles(invitation, url, content.profile)
-  for (const [name, path] of findPageAssets()) files.set(name, await readFile(path))
+  for (const [name, path] of findPageAssets(tabAssets)) files.set(name, await readFile(path))
   return files.set('index.html', renderPageHtml(invitation, url, content))
 }

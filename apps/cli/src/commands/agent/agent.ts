@@ -43,6 +43,7 @@ import {
   PASSPHRASE_FILE_HELP,
   toDeviceKeyChoice,
 } from './device-key.ts'
+import { TAB_ASSETS } from './tab-assets.ts'
 
 export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, JsonOption {
   data: string
@@ -212,6 +213,7 @@ export async function runAgent(
     listen: options.listen ?? DEFAULT_AGENT_INIT.listen,
     ...network,
     ...(website && { domain: website.domain, certificateProblem: website.certificateProblem }),
+    tabAssets: TAB_ASSETS,
     bootstrap: options.bootstrap ?? [],
     stun: options.stun,
     ...(options.control === undefined ? {} : { controlSocket: options.control }),

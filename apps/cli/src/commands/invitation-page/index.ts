@@ -1,16 +1,15 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { findPageAssets, findTabPeers, renderPageFiles } from '@askee/agent/invitation-page'
 import type { OwnInvitationView } from '@askee/client'
 import { errorText, fileErrorReason } from '@askee/core'
 import { GENERATOR_META_TAG, normalizePageUrl, pageCode } from '@askee/projects/page-address'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
+import { TAB_ASSETS } from '../agent/tab-assets.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { writeFileArgument } from '../files.ts'
-import { assertValidInstallerSource, collectInstallers } from './installers.ts'
 import { loadProfile } from './profile.ts'
 
 /** The files that a page has only for some invitations and profiles. */
@@ -44,7 +43,9 @@ export async function preparePageFolder({ page, url, installer = [], tab }: Page
     throw usageError(
       'a page needs both --page, the folder to write, and --url, the https address it will have',
     )
-  findPageAssets()
+  const { findPageAssets } = await import('@askee/agent/invitation-page')
+  const { assertValidInstallerSource } = await import('./installers.ts')
+  findPageAssets(TAB_ASSETS)
   installer.forEach(assertValidInstallerSource)
   await mkdir(page, { recursive: true }).catch((error: unknown) => {
     throw usageError(`cannot create ${page}: ${fileErrorReason(error)}`)
@@ -61,6 +62,8 @@ export async function writeInvitationPage(
   invitation: OwnInvitationView,
   options: ClientOptions & PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster?: string }> {
+  const { findTabPeers, renderPageFiles } = await import('@askee/agent/invitation-page')
+  const { collectInstallers } = await import('./installers.ts')
   const { page, url, installer, tab } = options
   const index = join(page, 'index.html')
   const [manifest = ''] = /[\w-]+\.[\w-]+\.[\w-]+/.exec(invitation.link) ?? []
@@ -70,7 +73,7 @@ export async function writeInvitationPage(
     )
   const installers = await collectInstallers(page, installer)
   const profile = await loadProfile(createClient(options))
-  const files = await renderPageFiles(invitation, url, { installers, profile, offersTab: tab })
+  const files = await renderPageFiles(invitation, url, { installers, profile, offersTab: tab }, TAB_ASSETS)
   for (const name of OPTIONAL_FILES) if (!files.has(name)) await rm(join(page, name), { force: true })
   for (const [name, content] of files) await writeFileArgument(join(page, name), content)
   const peers = findTabPeers(new URL(invitation.link).searchParams.getAll('peer'))

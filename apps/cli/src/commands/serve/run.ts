@@ -15,6 +15,7 @@ import { EXIT_CODES, usageError } from '../../exit.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
 import { type AgentCommandOptions, addSavedOptions, runAgent } from '../agent/agent.ts'
+import { TAB_ASSETS } from '../agent/tab-assets.ts'
 import { createClient } from '../client.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
 import { defaultDataDirectory } from '../options.ts'
@@ -86,7 +87,7 @@ function validate(options: ServeOptions): void {
     )
   if (tlsCert !== undefined && tlsKey !== undefined) readCertificate(domain, tlsCert, tlsKey)
   installer.forEach(assertValidInstallerSource)
-  findPageAssets()
+  findPageAssets(TAB_ASSETS)
   if (options.installService === true) assertCanInstallService(options)
 }
 

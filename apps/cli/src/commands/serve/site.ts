@@ -10,6 +10,7 @@ import type { ControlClient, OwnInvitationView } from '@askee/client'
 import { BoundedMap, systemClock } from '@askee/core'
 import { WELL_KNOWN_PATH } from '@askee/discovery'
 import type { SiteFile } from '@askee/server'
+import { TAB_ASSETS } from '../agent/tab-assets.ts'
 import { collectInstallers, isUrl } from '../invitation-page/installers.ts'
 import { loadProfile } from '../invitation-page/profile.ts'
 import { type ServeOptions, serverPath } from './settings.ts'
@@ -34,7 +35,7 @@ export function createSite(
   options: Pick<ServeOptions, 'domain' | 'data' | 'installer' | 'tab'>,
 ): (path: string) => Promise<SiteFile> {
   const { domain, installer = [] } = options
-  const assets = findPageAssets()
+  const assets = findPageAssets(TAB_ASSETS)
   const invitations = cached(async () => (await client.invitations()).filter((one) => one.domain === domain))
   const announcement = cached(() => client.announce({ domain, peers: [] }))
   const installers = cached(() => collectInstallers(serverPath(options), installer.filter(isUrl)))

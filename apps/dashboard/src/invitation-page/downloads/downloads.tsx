@@ -82,6 +82,6 @@ function describe(offer: Offer): string[] {
     text.kinds[kind],
     ...(processor === 'any' ? [] : [processor === 'unknown' ? text.unknownProcessor : processors[processor]]),
     text.signatures[signature],
-    ...(Number.isNaN(size) ? [] : [bytes(size)]),
+    ...(Number.isNaN(size) ? [] : [bytes(size).replace(' ', '\u00a0')]),
   ]
 }
