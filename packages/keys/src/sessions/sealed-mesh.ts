@@ -15,6 +15,7 @@ import {
 } from '@askee/core'
 import { z } from 'zod'
 import { orFail } from '../errors.ts'
+import type { PeerClocks } from '../hierarchy/peer-clocks.ts'
 import { FRAME_KINDS, type FrameKind, parseFrame } from './frame.ts'
 import type { Session } from './session.ts'
 import { FRAME_OVERHEAD_BYTES, type SessionService } from './sessions.ts'
@@ -42,6 +43,8 @@ export interface SealedMeshComponents {
   readonly sessions: SessionService
   readonly clock: Clock
   readonly timers: Timers
+  /** Receives whether the timestamp of a peer's request was acceptable. */
+  readonly peerClocks?: Pick<PeerClocks, 'record'>
 }
 
 export interface SealedMeshInit {
@@ -240,7 +243,7 @@ function encryptRequest(session: Session, typ: ProtocolName, body: Uint8Array): 
 }
 
 function sealedHandler(
-  { sessions }: SealedMeshComponents,
+  { sessions, peerClocks }: SealedMeshComponents,
   conv: string,
   protocol: ProtocolName,
   limits: ProtocolLimits,
@@ -264,7 +267,10 @@ function sealedHandler(
     let request: Uint8Array
     try {
       request = session.accept(frame, content, { typ: protocol, kinds: REQUESTS }).body
+      peerClocks?.record(from, false)
     } catch (error) {
+      const code = errorCode(error)
+      if (code === 'session/stale' || code === 'session/future') peerClocks?.record(from, true)
       // If the error ended the session, no encrypted reply is possible.
       if (!(error instanceof AskeeError) || session.ended !== undefined) throw error
       return refuse('session', error.code)

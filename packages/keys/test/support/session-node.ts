@@ -154,7 +154,7 @@ export async function startSessionNode(
     identity,
     mesh,
     sealed: createSealedMesh(
-      { mesh, sessions, clock, timers },
+      { mesh, sessions, clock, timers, peerClocks },
       { conv: 'test', protocols: [TEST_PROTOCOL, BACKGROUND_PROTOCOL], background: [BACKGROUND_PROTOCOL] },
     ),
     ring,

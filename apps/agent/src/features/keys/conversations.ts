@@ -62,7 +62,7 @@ export interface NodeConversations extends Startable {
 }
 
 export function createNodeConversations(components: NodeConversationsComponents): NodeConversations {
-  const { identity, owner, mesh, exchange, clock, timers } = components
+  const { identity, owner, mesh, exchange, clock, timers, peerClocks } = components
   let started: SecureMessaging | undefined
   const conversations = (): SecureMessaging => {
     // The mesh starts earlier, so a request can arrive before the conversations are open.
@@ -79,7 +79,7 @@ export function createNodeConversations(components: NodeConversationsComponents)
     { ...components, sealer, conversations, observer: log },
     { conversations: [COMPUTE, CONSENT] },
   )
-  const sealed = { sessions, clock, timers }
+  const sealed = { sessions, clock, timers, peerClocks }
   const forConsent = createSealedMesh(
     { ...sealed, mesh },
     { conv: CONSENT.conv, protocols: CONSENT_PROTOCOLS },
