@@ -363,7 +363,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect(verifyAndParseManifest(opened.manifest).lifetime_s).toBe(7 * 86_400)
     expect((made?.expires ?? 0) - (made?.created ?? 0)).toBeCloseTo(86_400_000, -4)
     await press(page, 'Show the private code')
-    await page.click('text=A code for phones')
+    await page.click('text=A web page and a poster')
     await page.getByLabel('Address of the page').fill('https://reef.example.org/help/')
     await press(page, 'Make the code and the poster')
     await page.waitForSelector('.website, [role=alert]')

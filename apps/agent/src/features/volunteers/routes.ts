@@ -114,6 +114,8 @@ function listVolunteers({ roster, requester, mesh, clock, nodeKeys }: VolunteerC
   const unrecorded = states.keys().filter((node) => mesh.isConnected(node))
   const stateOf = ({ node, standing }: Member, consentEnds: number | null): VolunteerState => {
     const isConnected = mesh.isConnected(node)
+    // One copy of an identity may have stopped itself while another works.
+    if (standing.status === 'stopped' && isConnected && states.get(node) === 'working') return 'working'
     const imposed = STATE_OF_STANDING[standing.status]
     if (imposed !== null) return imposed ?? 'not-admitted'
     const state = states.get(node) ?? (hasWork ? 'no-offer' : 'no-task')
