@@ -185,6 +185,12 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
       witness.storedCheckpointsRequestSchema,
       witness.storedCheckpointsResponseSchema,
     ],
+    [
+      'audit/start-record/1',
+      witness.STORED_CHECKPOINTS_PROTOCOL_LIMITS,
+      witness.startRecordRequestSchema,
+      witness.startRecordResponseSchema,
+    ],
     ['audit/evidence/1', witness.EVIDENCE_PROTOCOL_LIMITS, evidenceSchema, witness.evidenceResponseSchema],
   ],
   personality: [
