@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { listOwnRuns } from '../src/project/own-runs.ts'
+import { countDone, listOwnRuns } from '../src/project/own-runs.ts'
 
 const own = (['accepted', 'rejected', 'answered', 'running'] as const).map((state, index) => ({
   index,
@@ -15,4 +15,10 @@ it.each([
 ])('DSK-10 draws each task of a job once, given %s', (_, counts, others) => {
   const progress = counts && { ...counts, state: 'running' as const }
   expect(Object.fromEntries(listOwnRuns({ progress, own }))).toEqual({ ...OWN, ...others })
+})
+
+it('DIS-6 counts no fewer tasks as done than it ticks', () => {
+  const own = [0, 1].map((index) => ({ index, state: 'accepted' as const }))
+  const counts = [0, 3].map((done) => countDone({ progress: { state: 'running', tasks: 4, done }, own }))
+  expect(counts).toEqual([2, 3])
 })

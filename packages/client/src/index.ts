@@ -54,3 +54,4 @@ export function createRemoteClient(
 ): ControlClient {
   return createClient(createRemoteTransport(host, connect, onNotice))
 }
+export { estimateTransferTime } from './transfer-time.ts'

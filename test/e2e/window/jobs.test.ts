@@ -154,6 +154,22 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(complaints).toEqual([])
   })
 
+  it('DIS-6 offers an example, and suggests {} if a program fails without the name of its input', async () => {
+    const page = await openDashboardPage(requester, browser, 'new-job', {})
+    await page.click('text=Fill in an example')
+    await page.waitForSelector('text=count_words.py')
+    await page.waitForSelector('button:text-is("Start 3 tasks")')
+    expect(await page.inputValue('#arguments')).toBe('{}')
+
+    await page.getByRole('button', { name: 'Remove: Inputs' }).click()
+    await choose(page, 'Choose a file: Program', modules.path('prefix'))
+    await choose(page, 'Add files: Inputs', write('failing.txt', '!no file name'))
+    await page.fill('#arguments', '')
+    await page.click('button:text-is("Try on this computer")')
+    await page.waitForSelector('[role=alert] p:has-text("add {} to the arguments")')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+  })
+
   it('CMP-25 shows what a record would publish, and only then saves it, by keyboard alone', async () => {
     const orcid = 'https://orcid.org/0000-0002-1825-0097'
     const inputs = { '<b>north.txt': `${homedir()}/reefs`, 'torn.txt': '!the photograph is torn' }
@@ -327,7 +343,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     writeFileSync(file, JSON.stringify({ ...stored, state: 'ended' }))
     requester = await hostRequester()
     const page = await openDashboardPage(requester, browser, `job/${id}`)
-    await page.waitForSelector('.volunteers li:has-text("By their owners")')
+    await page.waitForSelector('.volunteers li:has-text("Paused or in use")')
     await page.click('summary:has-text("Invite volunteers")')
     await page.waitForSelector('button:text-is("Copy link")')
     expect(await findAccessibilityViolations(page)).toEqual([])

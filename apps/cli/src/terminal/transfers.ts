@@ -1,5 +1,4 @@
-import type { TransferView } from '@askee/client'
-import { estimateTransferTime } from '@askee/client/transfer-time'
+import { estimateTransferTime, type TransferView } from '@askee/client'
 import { formatDataSize, formatDuration } from '@askee/core/text'
 
 const LIMITS: Readonly<Record<TransferView['limit'], string>> = {

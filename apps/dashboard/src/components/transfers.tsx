@@ -1,11 +1,11 @@
 import type { TransferView } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { bytes, count, messages } from '../i18n/index.ts'
+import { bytes, messages, roughSpan } from '../i18n/index.ts'
 import { formatTransferProgress } from '../i18n/status-text.ts'
 import { Caption, ListSection } from './basics.tsx'
 
-/** Shows each transfer's direction, progress, rate and limit. */
+/** Shows each transfer's direction, progress, time left and limit. */
 export function TransferList({
   transfers = [],
 }: {
@@ -18,7 +18,7 @@ export function TransferList({
       {transfers.map((transfer) => (
         <li key={`${transfer.direction}/${transfer.kind}`}>
           <Caption text={text[transfer.direction][transfer.kind]} note={text.limits[transfer.limit]} />
-          <span>{formatTransferProgress(transfer, messages, { bytes, count })}</span>
+          <span>{formatTransferProgress(transfer, messages, { bytes, roughSpan })}</span>
         </li>
       ))}
     </ListSection>

@@ -19,6 +19,11 @@ export function Farewell({ consent }: { consent: ConsentView }): JSX.Element | n
     navigateTo('consent', (await agent.reopenInvitation(consent.id)).id)
   return (
     <Contribution project={project} picture={picture}>
+      {project.totals.tasks + project.totals.cpuTimeMs > 0 && (
+        <p>
+          <b>{text.farewell}</b>
+        </p>
+      )}
       <div class="acts">
         <ActionButton text={text.again} actions={actions} act={reopen} />
       </div>

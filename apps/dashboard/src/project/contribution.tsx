@@ -32,7 +32,6 @@ export function Contribution(props: ContributionProps): JSX.Element {
     ...(totals.tasks > 0 ? [text.tasks(totals.tasks)] : []),
     ...(totals.cpuTimeMs >= 1000 ? [describeTime(totals)] : []),
   ]
-  const farewell = given.length > 0 && <p class="thanks">{text.farewell}</p>
   return (
     <section class="part project">
       <div class="face">
@@ -54,7 +53,7 @@ export function Contribution(props: ContributionProps): JSX.Element {
       <ErrorAlert error={error} />
       {/* Without a consent, the progress of a job is no longer reported. */}
       {live && <ProjectSquares jobs={jobs} />}
-      {props.tasks || (live ? <Thanks jobs={jobs} /> : farewell)}
+      {props.tasks || (live && <Thanks jobs={jobs} />)}
       {props.children}
     </section>
   )

@@ -2,7 +2,6 @@ import type { ProjectView, RunningTaskView } from '@askee/client'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getControlClient, useAgentQuery } from '../agent/connection.ts'
-import type { ActionRunner } from '../components/actions.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
 import { useProjects } from '../facts/queries.ts'
 import { impactMessages as text } from '../i18n/impact.ts'
@@ -17,7 +16,6 @@ export function ProjectHomes(props: {
   running: readonly RunningTaskView[]
   only?: string
   controls?(node: string): ComponentChildren
-  actions?: ActionRunner
 }): JSX.Element {
   const { running, only } = props
   const { value = [], reload } = useProjects()
@@ -46,7 +44,7 @@ export function ProjectHomes(props: {
 }
 
 /** The projects that this computer worked for and no longer helps. */
-export function FormerProjects(_: { actions?: ActionRunner }): JSX.Element {
+export function FormerProjects(): JSX.Element {
   const { value = [] } = useAgentQuery((agent) => agent.projects())
   return (
     <>

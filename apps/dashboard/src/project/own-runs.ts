@@ -26,3 +26,9 @@ export function listOwnRuns({
     ['pending', rest - others],
   ]
 }
+
+/** How many of a job's tasks are done. The project's report may be older than this computer's accepted tasks. */
+export function countDone({ progress, own = [] }: Pick<HelpedJob, 'progress' | 'own'>): number {
+  const { tasks = 0, done = 0 } = progress ?? {}
+  return Math.min(tasks, Math.max(done, own.filter(({ state }) => state === 'accepted').length))
+}

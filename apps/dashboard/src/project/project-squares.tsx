@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { Squares } from '../components/squares.tsx'
 import { impactMessages as text } from '../i18n/impact.ts'
 import { messages } from '../i18n/index.ts'
-import { listOwnRuns } from './own-runs.ts'
+import { countDone, listOwnRuns } from './own-runs.ts'
 
 const MAX_JOBS = 3
 const MAX_SQUARES = 200
@@ -20,7 +20,7 @@ export function ProjectSquares({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element
         // A project's jobs usually share a purpose, and their names are not revealed to volunteers.
         const facts = [
           began && text.jobSince(began),
-          progress && text.done({ done: progress.done, all: progress.tasks }),
+          progress && text.done({ done: countDone(job), all: progress.tasks }),
         ]
         const picture = divideIntoSquares(listOwnRuns(job), MAX_SQUARES)
         return (

@@ -49,7 +49,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
         <Continuation consent={expiring} actions={actions} now={now} onRenewed={reload} />
       )}
       <ErrorAlert error={actions.error} />
-      <ProjectHomes running={state.running} only={consent.requester} actions={actions} />
+      <ProjectHomes running={state.running} only={consent.requester} />
       <footer class="bottom">
         <WindowLink text={messages.tray.open} screen="now" />
         <Button text={text.close} onClick={() => window.close()} />
