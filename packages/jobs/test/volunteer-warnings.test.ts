@@ -27,3 +27,24 @@ describe('warnings about volunteers in a job', () => {
     expect(await report(new Error('no such route'), ['a'])).toEqual(['a'])
   })
 })
+
+it('BEH-7 a job emits each open alarm once, with the computer’s name and the command that answers it', async () => {
+  const events: JobEvent[] = []
+  const alarm = {
+    id: 'a',
+    kind: 'volunteer-impostor',
+    node: 'node',
+    name: 'Kitchen',
+    at: 0,
+    details: ['Why.'],
+    answers: [],
+  }
+  const client = {
+    alarms: async () => [alarm],
+    volunteerWarnings: () => Promise.reject(new Error('no answer')),
+  }
+  await reportVolunteerWarnings(client, (event) => events.push(event))[Symbol.asyncDispose]()
+  expect(events).toMatchObject([
+    { code: 'open-alarm', message: expect.stringMatching(/posing as "Kitchen".*Why\. .*askee alarms$/) },
+  ])
+})

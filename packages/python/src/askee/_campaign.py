@@ -21,6 +21,7 @@ from ._program import ProgramOutput, read_output
 
 _LOG = logging.getLogger("askee")
 _MAX_VOLUNTEER_WARNINGS = 3
+_MAX_ALARMS = 5
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
@@ -133,6 +134,7 @@ class Campaign(Iterator[Result], Queued):
         self._lost_blocks: list[str] = []
         self._given: set[int] = set()
         self._warned_issuers: set[str] = set()
+        self._logged_alarms: set[str] = set()
         self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
@@ -218,6 +220,7 @@ class Campaign(Iterator[Result], Queued):
                     with contextlib.suppress(AskeeError):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
                     self._warn_about_volunteers()
+                    self._warn_about_alarms()
                     return
                 if self._only is not None and line["index"] not in self._only:
                     continue
@@ -273,6 +276,7 @@ class Campaign(Iterator[Result], Queued):
             except AskeeError:
                 return
             self._warn_about_volunteers()
+            self._warn_about_alarms()
             for one in campaigns:
                 if one["id"] != self.id or one["state"] != "running":
                     continue
@@ -299,6 +303,19 @@ class Campaign(Iterator[Result], Queued):
                 if self.progress is not None:
                     self.progress.clear()
                 _LOG.warning("%s", warning["message"])
+
+    def _warn_about_alarms(self) -> None:
+        """Logs each open alarm once."""
+        # An older agent lacks the route.
+        with contextlib.suppress(AskeeError):
+            for alarm in self._agent.ask("GET", "/v1/alarms"):
+                if alarm["id"] in self._logged_alarms or len(self._logged_alarms) >= _MAX_ALARMS:
+                    continue
+                self._logged_alarms.add(alarm["id"])
+                if self.progress is not None:
+                    self.progress.clear()
+                computer = alarm["name"] or alarm["node"]
+                _LOG.warning("an alarm about %r is open (%s). Decide with: askee alarms", computer, alarm["kind"])
 
     def _repair(self, lost_blocks: list[str]) -> None:
         is_new, self._lost_blocks = lost_blocks != self._lost_blocks, lost_blocks

@@ -17,7 +17,7 @@ export const alarmsFeature = defineFeature({
     const all = { ...context, ...components }
     const { alarmSources } = components
     alarmSources.add(createPartnerAlarms(all)).add(createKeyUseAlarms(all)).add(createBackupAlarms(all))
-    const namesOf = createNameLookup(components.consents, components.requester)
+    const namesOf = createNameLookup(context.identity.id, components.consents, components.requester)
     return { namesOf, alarms: createAlarmList(alarmSources, namesOf) }
   },
   routes: { ...alarmRoutes, ...behaviorRoutes },

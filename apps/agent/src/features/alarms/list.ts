@@ -16,7 +16,6 @@ export function createAlarmList(sources: Iterable<AlarmSource>, namesOf: NameLoo
   return {
     list() {
       const alarms = collect().sort((a, b) => rankOf(a) - rankOf(b) || a.at - b.at)
-      if (alarms.length === 0) return []
       const names = namesOf(alarms.map(({ node }) => node))
       return alarms.map((alarm) => ({
         id: idOf(alarm),

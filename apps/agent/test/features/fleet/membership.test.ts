@@ -187,6 +187,17 @@ describe('a machine of a fleet', () => {
     expect(await departures()).not.toContain('paranoid')
   })
 
+  it('MSG-2 shows the operator’s reason for an alert in status and why, and not how to overrule it', async () => {
+    await fleet('alert', 'enter', '--reason', 'a laptop was stolen')
+    await modeAfter()
+    for (const command of ['status', 'why']) {
+      const { stdout } = await runAskeeInReusedProcess([command, '--control', agent.socket])
+      expect(stdout).toContain('"a laptop was stolen"')
+      expect(stdout).not.toContain('paranoid leave')
+    }
+    await modeAfter('leave')
+  })
+
   it('MSG-2 lets the user overrule a fleet alert in both directions, and reports that to the operator', async () => {
     await modeAfter('enter')
     await client().paranoid({ action: 'leave', reason: 'checked' })

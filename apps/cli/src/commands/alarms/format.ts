@@ -53,7 +53,13 @@ function formatAlarm(alarm: AlarmView): string[] {
   )
 }
 
-export function formatNextStep(alarm: AlarmView): string {
+export function formatStepAfterConfirming({ kind }: AlarmView): string {
+  return kind === 'key-use'
+    ? 'All work is paused. Replace the keys with: askee keys emergency --reason TEXT'
+    : 'What to do next: askee help operators/alarms'
+}
+
+function formatNextStep(alarm: AlarmView): string {
   return [describeAlarm(alarm).next, findByCode(NEXT_COMMANDS, alarm.kind)].filter(Boolean).join(' ')
 }
 

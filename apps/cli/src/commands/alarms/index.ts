@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printResult } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { formatAlarms, formatNextStep, shortAlarmId } from './format.ts'
+import { formatAlarms, formatStepAfterConfirming, shortAlarmId } from './format.ts'
 
 export function createAlarmsCommand(): Command {
   return new Command('alarms')
@@ -35,7 +35,7 @@ function createAnswerCommand(answer: AlarmAnswer, description: string): Command 
       const isOpen = remaining.some((one) => one.id === alarm.id)
       const lines = [
         isOpen ? 'The alarm stays open.' : 'The alarm is closed.',
-        ...(answer === 'real' ? [formatNextStep(alarm)] : []),
+        ...(answer === 'real' ? [formatStepAfterConfirming(alarm)] : []),
         ...(remaining.length > Number(isOpen) ? ['Other alarms are open: askee alarms'] : []),
       ]
       printResult(options, remaining, makeCommandsPasteable(lines.join('\n')))

@@ -24,9 +24,10 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
 
 /** Describes a standing to the researcher: its reason, its end and the command that changes it. */
 export function describeStanding({ status, until, command }: StandingView): string {
-  const isWorking = status === 'admitted' || status === 'probation'
+  // Another copy of a stopped computer may still work.
+  const mayWork = status === 'admitted' || status === 'probation' || status === 'stopped'
   const end = until === null ? '' : ` until ${formatUtcMinute(until)}`
-  const text = isWorking ? DESCRIPTIONS[status] : `it gets no work${end}: ${DESCRIPTIONS[status]}`
+  const text = mayWork ? DESCRIPTIONS[status] : `it gets no work${end}: ${DESCRIPTIONS[status]}`
   // The other commands are for the volunteer's machine, and must not name this one's data directory.
   return command === null ? text : `${text}. To change that: ${makeCommandsPasteable(command)}`
 }

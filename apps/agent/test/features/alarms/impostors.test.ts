@@ -1,0 +1,199 @@
+import { cpSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Fuel, silentLogger, systemClock } from '@askee/core'
+import { HOUR } from '@askee/core/units'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { AgentMeshFixture, type HostedAgent, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import {
+  createJoinCode,
+  encodeJoinCode,
+  initFleet,
+  openFleetFolder,
+  parseJoinCode,
+  publishDismissal,
+  publishPolicy,
+  serveFleet,
+} from '../../../src/features/fleet/index.ts'
+import { systemEnvironment } from '../../../src/runtime/environment.ts'
+
+const PURPOSE = 'counting corals'
+const POLL = { timeout: 60_000, interval: 100 }
+
+/** The hours that are added to the clocks of all agents. */
+let hoursAhead = 0
+const clock = { now: () => systemClock.now() + hoursAhead * HOUR, monotonic: () => systemClock.monotonic() }
+let mesh: AgentMeshFixture
+let jobs = 0
+
+beforeEach(() => {
+  hoursAhead = 0
+  mesh = new AgentMeshFixture(PORTABLE_AND_SILENT, { ...systemEnvironment, clock })
+})
+afterEach(() => mesh.stop())
+
+const start = (name: string, peer?: HostedAgent): Promise<HostedAgent> =>
+  mesh.host(name, peer?.addresses, {}, { executor: createNullExecutor })
+
+function submit({ requester }: HostedAgent): ReturnType<HostedAgent['requester']['submit']> {
+  jobs++
+  return requester.submit({
+    purpose: PURPOSE,
+    kind: 'scientific-compute',
+    module: EMPTY_MODULE,
+    inputs: Array.from({ length: 40 }, (_, i) => Uint8Array.of(i, jobs)),
+    resources: { fuel: 100n as Fuel, memoryBytes: 65_536, outputBytes: 16, wallTime: 60_000 },
+    f: 0,
+    deadline: 600_000,
+    minReputation: 0,
+  })
+}
+
+async function compute(project: HostedAgent): Promise<void> {
+  await project.requester.wait(await submit(project))
+}
+
+async function invite(project: HostedAgent): Promise<string> {
+  const invitation = { name: 'Reef Lab', purpose: PURPOSE, kinds: ['scientific-compute' as const] }
+  return (await project.client.createInvitation(invitation)).link
+}
+
+async function accept({ client }: HostedAgent, link: string): Promise<string> {
+  const { id } = await client.join(link)
+  const { textDigest } = await client.review(id, {})
+  return (await client.agree(id, textDigest)).id
+}
+
+/** Copies a stopped agent's keys and data, but not the secrets that it shares with its partners. */
+function steal(name: string): void {
+  cpSync(join(mesh.directory, name), join(mesh.directory, 'thief'), { recursive: true })
+  rmSync(join(mesh.directory, 'thief', 'remembered', 'partners.sealed'))
+}
+
+/** Starts a thief of the project's key, and returns when the volunteer has raised its alarm. */
+async function attack(volunteer: HostedAgent): Promise<HostedAgent> {
+  steal('project')
+  const thief = await start('thief', volunteer)
+  await submit(thief)
+  await expect.poll(() => volunteer.client.alarms(), POLL).toMatchObject([{ kind: 'project-impostor' }])
+  return thief
+}
+
+/** A project and a volunteer that have known each other for a day. */
+async function acquaint(): Promise<{ project: HostedAgent; volunteer: HostedAgent; consent: string }> {
+  const [project, volunteer] = [await start('project'), await start('volunteer')]
+  await volunteer.client.setMachineName({ name: 'Kitchen' })
+  const consent = await accept(volunteer, await invite(project))
+  await compute(project)
+  hoursAhead = 25
+  return { project, volunteer, consent }
+}
+
+describe('a volunteer that suspects its project', () => {
+  it('BEH-7 starts no task and gives no thanks, also after a restart and eight days, until its owner dismisses the alarm', async () => {
+    const { project, volunteer, consent } = await acquaint()
+    await project.stop()
+    let thief = await attack(volunteer)
+    const [alarm] = await volunteer.client.alarms()
+    expect(alarm).toMatchObject({ node: project.node, name: 'Reef Lab', answers: ['real', 'false'] })
+    const states = volunteer.worker.status().leases.map(({ state }) => state)
+    expect(states.filter((state) => ['queued', 'fetching', 'running'].includes(state))).toEqual([])
+    expect(await volunteer.client.metrics()).toContain('askee_alarms{kind="project-impostor"} 1')
+    expect((await volunteer.client.state()).reasons[0]?.code).toBe('consent/impostor')
+    expect(await volunteer.client.projects()).toMatchObject([{ live: false, jobs: [] }])
+    await expect(volunteer.client.resume(consent)).rejects.toMatchObject({ code: 'consent/impostor' })
+
+    await Promise.all([volunteer.stop(), thief.stop()])
+    hoursAhead += 8 * 24
+    const restarted = await start('volunteer')
+    thief = await start('thief', restarted)
+    expect((await restarted.client.status()).alarms).toEqual([alarm])
+    expect(await restarted.client.consent(consent)).toMatchObject({ phase: 'suspended' })
+
+    expect(await restarted.client.answerAlarm(alarm?.id ?? '', { answer: 'false' })).toEqual([])
+    await compute(thief)
+    expect(await restarted.client.alarms()).toEqual([])
+  })
+
+  it('BEH-7 refuses the stolen key after a confirmed alarm, and works for the project’s new identity', async () => {
+    const { project, volunteer, consent } = await acquaint()
+    await project.stop()
+    const thief = await attack(volunteer)
+    const [alarm] = await volunteer.client.alarms()
+    expect(await volunteer.client.answerAlarm(alarm?.id ?? '', { answer: 'real' })).toEqual([])
+    expect(await volunteer.client.consent(consent)).toMatchObject({ phase: 'revoked' })
+    await expect(accept(volunteer, await invite(thief))).rejects.toMatchObject({ code: 'consent/impostor' })
+
+    const successor = await start('successor')
+    await accept(volunteer, await invite(successor))
+    await compute(successor)
+    expect(await volunteer.client.alarms()).toEqual([])
+  })
+
+  it('BEH-7 keeps working for a project whose key the impostor lacks, even if it has that project’s name', async () => {
+    const { project, volunteer } = await acquaint()
+    const namesake = await start('namesake')
+    await accept(volunteer, await invite(namesake))
+    await compute(namesake)
+    hoursAhead += 25
+    await project.stop()
+    await attack(volunteer)
+    await compute(namesake)
+    expect(await volunteer.client.alarms()).toMatchObject([{ node: project.node }])
+  })
+
+  it('BEH-7 OPS-1 reports the alarm to its fleet, and follows the operator’s dismissal', async () => {
+    // The fleet's server uses the system's clock, so the agents begin a day behind it.
+    hoursAhead = -25
+    const [project, volunteer] = [await start('project'), await start('volunteer')]
+    const link = await invite(project)
+    await accept(volunteer, link)
+    await compute(project)
+    hoursAhead = 0
+    const fleet = { directory: join(mesh.directory, 'fleet'), deviceKey: { provider: 'software' as const } }
+    await initFleet({ ...fleet, name: 'University', at: '127.0.0.1:1' })
+    const server = await serveFleet({ ...fleet, host: '127.0.0.1', port: 0 }, silentLogger)
+    try {
+      const code = encodeJoinCode({
+        ...parseJoinCode(createJoinCode(fleet.directory, 1, 1)),
+        at: `127.0.0.1:${server.port}`,
+      })
+      await publishPolicy(fleet, { rules: null, invitations: [link], peers: [] })
+      await volunteer.client.joinFleet(code)
+      await project.stop()
+      const thief = await attack(volunteer)
+      await volunteer.client.syncFleet()
+      const [machine] = openFleetFolder(fleet.directory).machines()
+      expect(machine?.report?.problems.join()).toContain(`askee fleet dismiss DIRECTORY ${project.node}`)
+
+      await publishDismissal(fleet, project.node)
+      await volunteer.client.syncFleet()
+      expect(await volunteer.client.alarms()).toEqual([])
+      await compute(thief)
+    } finally {
+      await server.close()
+    }
+  })
+})
+
+describe('a project that suspects a volunteer', () => {
+  it('BEH-7 names it, and blocks it if the alarm is real', async () => {
+    const { project, volunteer } = await acquaint()
+    await volunteer.stop()
+    steal('volunteer')
+    const thief = await start('thief')
+    await thief.client.setMachineName({ name: null })
+    await thief.client.dial(project.addresses[0] ?? '')
+    await Promise.all([submit(project), submit(project)])
+    const expected = { kind: 'volunteer-impostor', node: volunteer.node, name: 'Kitchen' }
+    await expect.poll(() => project.client.alarms(), POLL).toMatchObject([expected])
+    expect(await project.client.behavior()).toMatchObject([{ name: 'Kitchen' }])
+
+    const id = `volunteer-impostor-${volunteer.node}`
+    expect(await project.client.answerAlarm(id, { answer: 'real' })).toEqual([])
+    expect(project.requester.admission.statusOf(volunteer.node)).toBe('blocked')
+    await expect(project.client.answerAlarm(id, { answer: 'false' })).rejects.toMatchObject({
+      code: 'alarms/unknown',
+    })
+  })
+})
