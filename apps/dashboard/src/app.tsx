@@ -184,8 +184,9 @@ function useResearcherMenu(screen: string): boolean {
 function useShape(): IconName {
   const connection = useConnection()
   const { value } = useAgentQuery((agent) => agent.state())
+  const alarms = useAgentQuery((agent) => agent.alarms()).value
   if (connection.kind === 'stopped') return 'stopped'
-  if (connection.kind !== 'up') return 'problem'
+  if (connection.kind !== 'up' || alarms?.length) return 'problem'
   if (value === undefined || value.state === 'unused') return 'unasked'
   if (value.state === 'paused') return 'paused'
   return value.state === 'waiting' ? 'waiting' : 'working'

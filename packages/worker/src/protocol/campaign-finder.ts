@@ -33,6 +33,8 @@ import { retryWhileBusy } from './retry.ts'
 const MAX_REQUESTS_PER_POLL = 4
 /** A requester without the protocol is either starting or old. An old one penalizes each request, so it is asked rarely. */
 const OLD_REQUESTER_RETRY_DELAY: Milliseconds = 5000
+/** A larger step of the clock makes this node ask its requesters again. */
+const MAX_CLOCK_STEP: Milliseconds = MINUTE
 
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
@@ -97,6 +99,8 @@ export class CampaignFinder {
   readonly #versions = new Map<NodeId, number>()
   readonly #retries = new Map<NodeId, Retry>()
   #credentialsCheckedAt = Number.NEGATIVE_INFINITY
+  /** The difference between the wall clock and the monotonic clock at the last poll. */
+  #clockOffset: Milliseconds | undefined
 
   constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
     this.#context = context
@@ -166,6 +170,10 @@ export class CampaignFinder {
   poll(): void {
     const { hasLiveConsent, clock } = this.#context
     const now = clock.monotonic()
+    const clockOffset = clock.now() - now
+    // With a wrong clock, announcements are ignored without an error. Only a request reveals it, or that it was corrected.
+    if (Math.abs(clockOffset - (this.#clockOffset ?? clockOffset)) > MAX_CLOCK_STEP) this.repeat()
+    this.#clockOffset = clockOffset
     const checksCredentials = now - this.#credentialsCheckedAt >= CREDENTIALS_CHECK_PERIOD
     if (checksCredentials) this.#credentialsCheckedAt = now
     this.#recent.clear()

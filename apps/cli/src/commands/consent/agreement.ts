@@ -4,6 +4,7 @@ import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
+import { describeBatteryRule } from './battery.ts'
 import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
@@ -34,6 +35,7 @@ export async function buildConsentPrompt(
     notes: [
       ...(processors === undefined ? [] : [describeProcessors(processors)]),
       SEEN_AT_ONCE,
+      ...(await describeBatteryRule(client)),
       ...(domain === null || domainConfirmed ? [] : [unconfirmed]),
       // A choice above the reviewed limit was capped by the offer.
       ...excessLimitWarnings(choices, limits),
