@@ -86,7 +86,12 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
     },
     async invitationPage({ params, body }, reply) {
       const { archivePage } = await import('../invitation-page/archive.ts')
-      const archive = await archivePage(findInvitation(params.id), normalizePageUrl(body.url), pageProfile())
+      const archive = await archivePage(
+        findInvitation(params.id),
+        normalizePageUrl(body.url),
+        pageProfile(),
+        init.tabAssets,
+      )
       return reply.type('application/zip').send(archive)
     },
     projects: () => listProjects(components),
