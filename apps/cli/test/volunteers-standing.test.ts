@@ -7,5 +7,5 @@ it('TRU-7 names the researcher’s data directory only in the researcher’s own
   const describe = (status: 'stopped' | 'quarantined') =>
     describeStanding(toStandingView('NODE', { status, until: null }))
   expect(describe('quarantined')).toMatch(/askee volunteers readmit --data \S*project NODE$/)
-  expect(describe('stopped')).toContain('askee leave --erase')
+  expect(describe('stopped')).toContain('with askee alarms. ')
 })

@@ -12,7 +12,7 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
     'its invitation is full; askee volunteers forget frees the place of a machine that is gone',
   'fleet-only': 'it has no valid certificate of your fleet',
   removed: 'you removed it',
-  blocked: 'you blocked it',
+  blocked: 'you blocked it, or an open alarm did',
   retired: 'its standing has moved to the computer on which its personality was restored',
   quarantined: 'it is quarantined for a wrong result, so have its hardware checked',
   isolated: 'it is isolated for a result that was proven wrong, so have its hardware checked',
