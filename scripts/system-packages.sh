@@ -11,6 +11,8 @@ packages=(
   sway wtype mutter
   # An internet of network namespaces
   iproute2 nftables dnsmasq-base nginx-light tinyproxy-bin
+  # Clocks that skip days
+  libfaketime
   # A minimal Debian without build tools
   mmdebstrap debian-archive-keyring
   # Shells, for completion

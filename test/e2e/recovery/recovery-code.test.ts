@@ -6,6 +6,8 @@ import { DAY } from '@askee/core/units'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { LOST_RULES, Neighborhood } from '../../../apps/cli/src/simulate/design/lost-computer.ts'
 import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
+import type { MemberRecord } from '../../../packages/requester/src/admission/member.ts'
+import type { AdmissionRegistry } from '../../../packages/requester/src/admission/registry.ts'
 
 type Computer = Awaited<ReturnType<Neighborhood['start']>>
 
@@ -130,7 +132,7 @@ it('BEH-7 a replaced code stays revoked after its project is restored from an ea
     return started
   }
   const personalityAt = ({ requester }: Computer) =>
-    (requester.admission.lineageOf(volunteer.node) as { personality?: { id: string } }).personality?.id
+    ((requester.admission as AdmissionRegistry).lineageOf(volunteer.node) as MemberRecord).personality?.id
   let project = await startProject()
   await computers.join(volunteer, 'project')
   await expect.poll(() => project.requester.admission.members([volunteer.node])).toHaveLength(1)
