@@ -31,6 +31,10 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
           (await client.status()).peers.includes(researcher.node),
         )
       }
+      if (researcher === newer && isReleaseSince(release, '0.3.0'))
+        await waitForCondition('the volunteer before any job', async () =>
+          (await newer.client.volunteers()).volunteers.some(({ node }) => node === older.node),
+        )
       if (!isReleaseSince(release, '0.5.0')) continue
       const { code } = await researcher.client.startPairing({})
       const port = researcher.addresses[0]?.split('/')[4]

@@ -1,10 +1,10 @@
-import { execFileSync, execSync } from 'node:child_process'
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { waitForCondition } from '../../fixtures/mesh.ts'
-import { packPackage } from '../../fixtures/package.ts'
+import { GUIDE, installRelease, UNEXPECTED_PROBLEM } from './guide.ts'
 import { DOMAIN, LOGIN, ProjectMachines } from './machines.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -13,8 +13,7 @@ const blocks = (language: string): string[] =>
   [...PAGE.matchAll(/^```(\w+)\n(.*?)\n```$/gms)].flatMap(([, name, text = '']) =>
     name === language ? text : [],
   )
-const COMMANDS = blocks('sh').flatMap((block) => block.split('\n'))
-const [install = '', serve = '', invite = '', agent = '', joinProject = '', run = ''] = COMMANDS
+const { serve, invite, agent, joinProject, run } = GUIDE
 
 const TASKS = 12
 /** There are 148,933 primes below 2,000,000. */
@@ -45,20 +44,15 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
   beforeAll(async () => {
     at = new ProjectMachines()
     await at.boot(CERTIFICATE_SECONDS)
-    cpSync(packPackage(), at.path('lab/askee-test.tgz'))
     const source = join(import.meta.dirname, 'primes.c')
     execFileSync('clang', ['--target=wasm32-wasi', '-O2', source, '-o', at.path('laptop/primes.wasm')])
     for (let i = 0; i < TASKS; i++) at.write(`laptop/inputs/${i}`, `${LIMIT} task ${i}\n`)
   }, 600_000)
   afterAll(() => at?.remove())
 
-  it("OPS-3 the page's six commands lead to a stranger's results, although the laptop disconnects", async () => {
-    expect(COMMANDS).toHaveLength(6)
-    // npm needs its registry, so it runs outside the namespaces, as root already. All machines share this installation.
-    execSync(`${install.replace(/^sudo /, '')} --prefer-offline --prefix ${at.path('prefix')}`, {
-      cwd: at.path('lab'),
-    })
-    expect(await at.onServer(serve)).not.toMatch(/^(warning|failed)/m)
+  it("OPS-3 the guide's commands lead to a stranger's results, although the laptop disconnects", async () => {
+    await installRelease(at)
+    expect(await at.onServer(serve)).not.toMatch(UNEXPECTED_PROBLEM)
     firstCertificate = await certificate()
     expect(firstCertificate).toContain('Pebble')
     expect(await at.run('laptop', invite)).toContain(`https://${DOMAIN}/`)
@@ -122,7 +116,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     await expect.poll(() => get('/poster.html')).toContain('listing primes')
     expect(await get(`${folder}/poster.html`)).toContain('counting primes')
     expect(await get(folder, '-fL')).toContain('installers/askee-test.tgz')
-    await get(`${folder}/installers/askee-test.tgz | cmp - ../lab/askee-test.tgz`)
+    await get(`${folder}/installers/askee-test.tgz | cmp - ../lab/release/askee-test.tgz`)
     expect(await statusOf(`${folder}/invitation.js`)).toBe('200')
     for (const path of [
       '/v1/status',
