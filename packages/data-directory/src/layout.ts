@@ -62,7 +62,10 @@ export const DATA_ENTRIES = {
   keysDraft: row('keys.restoring', LOCAL, replaceable('keys that are being restored')),
   generations: row('generations', MIGRATED, irreplaceable('the record of each file’s newest version')),
   audit: row('audit.db', DATABASE, { class: 'audit', content: 'the audit log' }),
-  witness: row('witness.db', DATABASE, { class: 'audit', content: 'checkpoints of other nodes’ audit logs' }),
+  witness: row('witness.db', DATABASE, {
+    class: 'audit',
+    content: 'checkpoints of other nodes’ audit logs, and reports of copied identities',
+  }),
   consents: row('consents.db', DATABASE, restriction('consents and revocations', 'suspend-consents')),
   journal: row(
     'compute.db',

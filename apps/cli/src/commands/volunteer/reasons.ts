@@ -17,7 +17,7 @@ const REMEDIES = {
   'person/finishing': RESUME,
   'person/finished': RESUME,
   'person/run-anyway': 'End that with: askee resume',
-  'safety/log-held': 'Check it with: askee audit verify',
+  'safety/log-held': 'Answer its alarm with: askee alarms',
   'rules/traffic-cap': 'See the cap with: askee rules show',
   'rules/hours': 'See the hours with: askee rules show',
   'rules/user-active': 'Work now with: askee resume --for 30m',
