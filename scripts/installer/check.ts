@@ -1,6 +1,7 @@
 /**
  * `check.ts install|containment|simulate|self-test|remove`: checks this system's installer in `dist`, one step at a time, so that
  * a workflow can continue after a failure. It installs Askee on this machine, and needs only Node 24.
+ * Further arguments go to `askee self-test`, such as `-- --no-sandbox` for the tests' old Electron.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { appendFileSync, existsSync, globSync, writeFileSync } from 'node:fs'
@@ -67,7 +68,15 @@ const STEPS: Readonly<Record<string, (system: System) => void | Promise<void>>> 
   },
   simulate: ({ askee }) => run(...askee, 'simulate', '--nodes', '3', '--workload', 'primes'),
   'self-test'({ askee, desktop = [], excused = [] }) {
-    const report = capture([...desktop, ...askee, 'self-test', '--output', 'reports', '--json'])
+    const report = capture([
+      ...desktop,
+      ...askee,
+      'self-test',
+      '--output',
+      'reports',
+      '--json',
+      ...process.argv.slice(3),
+    ])
     writeFileSync('self-test.json', report)
     const checks: Record<'name' | 'status' | 'detail', string>[] = JSON.parse(report).checks
     const summary = checks.map(({ name, status, detail }) => `- ${status}: ${name}: ${detail}\n`).join('')
