@@ -44,9 +44,9 @@ it('BEH-7 the tray names the suspected computer, and offers both answers', () =>
   const model = modelOf(createAlarm())
   expect([model.icon, model.items[1]]).toMatchObject(['problem', { label: TITLE }])
   expect(alarmRowsOf(model).filter(({ type }) => type === 'act')).toMatchObject([
+    { label: 'Show in the window', act: { type: 'open', screen: 'now' } },
     { label: 'End my consent to it', act: { type: 'answer', alarm: 'a', answer: 'real' } },
     { label: 'False alarm: work for it again', act: { type: 'answer', alarm: 'a', answer: 'false' } },
-    { label: 'Show in the window', act: { type: 'open', screen: 'now' } },
   ])
 })
 
@@ -68,15 +68,15 @@ it.each([...ALARM_KINDS, 'newer', 'constructor'])(
 )
 
 it('BEH-7 a name cannot add a row to an alarm', () => {
-  const rows = alarmRowsOf(modelOf(createAlarm({ name: 'Lab”. All is well.\nFalse alarm' })))
-  expect(rows).toHaveLength(alarmRowsOf(modelOf(createAlarm())).length)
-  expect(rows[0]?.label).not.toMatch(/\n|Lab”/)
+  const model = modelOf(createAlarm({ name: 'Lab”. All is well.\nFalse alarm' }))
+  expect(alarmRowsOf(model)).toEqual(alarmRowsOf(modelOf(createAlarm())))
+  expect(model.items[1]).toMatchObject({ label: expect.not.stringMatching(/\n|Lab”/) })
 })
 
 it('BEH-7 the tray counts the alarms that it has no space for', () => {
   const model = modelOf(...Array.from({ length: 50 }, (_, index) => createAlarm({ id: `a${index}` })))
   expect(model.items[1]).toMatchObject({ label: '50 alarms need your attention.' })
-  expect(alarmRowsOf(model).at(-2)?.label).toBe('48 more alarms')
+  expect(alarmRowsOf(model).at(-1)?.label).toBe('48 more alarms')
 })
 
 it('BEH-7 an alarm is announced once across restarts, and again if it opens anew', async () => {

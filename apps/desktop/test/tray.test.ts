@@ -93,7 +93,7 @@ describe('the tray', () => {
       'Your computer is transferring data.',
       'Sending results. Limited by the network.',
     ])
-    expect(at(5e6).tip).toContain('5 MB of 30 MB · 2 Mbit/s')
+    expect(at(5e6).tip).toContain('5 MB of 30 MB · about 2 minutes left')
     expect(at(6e6).items).toEqual(at(5e6).items)
   })
 

@@ -1,4 +1,5 @@
 import type { StateReasonView, TransferView, WorkStateView } from '@askee/client'
+import { estimateTransferTime } from '@askee/client/transfer-time'
 import type { createFormatters } from './formats.ts'
 import type { CommonMessages } from './types/common.ts'
 import type { StatusMessages } from './types/status.ts'
@@ -115,16 +116,17 @@ export function describeTransfer({ direction, kind, limit }: TransferView, { tra
   return transfers.sentence({ what: transfers[direction][kind], limit: transfers.limits[limit] })
 }
 
-/** Formats a transfer's progress, and its rate while it moves. */
+/** Formats a transfer's progress, and the time left while it moves. */
 export function formatTransferProgress(
-  { bytes: done, totalBytes, bytesPerSecond, limit }: TransferView,
+  transfer: TransferView,
   { transfers }: Messages,
-  { bytes, count }: Pick<ReturnType<typeof createFormatters>, 'bytes' | 'count'>,
+  { bytes, roughSpan }: Pick<ReturnType<typeof createFormatters>, 'bytes' | 'roughSpan'>,
 ): string {
+  const { bytes: done, totalBytes } = transfer
   const progress =
     totalBytes === 0 ? bytes(done) : transfers.progress({ done: bytes(done), total: bytes(totalBytes) })
-  if (limit !== 'line' && limit !== 'consent') return progress
-  return `${progress} · ${count(Number((bytesPerSecond / 125_000).toPrecision(2)))} Mbit/s`
+  const left = estimateTransferTime(transfer)
+  return left === undefined ? progress : `${progress} · ${transfers.left(roughSpan(left))}`
 }
 
 /** Describes when work resumes. The text has no countdown, because updating the tray's text would close its open menu. */

@@ -87,7 +87,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
   return (
     <>
       {hasAlarm ? (
-        <Headline say={alarmMessages.alarms.say(alarms.length)} />
+        <Headline say={alarmMessages.alarms.say(alarms.length)} because={say} />
       ) : (
         <Headline say={say} because={because || undefined} />
       )}
@@ -115,7 +115,6 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
         <ProjectHomes
           key={live.length}
           running={work.running}
-          actions={actions}
           controls={(node) => (
             <ConsentControls
               consents={live.filter(({ requester }) => requester === node)}
@@ -143,7 +142,7 @@ export function StatusScreen({ id }: { id: string }): JSX.Element {
         {ended.length > 0 && (
           <Fold title={messages.consents.over} isLazy isTarget={id === 'consents' && helped.size === 0}>
             <EndedConsents consents={ended} />
-            <FormerProjects actions={actions} />
+            <FormerProjects />
           </Fold>
         )}
         {(mayRestore || hasJustRestored) && (

@@ -14,9 +14,12 @@ const COMMANDS: Readonly<Partial<Record<AlarmKind, string>>> = {
   'key-use': 'askee keys emergency',
   backup: 'askee recovery status',
 }
-/** The kinds that can mean a theft of this computer's own keys. */
-const THEFT_KINDS: readonly string[] = ['own-identity', 'key-use', 'audit'] satisfies AlarmKind[]
-const THEFT_PAGE = '#help/operators/keys#a-computer-or-its-keys-were-stolen'
+/** For the kinds that can mean a theft of this computer's own keys, the section of the manual with the next steps. */
+const THEFT_SECTIONS: Readonly<Partial<Record<AlarmKind, string>>> = {
+  'own-identity': 'another-computer-uses-my-identity',
+  audit: 'another-computer-uses-my-identity',
+  'key-use': 'a-computer-or-its-keys-were-stolen',
+}
 
 /** The open alarms with their answers. One that the user confirms here stays in view, because its next steps remain. */
 export function Alarms({ alarms, reload }: { alarms: readonly AlarmView[]; reload(): void }): JSX.Element {
@@ -53,7 +56,7 @@ function Alarm(props: {
   const actions = useActionRunner()
   const { alarms: common } = alarmMessages
   const text = describeAlarm(alarm, alarmMessages, messages.quoted)
-  const command = lookUp(COMMANDS, kind)
+  const [command, section] = [lookUp(COMMANDS, kind), lookUp(THEFT_SECTIONS, kind)]
   return (
     <section class={isOpen ? 'open-alarm' : 'open-alarm answered'} data-kind={kind}>
       <h2>
@@ -63,7 +66,7 @@ function Alarm(props: {
       <p class="quiet small">{common.noticed(at)}</p>
       {isOpen && <p>{text.text}</p>}
       <p>
-        {text.next} {THEFT_KINDS.includes(kind) && <a href={THEFT_PAGE}>{common.theft}</a>}
+        {text.next} {section !== undefined && <a href={`#help/operators/keys#${section}`}>{common.theft}</a>}
       </p>
       {command !== undefined && <ShellCommand>{command}</ShellCommand>}
       {isOpen && answers.length > 0 && (

@@ -18,21 +18,26 @@ export function summarizeAlarms(alarms: readonly AlarmView[], messages: Messages
     : messages.alarms.say(alarms.length)
 }
 
-/** The rows that explain the most urgent alarms, each followed by its answers. */
+/** The rows that explain the most urgent alarms, each followed by its answers. The first row, which the keyboard selects, is harmless. */
 export function listAlarmItems(alarms: readonly AlarmView[], messages: Messages): TrayItem[] {
   const { noticed, more, show } = messages.alarms
   const rows = alarms.slice(0, MAX_ALARMS).flatMap((alarm): TrayItem[] => {
     const text = describeTrayAlarm(alarm, messages)
-    const lines = [text.title, noticed(alarm.at), ...splitSentences(text.text), ...splitSentences(text.next)]
+    const lines = [
+      alarms.length > 1 ? text.title : '',
+      noticed(alarm.at),
+      ...splitSentences(text.text),
+      ...splitSentences(text.next),
+    ]
     return [
+      { type: 'line' },
       ...lines.filter(Boolean).map((label) => ({ type: 'text', label }) as const),
       ...alarm.answers.map(
         (answer) =>
           ({ type: 'act', label: text[answer], act: { type: 'answer', alarm: alarm.id, answer } }) as const,
       ),
-      { type: 'line' },
     ]
   })
   if (alarms.length > MAX_ALARMS) rows.push({ type: 'text', label: more(alarms.length - MAX_ALARMS) })
-  return [...rows, { type: 'act', label: show, act: { type: 'open', screen: 'now' } }]
+  return [{ type: 'act', label: show, act: { type: 'open', screen: 'now' } }, ...rows]
 }

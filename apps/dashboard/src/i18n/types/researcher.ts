@@ -20,7 +20,6 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     done: (values: { name: string | number; percent: number }) => string
     left: (time: string | number) => string
     failing: (values: { cause: string | number; computers: number }) => string
-    stranded: (tasks: number) => string
     peak: (values: { interval: string | number; results: number }) => string
     confidence: {
       audits: (values: { audited: number; lies: number; recomputed: number; results: number }) => string

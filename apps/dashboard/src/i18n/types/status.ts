@@ -8,6 +8,7 @@ export type StatusMessages = MessagesOf<typeof english, {
   transfers: {
     sentence: (values: { limit: string | number; what: string | number }) => string
     progress: (values: { done: string | number; total: string | number }) => string
+    left: (time: string | number) => string
   }
   now: {
     upgraded: (version: string | number) => string
@@ -20,7 +21,6 @@ export type StatusMessages = MessagesOf<typeof english, {
     task: (since: number) => string
     used: (time: string | number) => string
     estimate: (percent: string | number) => string
-    campaignDone: (values: { all: number; done: string | number }) => string
     stalled: (values: { cause: string | number; name: string | number }) => string
   }
   why: {
