@@ -3,6 +3,10 @@
 /** Every command, with the options that it inherits when a message suggests it. */
 export const COMMANDS: readonly string[] = [
   'agent --data --control',
+  'alarms --data --control --host',
+  'alarms false --data --control --host',
+  'alarms list --data --control --host',
+  'alarms real --data --control --host',
   'announce --data --control --host',
   'audit accept --data --control',
   'audit compliance --data --control',
@@ -64,6 +68,7 @@ export const COMMANDS: readonly string[] = [
   'fleet alert --device-key --pkcs11-module --pkcs11-token --pin-file --device-passphrase-file',
   'fleet code',
   'fleet codes',
+  'fleet dismiss',
   'fleet init',
   'fleet join',
   'fleet leave --data --control',
@@ -194,6 +199,7 @@ export const COMMANDS: readonly string[] = [
   'volunteers forget --data --control --host',
   'volunteers label --data --control --host',
   'volunteers list --data --control --host',
+  'volunteers move --data --control --host',
   'volunteers own --data --control --host',
   'volunteers readmit --data --control --host',
   'volunteers remove --data --control --host',
