@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildIfChanged, listRecursively } from '@askee/build-tools'
+import { buildIfChanged, listRecursively, trimZod } from '@askee/build-tools'
 import type { OutputChunk, Plugin } from 'rolldown'
 import { LANGUAGES } from '../src/i18n/languages.ts'
 import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'
@@ -57,7 +57,9 @@ async function bundle(
     // The oldest supported browser, the Chromium of Electron 9.
     transform: { target: 'chrome83' },
     logLevel: 'warn',
-    plugins: [dropRouteSummaries, ...plugins],
+    plugins: [dropRouteSummaries, trimZod, ...plugins],
+    // Otherwise `@askee/core` brings its CBOR codec, which no page uses.
+    treeshake: { moduleSideEffects: [{ test: /node_modules.cborg|packages.core.src/, sideEffects: false }] },
   })
   // The only code that loads on demand is the QR decoder, and the manual's parser and search. The agent serves these names.
   const { output } = await build.generate({

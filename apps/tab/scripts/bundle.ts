@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { findOwningPackages } from '@askee/build-tools'
+import { findOwningPackages, trimZod } from '@askee/build-tools'
 import { getOrInsert } from '@askee/core'
 import type { Plugin } from 'rolldown'
 
@@ -119,15 +119,6 @@ const trimLogs: Plugin = {
   transform: {
     filter: { id: /node_modules.@?libp2p.*\.js$/ },
     handler: (code) => code.replace(/^( +)((\w+\.)?log(\.trace|\.error)?\()/gm, '$1false && $2'),
-  },
-}
-
-/** Removes zod's conversion to JSON Schema, which only the API reference uses. */
-const trimZod: Plugin = {
-  name: 'trim-zod',
-  transform: {
-    filter: { id: /zod.v4.classic.schemas\.js$/ },
-    handler: (code) => code.replace(/^ +.*(processJSONSchema = \(ctx|JSONSchemaMethod\().*[;,]$/gm, ''),
   },
 }
 

@@ -73,7 +73,7 @@ it.skipIf(!isChromiumInstalled)('GOV-9 the windows of both sides show a result o
     [requester, 'volunteers'],
   ] as const) {
     const page = await openDashboardPage(agent, browser, screen)
-    await page.getByText(/of 41.9 MB · .* Mbit/).waitFor()
+    await page.getByText(/of 41.9 MB · about .* left/).waitFor()
     expect(await findProblemsInAllLooks(page, `transfer-${screen.split('/')[0]}`)).toEqual([])
     await page.close()
   }
