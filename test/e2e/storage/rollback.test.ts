@@ -244,6 +244,28 @@ describe('a copy of a disk whose user accepts its alarm', () => {
     DEADLINE_MS,
   )
 
+  it.each([
+    ['false', 'admitted'],
+    ['unblock', 'admitted'],
+    ['real', 'blocked'],
+  ] as const)(
+    "BEH-7 is decided by the project's owner with %s, which leaves the identity %s",
+    async (answer, status) => {
+      const project = await mesh.host('project')
+      const volunteer = await mesh.hostVolunteer('volunteer', project)
+      await runTask(project)
+      await (await takeOver('volunteer', volunteer, project)).stop()
+      await mesh.host('volunteer', project.addresses)
+      const { id } = await alarmed(project, 'partner-identity')
+      if (answer === 'unblock') await project.client.changeVolunteer(volunteer.node, { decision: null })
+      else await project.client.answerAlarm(id, { answer })
+      expect(await alarmsOf(project)).toEqual([])
+      // The original also reports that it has stopped, which the admission status leaves out.
+      expect((await project.client.volunteers({})).volunteers).toMatchObject([{ admission: status }])
+    },
+    DEADLINE_MS,
+  )
+
   it(
     "BEH-7 stops a volunteer's work for a project when the original returns, until the volunteer's owner decides",
     async () => {
