@@ -76,6 +76,22 @@ describe.each([
     })
   })
 
+  it('BEH-7 takes no new proof after the first day, so one lucky guess of the markers does not reveal the secret', async () => {
+    const { partners = [] } = structuredClone(backups.after.kept) ?? {}
+    // This node stands in for a thief's lucky guess: its markers are right, but its proof is new.
+    const lucky = { v: 1 as const, partners: partners.map((one) => ({ ...one, since: time.now() })) }
+    work(await restore({ kept: lucky }, { seed: 10 }))
+    work(await restore({ kept: undefined }, { seed: 10 }))
+    expect(observer.markers.partners()).toMatchObject([{ alarm: { cause: 'impostor' } }])
+  })
+
+  it('BEH-7 detects a thief of the keys who opens many sessions before it uses any', async () => {
+    const thief = await restore({ kept: undefined }, { seed: 10 })
+    const sessions = Array.from({ length: 10 }, () => openMarkerTestSession(thief, observer, time))
+    for (const session of sessions) session.ask()
+    expect(observer.markers.partners()).toMatchObject([{ alarm: { cause: 'impostor' } }])
+  })
+
   it('BEH-7 presents one outdated token at most, because 0.6.0 forgives no more', async () => {
     const restored = await restore(backups.after)
     const header = { kind: FRAME_KINDS.request, seq: 1, ts: time.now(), checkpoint: false }

@@ -90,7 +90,8 @@ export function createMarkerCodec(
   /** Selects markers until the partners share a long-term secret. It is seeded only by the session's secret. */
   const firstRatchet = ratchetOf(role, EMPTY)
   let pair: { own: MarkerKeyRatchet; theirs: MarkerKeyRatchet; secret: Uint8Array } | undefined
-  let suspicion = isSuspicionFresh() ? shared.suspicion : 0
+  /** It starts at the first message, so that sessions which were opened in advance inherit the evidence too. */
+  let suspicion: number | undefined
   /** The clone-detection token for this node's next session. It is saved once the current session gets a response. */
   let nextToken =
     role === 'initiator' && conv === TOKEN_CONVERSATION && partner.since !== null
@@ -135,6 +136,7 @@ export function createMarkerCodec(
   const addEvidence = (verification: MarkerVerificationResult, readingSince: Milliseconds): void => {
     components.verified(verification, clock.monotonic() - readingSince)
     if (verification.evidence < 0) partner.right = clock.now()
+    suspicion ??= isSuspicionFresh() ? shared.suspicion : 0
     suspicion = Math.max(0, suspicion + verification.evidence)
     if (verification.evidence <= 0) return
     shared.suspicion = isSuspicionFresh() ? Math.max(shared.suspicion, suspicion) : suspicion
@@ -214,7 +216,8 @@ export function createMarkerCodec(
           partner.since = clock.now()
           changed()
         }
-        if (isGenuine && restoreProof !== undefined && !isStoredProof(restoreProof)) {
+        // Later, an impostor who guesses one message's markers could plant its own proof, and so obtain the secret.
+        if (isGenuine && !isActive() && restoreProof !== undefined && !isStoredProof(restoreProof)) {
           partner.restoreProof = Uint8Array.from(restoreProof)
           changed()
         }
