@@ -35,6 +35,11 @@ const SOURCES: readonly Source[] = [
     },
   },
   {
+    file: 'test/e2e/window/impostors.test.ts',
+    tests: 'comes first',
+    pictures: { alarm: ['alarm-desktop-light', '-crop x460+0+0'] },
+  },
+  {
     file: 'test/e2e/window/jobs.test.ts',
     tests: 'guides the researcher',
     pictures: { 'new-job': ['new-job'] },
