@@ -128,6 +128,12 @@ export function NewJobScreen(): JSX.Element {
   return (
     <>
       <Headline say={text.say} because={text.because} />
+      {form.program.size + form.inputs.size === 0 && (
+        <p class="quiet">
+          <Button text={jobHints.example} class="link" onClick={() => change(createExampleJob())} />{' '}
+          {jobHints.exampleNote}
+        </p>
+      )}
       <ul class="part rows job-form">
         <li>
           <label class="name" for="name">
@@ -207,12 +213,6 @@ export function NewJobScreen(): JSX.Element {
       </ul>
       {purpose !== undefined && <ShortageNotice f={form.f} onLower={(f) => change({ f })} />}
       <AdmissionSetting />
-      {form.program.size + form.inputs.size === 0 && (
-        <p class="quiet">
-          <Button text={jobHints.example} class="link" onClick={() => change(createExampleJob())} />{' '}
-          {jobHints.exampleNote}
-        </p>
-      )}
       <div class="acts">
         <ActionButton
           text={text.start(Math.max(1, form.inputs.size))}
