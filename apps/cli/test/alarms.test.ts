@@ -1,7 +1,7 @@
 import type { AlarmView } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { expect, it } from 'vitest'
-import { formatAlarms, listAlarms } from '../src/commands/alarms/format.ts'
+import { formatAlarms, formatOutcome, listAlarms } from '../src/commands/alarms/format.ts'
 
 const ALARM: AlarmView = {
   id: 'project-impostor-12D3KooWabcdefgh',
@@ -25,4 +25,26 @@ it('BEH-7 treats an agent without the list as having no alarms, but reports othe
   const failing = (code: string) => ({ alarms: () => Promise.reject(new AskeeError(code, '')) })
   expect(await listAlarms(failing('control/not-found'))).toEqual([])
   await expect(listAlarms(failing('control/internal'))).rejects.toThrow()
+})
+
+const OWN: AlarmView = { ...ALARM, id: 'own-identity-12D3KooWabcdefgh', kind: 'own-identity' }
+const AUDIT: AlarmView = { ...ALARM, id: 'audit-12D3KooWabcdefgh', kind: 'audit' }
+
+it('BEH-7 gives the steps for a volunteer and for a project after a confirmed theft', () => {
+  const text = formatOutcome(OWN, 'real', [OWN]).join('\n')
+  expect(text).toContain('askee help operators/keys#a-computer-or-its-keys-were-stolen')
+  expect(text).toContain('askee help operators/alarms#win-your-volunteers-back')
+})
+
+it('BEH-7 reports a confirmed audit alarm as open, because it continues as an alarm about the identity', () => {
+  expect(formatOutcome(AUDIT, 'real', [OWN])).toEqual(formatOutcome(OWN, 'real', [OWN]))
+})
+
+it('BEH-7 warns that accepting the data suspends the consents', () => {
+  expect(formatOutcome(AUDIT, 'false', []).join('\n')).toContain('suspended')
+})
+
+it('BEH-7 shows how a blocked volunteer’s owner regains its standing', () => {
+  const text = formatOutcome({ ...ALARM, kind: 'volunteer-impostor' }, 'real', []).join('\n')
+  expect(text).toContain(`askee volunteers move ${ALARM.node} NEW`)
 })

@@ -21,7 +21,7 @@ import { findStoreRollback } from './store-fingerprints.ts'
 const STEPS_AFTER_THEFT = 'askee help operators/keys#another-computer-uses-my-identity'
 const ACCEPT = 'askee audit accept --reason WHY'
 const RESTORE_ADVICE = `If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. If you restored it, put the newest copy back, or accept this state with ${ACCEPT}. If you did neither, treat the keys as stolen: ${STEPS_AFTER_THEFT}`
-const COPY_ADVICE = `If the other computer is not yours, the keys were stolen. Keep this data, and ask each project's owner to move your standing to a new identity: ${STEPS_AFTER_THEFT}. If it is yours, stop it for good, and continue here with ${ACCEPT}.`
+const COPY_ADVICE = `If the other computer is not yours, the keys were stolen. Keep this data, and continue with a new identity: ${STEPS_AFTER_THEFT}. If it is yours, stop it for good, and continue here with ${ACCEPT}.`
 
 /** What the owner can do about an alarm. */
 export function adviceFor(code: AlarmCode): string {

@@ -53,10 +53,53 @@ function formatAlarm(alarm: AlarmView): string[] {
   )
 }
 
-export function formatStepAfterConfirming({ kind }: AlarmView): string {
-  return kind === 'key-use'
-    ? 'All work is paused. Replace the keys with: askee keys emergency --reason TEXT'
-    : 'What to do next: askee help operators/alarms'
+/**
+ * Formats the effect of an answer, and the next steps.
+ * @param remaining the alarms that are open after the answer
+ */
+export function formatOutcome(
+  alarm: AlarmView,
+  answer: AlarmAnswer,
+  remaining: readonly AlarmView[],
+): string[] {
+  // A confirmed audit alarm continues as an alarm about the identity.
+  const isOpen = remaining.some((one) => one.id === alarm.id || (isOwn(alarm) && isOwn(one)))
+  return [
+    isOpen ? 'The alarm stays open.' : 'The alarm is closed.',
+    ...(answer === 'real' ? formatStepsAfterConfirming(alarm) : []),
+    ...(answer === 'false' && isOwn(alarm)
+      ? ['Any consents that you gave are suspended until you resume them. See them with: askee consent list']
+      : []),
+    ...(remaining.length > Number(isOpen) ? ['Other alarms are open: askee alarms'] : []),
+  ]
+}
+
+function isOwn({ kind }: AlarmView): boolean {
+  return kind === 'own-identity' || kind === 'audit'
+}
+
+function formatStepsAfterConfirming({ kind, node }: AlarmView): string[] {
+  switch (kind) {
+    case 'own-identity':
+    case 'audit':
+      return [
+        'This computer stays stopped, because its identity key cannot be replaced. Keep its data, and continue with a new identity.',
+        'As a volunteer: askee help operators/keys#a-computer-or-its-keys-were-stolen',
+        'As a project: askee help operators/alarms#win-your-volunteers-back',
+      ]
+    case 'project-impostor':
+      return [
+        'Your consent has ended. To help again, get a new invitation from the project in a way that you trust.',
+      ]
+    case 'volunteer-impostor':
+      return [
+        `It is blocked. When its owner has joined with a new identity, run: askee volunteers move ${node} NEW`,
+      ]
+    case 'key-use':
+      return ['All work is paused. Replace the keys with: askee keys emergency --reason TEXT']
+    default:
+      return ['What to do next: askee help operators/alarms']
+  }
 }
 
 function formatNextStep(alarm: AlarmView): string {

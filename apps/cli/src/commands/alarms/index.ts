@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printResult } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { formatAlarms, formatStepAfterConfirming, shortAlarmId } from './format.ts'
+import { formatAlarms, formatOutcome, shortAlarmId } from './format.ts'
 
 export function createAlarmsCommand(): Command {
   return new Command('alarms')
@@ -32,12 +32,7 @@ function createAnswerCommand(answer: AlarmAnswer, description: string): Command 
       const client = createClient(options)
       const alarm = findAlarm(await client.alarms(), id)
       const remaining = await client.answerAlarm(alarm.id, { answer })
-      const isOpen = remaining.some((one) => one.id === alarm.id)
-      const lines = [
-        isOpen ? 'The alarm stays open.' : 'The alarm is closed.',
-        ...(answer === 'real' ? [formatStepAfterConfirming(alarm)] : []),
-        ...(remaining.length > Number(isOpen) ? ['Other alarms are open: askee alarms'] : []),
-      ]
+      const lines = formatOutcome(alarm, answer, remaining)
       printResult(options, remaining, makeCommandsPasteable(lines.join('\n')))
     })
 }
