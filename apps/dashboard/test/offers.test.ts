@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { type Installer, listOffers, listSteps } from '../src/invitation-page/downloads/offers.ts'
+import { type Installer, isOutdated, listOffers, listSteps } from '../src/invitation-page/downloads/offers.ts'
 
 function installer(name: string, properties: Partial<Installer> = {}): Installer {
   return {
@@ -41,4 +41,17 @@ it('DIS-6 quotes a file name in a command', () => {
   expect(listSteps([installer("it's (1).deb")])[0]?.command).toBe(
     String.raw`sudo apt install './it'\''s (1).deb'`,
   )
+})
+
+it('DIS-6 counts an installer as outdated only beside a newer one for the same system and CPU', () => {
+  const windows = { kind: 'exe', system: 'windows' } as const
+  const offers = listOffers([
+    installer('Askee-0.10.0-x64-setup.exe', windows),
+    installer('Askee-0.6.0-x64-setup.exe', windows),
+    installer('Askee-0.6.0-arm64-setup.exe', { ...windows, processor: 'arm64' }),
+    installer('Askee Setup.exe', windows),
+    installer('Askee-0.6.0-x64.dmg', { kind: 'dmg', system: 'mac' }),
+  ])
+  const outdated = offers.filter((offer) => isOutdated(offer, offers))
+  expect(outdated.map(([{ name }]) => name)).toEqual(['Askee-0.6.0-x64-setup.exe'])
 })

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { readLinkFromFile } from '@askee/discovery/pictures'
+import { describeInstallerName } from '@askee/server/installers'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createPng } from '../../../packages/projects/test/pictures.ts'
@@ -268,6 +269,22 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
       `Askee Setup.join-1-${created.url.split('/').at(-1)}.exe`,
     )
     expect(await page.innerText('main')).toContain('works only in the project’s own network')
+  })
+
+  it('DIS-6 offers the newest installer, and lists an older one by its name under the other downloads', async () => {
+    const installers = ['0.6.0', '0.7.0']
+      .map((version) => `Askee-${version}-x64-setup.exe`)
+      .map((name) => ({ name, href: name, ...describeInstallerName(name) }))
+    const { page } = await visit(created.url, DESKTOP, (html) =>
+      html.replace(/(?<="installers":)\[.*?\]/, JSON.stringify(installers)),
+    )
+    await page.getByText('Get the Askee app').waitFor()
+    const main = page.getByRole('link', { name: 'Download for Windows' })
+    expect(await main.evaluateAll((links) => links.map((link) => link.getAttribute('href')))).toEqual([
+      'Askee-0.7.0-x64-setup.exe',
+    ])
+    await page.getByText('Other downloads').click()
+    await page.getByRole('link', { name: 'Download Askee-0.6.0-x64-setup.exe' }).waitFor()
   })
 
   it('DIS-6 does not offer the npm package as the app', async () => {

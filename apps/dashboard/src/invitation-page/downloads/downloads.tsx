@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { bytes, defineMessages } from '../../i18n/index.ts'
 import english from '../i18n/en/downloads.json' with { type: 'json' }
 import type { DownloadsMessages } from '../i18n/types/downloads.ts'
-import { type Installer, listOffers, listSteps, type Offer } from './offers.ts'
+import { type Installer, isOutdated, listOffers, listSteps, type Offer } from './offers.ts'
 
 export const { downloads: downloadMessages } = defineMessages<DownloadsMessages>(english)
 const text = downloadMessages
@@ -11,7 +11,7 @@ const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux' }
 
 export type DesktopSystem = keyof typeof SYSTEM_NAMES
 
-/** The app for the visitor's system, followed by all other downloads. */
+/** The newest app for the visitor's system, followed by all other downloads. */
 export function Downloads(props: {
   installers: readonly Installer[]
   system: DesktopSystem
@@ -20,7 +20,9 @@ export function Downloads(props: {
 }): JSX.Element {
   const { system, offersTab } = props
   const offers = listOffers(props.installers)
-  const apps = offers.filter(([first]) => first.system === system && first.hasApp)
+  const apps = offers.filter(
+    (offer) => offer[0].system === system && offer[0].hasApp && !isOutdated(offer, offers),
+  )
   const others = offers.filter((offer) => !apps.includes(offer))
   return (
     <section class="part">
@@ -37,7 +39,7 @@ export function Downloads(props: {
         <details>
           <summary>{text.others}</summary>
           {others.map((offer) => (
-            <OfferSteps key={offer[0].href} offer={offer} />
+            <OfferSteps key={offer[0].href} offer={offer} isOld={isOutdated(offer, offers)} />
           ))}
         </details>
       )}
@@ -46,10 +48,11 @@ export function Downloads(props: {
   )
 }
 
-function OfferSteps({ offer, isMain }: { offer: Offer; isMain?: boolean }): JSX.Element {
+function OfferSteps(props: { offer: Offer; isMain?: boolean; isOld?: boolean }): JSX.Element {
+  const { offer, isMain, isOld } = props
   const [{ system, hasApp }] = offer
   const label = (name: string): string =>
-    system !== 'node' && hasApp && offer.length === 1
+    system !== 'node' && hasApp && offer.length === 1 && !isOld
       ? text.download(SYSTEM_NAMES[system])
       : text.downloadFile(name)
   return (

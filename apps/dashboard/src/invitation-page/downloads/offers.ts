@@ -49,6 +49,17 @@ export function listOffers(installers: readonly Installer[]): Offer[] {
   return offers.filter(([first]) => !included.has(first))
 }
 
+/** Whether another offer has a higher version in its file name, and the same kind, CPU and app. */
+export function isOutdated([installer]: Offer, offers: readonly Offer[]): boolean {
+  const versionOf = ({ name }: Installer): string | undefined => /\d+\.\d+\.\d+/.exec(name)?.[0]
+  const { kind, processor, hasApp } = installer
+  const version = versionOf(installer)
+  if (version === undefined) return false
+  return offers
+    .filter(([other]) => other.kind === kind && other.processor === processor && other.hasApp === hasApp)
+    .some(([other]) => version.localeCompare(versionOf(other) ?? version, 'en', { numeric: true }) < 0)
+}
+
 /** Returns the steps from the finished download to the invitation's terms. */
 export function listSteps(offer: Offer): Step[] {
   const [{ kind, signature, nameWithInvitation }] = offer
