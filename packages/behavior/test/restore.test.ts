@@ -105,8 +105,8 @@ describe.each([
 })
 
 describe('a stored alarm', () => {
-  const start = async (cause: 'copy' | 'impostor', seed: Uint8Array<ArrayBuffer> | undefined) => {
-    const partner = { peer: 'alice', secret: new Uint8Array(32), since: 1, right: 1, tokens: [] }
+  const start = async (cause: 'copy' | 'impostor', seed: Uint8Array<ArrayBuffer> | undefined, since = 1) => {
+    const partner = { peer: 'alice', secret: new Uint8Array(32), since, right: 1, tokens: [] }
     const kept = { v: 1 as const, seed, partners: [{ ...partner, alarm: { at: 2, cause } }] }
     const { markers } = await createMarkerTestNode('bob', new VirtualTime(), { kept })
     return markers.alarmOf('alice' as NodeId)?.cause
@@ -114,6 +114,10 @@ describe('a stored alarm', () => {
 
   it('BEH-7 survives a restart', async () => {
     expect(await start('copy', new Uint8Array(32))).toBe('copy')
+  })
+
+  it('BEH-7 ends at an update if 0.6.0 has since accepted the suspect', async () => {
+    expect(await start('impostor', undefined, 3)).toBeUndefined()
   })
 
   it('BEH-7 survives an update from 0.6.0, unless a restore may have caused it', async () => {

@@ -54,6 +54,17 @@ describe('a standing that the researcher moves after a theft', () => {
     expect([apply(LATER, 'q'), status(NEW)]).toEqual(['admitted', 'retired'])
   })
 
+  it('BEH-7 is distinguished from one that a recovery code moved, and is not promised to move back', () => {
+    const { admission, apply } = createProject()
+    const block = () => admission.change(STOLEN, { decision: 'blocked' })
+    apply(THIEF, 'p')
+    expect(admission.isTransferred(STOLEN)).toBe(false)
+    expect(block).toThrow(/It moves back/)
+    admission.transfer(STOLEN, NEW)
+    expect([STOLEN, THIEF, NEW].map((node) => admission.isTransferred(node))).toEqual([true, true, false])
+    expect(block).toThrow(/you moved its standing to new$/)
+  })
+
   it('BEH-7 is taken from a thief who has replaced the code and moved on', () => {
     const { admission, apply, claim, status } = createProject()
     admission.replacePersonality(claim(STOLEN, 'p'), claim(STOLEN, 't'))

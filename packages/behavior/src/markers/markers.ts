@@ -95,6 +95,9 @@ export interface MarkerService extends Startable {
   partners(): readonly PartnerStatus[]
   /** The open alarm about a peer. Only `accept` ends it. */
   alarmOf(peer: NodeId): PartnerStatus['alarm']
+  /** Records that the owner has confirmed the alarm about a peer. The peer stays suspected. */
+  confirm(peer: NodeId): void
+  isConfirmed(peer: NodeId): boolean
   /** A peer's risk tier: 3 while it is demoted, 2 while its messages are unusual, otherwise 1. */
   tierOf(peer: NodeId): RiskTier
   /**
@@ -262,6 +265,13 @@ export function createMarkerService(
       })
     },
     alarmOf: (peer) => partners.get(peer)?.alarm ?? null,
+    confirm(peer) {
+      const partner = partners.get(peer)
+      if (!partner?.alarm) return
+      partner.isConfirmed = true
+      write()
+    },
+    isConfirmed: (peer) => partners.get(peer)?.isConfirmed === true,
     tierOf,
     onAlarm: listeners.add,
     onDemotion: demotionListeners.add,
@@ -278,6 +288,7 @@ export function createMarkerService(
       }
       if (isSilentSinceAlarm(partner)) discardPairSecret(partner)
       partner.alarm = null
+      delete partner.isConfirmed
       const profile = workload.profileOf(partner.peer)
       if (profile !== undefined) dismissDemotion(profile)
       const evidence = shared.get(partner.peer)
@@ -291,7 +302,10 @@ export function createMarkerService(
       const stored = memory.read()
       for (const partner of stored?.partners ?? []) partners.set(partner.peer, partner)
       if (stored?.seed === undefined) {
-        for (const partner of partners.values()) if (hasObsoleteAlarm(partner)) partner.alarm = null
+        for (const partner of [...partners.values()].filter(hasObsoleteAlarm)) {
+          logger.warn({ peer: partner.peer, ...partner.alarm }, 'an alarm of an earlier version was closed')
+          partner.alarm = null
+        }
         // The new seed is written at once, so that it precedes every backup.
         write()
       } else seed = stored.seed
@@ -308,7 +322,6 @@ function emptyEvidence(): PartnerSuspicion {
   return {
     suspicion: 0,
     suspectedAt: NEVER,
-
     lastLogged: undefined,
     cloneDetectors: new Map(),
   }

@@ -25,6 +25,8 @@ export const partnerMarkerStateSchema = z.object({
   /** When the last correctly marked message arrived. */
   right: z.number(),
   alarm: z.object({ at: z.number(), cause: causeSchema }).nullable(),
+  /** Set once the owner has confirmed the alarm as real. */
+  isConfirmed: z.literal(true).optional(),
   /** The single-use token with which this node opens its next session, for each conversation. See `CloneDetector`. */
   tokens: z
     .array(z.object({ conv: z.string().max(64), token: exactBytes(CLONE_DETECTION_TOKEN_BYTES) }))

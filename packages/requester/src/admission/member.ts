@@ -27,6 +27,8 @@ export interface MemberRecord {
   readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */
   readonly successor?: NodeId | undefined
+  /** Set if the researcher retired the node, rather than a recovery code. */
+  readonly isTransferred?: true | undefined
   /** A retired node's own part of the totals. It does not inherit that part if the standing moves back. */
   readonly earned?: InheritedTotals | undefined
   /** The nodes that had this standing before, and their totals. */
@@ -109,6 +111,7 @@ export function mergeMembers(from: MemberRecord, to: MemberRecord): MemberRecord
     ...to,
     created: from.created,
     successor: undefined,
+    isTransferred: undefined,
     earned: undefined,
     label: kept.label ?? to.label,
     decision: decided.decision,

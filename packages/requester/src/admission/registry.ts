@@ -164,7 +164,9 @@ export class AdmissionRegistry implements Admission {
     if (before.successor !== undefined)
       throw new AskeeError(
         'admission/retired',
-        `${node} is retired: its standing moved to ${before.successor}. It moves back when the volunteer agrees again on the retired computer`,
+        this.isTransferred(node)
+          ? `${node} is retired: you moved its standing to ${this.holderOf(node)}`
+          : `${node} is retired: its standing moved to ${before.successor}. It moves back when the volunteer agrees again on the retired computer`,
       )
     const record: MemberRecord = {
       ...(decision === undefined ? before : applyDecision(before, decision, store.invitations.size)),
@@ -183,6 +185,10 @@ export class AdmissionRegistry implements Admission {
 
   holderOf(node: NodeId): NodeId {
     return this.#mover.holderOf(node)
+  }
+
+  isTransferred(node: NodeId): boolean {
+    return this.#mover.isTransferred(node)
   }
 
   siteOf(node: NodeId): NodeId | undefined {

@@ -65,6 +65,11 @@ export class StandingMover {
     return successor === undefined ? node : this.holderOf(successor)
   }
 
+  isTransferred(node: NodeId): boolean {
+    const { successor, isTransferred } = this.#components.recordOf(node)
+    return successor !== undefined && (isTransferred ?? this.isTransferred(successor))
+  }
+
   /**
    * Gives the standing that `former` has or had to `node`, on the researcher's decision, and lifts its block. A thief of the disk
    * has every earlier personality too, so none of them moves the standing again.
@@ -83,7 +88,8 @@ export class StandingMover {
     }
     const replaced = [...new Set([...(from.replaced ?? []), ...personalitiesOf(from)])]
     const { totals, retired } = this.#retire(holder, node)
-    this.#components.store().writeMove(holder, retired, node, {
+    const transferred: MemberRecord = { ...retired, isTransferred: true }
+    this.#components.store().writeMove(holder, transferred, node, {
       ...mergeMembers(from.decision === 'blocked' ? applyDecision(from, null, 0) : from, to),
       personality: to.personality && !replaced.includes(to.personality.id) ? to.personality : undefined,
       predecessors: [...(to.predecessors ?? []), ...(from.predecessors ?? []), holder],

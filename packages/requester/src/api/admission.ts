@@ -91,6 +91,8 @@ export interface Admission {
   transfer(former: NodeId, node: NodeId): void
   /** The node that has this node's standing now, which is the node itself unless it is retired. */
   holderOf(node: NodeId): NodeId
+  /** Whether `transfer` has moved the standing that this node had. */
+  isTransferred(node: NodeId): boolean
   /**
    * Moves a personality's standing to the node of a claim that is newer than the known one, and retires its previous node.
    * @param previous the last claim of that personality that is known from elsewhere

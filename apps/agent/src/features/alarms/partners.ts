@@ -20,14 +20,16 @@ const EVIDENCE: Readonly<Record<MarkerAlarm['cause'], string>> = {
 
 /**
  * The alarms about impostors and demoted nodes. After the answer `real` the detector keeps its suspicion, so that the key stays
- * distrusted. The alarm is closed because the node is then blocked, or has no consent.
+ * distrusted. The alarm is closed because the node is then blocked, or has no consent. A thief can retire a stolen volunteer
+ * with its recovery secret, so the alarm follows the standing.
  */
 export function createPartnerAlarms(components: Components): AlarmSource {
   const { markers, sentinel, trust, roster, suspectedProjects, consentService, clock } = components
   const { admission } = components.requester
-  const isBlocked = (node: NodeId): boolean =>
-    ['blocked', 'removed', 'retired'].includes(admission.standingOf(node).status)
-  const block = (node: NodeId): void => admission.change(node, { decision: 'blocked' })
+  const isDecided = (node: NodeId): boolean =>
+    admission.isTransferred(node) ||
+    ['blocked', 'removed'].includes(admission.standingOf(admission.holderOf(node)).status)
+  const block = (node: NodeId): void => admission.change(admission.holderOf(node), { decision: 'blocked' })
   const answering =
     (node: NodeId, confirm: (node: NodeId) => unknown) =>
     async (answer: AlarmAnswer): Promise<void> => {
@@ -36,22 +38,30 @@ export function createPartnerAlarms(components: Components): AlarmSource {
   const revoke = async (node: NodeId): Promise<void> => {
     const [first, ...others] = suspectedProjects.consentsOf(node).map(({ id }) => id)
     if (first !== undefined) await consentService.revoke(first, "the project's key was stolen", others)
+    markers?.confirm(node)
   }
 
   function listImpostors(node: NodeId, { at, cause }: MarkerAlarm): Alarm[] {
-    const shared = { node, at, details: [EVIDENCE[cause]] }
-    const isProject = suspectedProjects.consentsOf(node).length > 0
-    const isVolunteer = roster.consentEndOf(node) !== undefined || trust.restriction(node) !== undefined
+    const holder = admission.holderOf(node)
+    const moved = holder === node ? [] : [`A recovery code has since moved its standing to ${holder}.`]
+    const shared = { node, at, details: [EVIDENCE[cause], ...moved] }
+    const isProject =
+      suspectedProjects.consentsOf(node).length > 0 ||
+      (suspectedProjects.hasExpired(node) && !markers?.isConfirmed(node))
+    const isVolunteer =
+      holder !== node || roster.consentEndOf(node) !== undefined || trust.countFinished(node) > 0
     const alarms: Alarm[] = []
     if (isProject) alarms.push({ ...shared, kind: 'project-impostor', answer: answering(node, revoke) })
-    if (isVolunteer && !isBlocked(node))
+    if (isVolunteer && !isDecided(node))
       alarms.push({ ...shared, kind: 'volunteer-impostor', answer: answering(node, block) })
     return alarms
   }
 
   function listDemotion(node: NodeId): Alarm[] {
+    // Dismissing the demotion would dismiss the impostor alarm too.
+    if (markers?.alarmOf(node)) return []
     const given = suspectedProjects.consentsOf(node)
-    if (given.length > 0 ? given.every(({ live }) => !live) : isBlocked(node)) return []
+    if (given.length > 0 ? given.every(({ live }) => !live) : isDecided(node)) return []
     const { until, demotedUntil } = trust.standing(node)
     const isQuarantined = trust.restriction(node)?.status === 'suspected'
     const end = (isQuarantined ? until : demotedUntil) ?? clock.now() + SUSPICION_PERIOD
@@ -67,7 +77,7 @@ export function createPartnerAlarms(components: Components): AlarmSource {
   return () => {
     const partners = markers?.partners() ?? []
     const demoted = new Set([
-      ...partners.flatMap(({ peer, alarm, tier }) => (tier === 3 && alarm === null ? peer : [])),
+      ...partners.flatMap(({ peer, tier }) => (tier === 3 ? peer : [])),
       ...sentinel.demotedNodes(),
       // The markers forget a demotion at a restart, but its quarantine lasts.
       ...[...trust.stopped].filter(

@@ -15,6 +15,8 @@ export interface SuspectedProjects {
   assertNotSuspected(project: NodeId): void
   /** The project's consents that are live or suspended. */
   consentsOf(project: NodeId): ConsentEntry[]
+  /** Whether the project's last consent ended by expiring, and so without a decision of the user. */
+  hasExpired(project: NodeId): boolean
   /** Suspends the project's consents, which stops its tasks and keeps their results. It never throws. */
   suspend(project: NodeId): void
   /** Resumes the consents that `suspend` has suspended, unless a detector still suspects the project. */
@@ -39,6 +41,12 @@ export function createSuspectedProjects(consents: ConsentRegistry, logger: Logge
     addDetector: (isSuspected) => void detectors.push(isSuspected),
     has,
     consentsOf,
+    hasExpired: (project) =>
+      consents
+        .list()
+        .filter(({ manifest, tokens }) => manifest.requester === project && tokens.length > 0)
+        .sort((a, b) => a.changed - b.changed)
+        .at(-1)?.phase === 'expired',
     assertNotSuspected(project) {
       if (!has(project)) return
       throw new AskeeError(

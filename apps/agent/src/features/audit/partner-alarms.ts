@@ -24,9 +24,15 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
   const { conflicts } = audit.watch
   const cleanup: (() => void)[] = []
 
-  const isProject = (node: NodeId): boolean => suspectedProjects.consentsOf(node).length > 0
+  const isProject = (node: NodeId): boolean =>
+    suspectedProjects.consentsOf(node).length > 0 ||
+    (suspectedProjects.hasExpired(node) && !audit.watch.isVolunteer(node))
   const statusOf = (node: NodeId): string => admission.standingOf(node).status
   const isShutOut = (node: NodeId): boolean => ['blocked', 'retired'].includes(statusOf(node))
+
+  /** The owner may already have confirmed the same theft, by answering the project's impostor alarm. */
+  const needsAnswer = ({ node }: IdentityConflict): boolean =>
+    isProject(node) || audit.watch.isVolunteer(node) || !components.markers?.isConfirmed(node)
 
   function stopWork({ node }: IdentityConflict): void {
     suspectedProjects.suspend(node)
@@ -56,6 +62,7 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
     const [first, ...others] = suspectedProjects.consentsOf(node).map(({ id }) => id)
     if (given === 'real') {
       if (first !== undefined) await consentService.revoke(first, "the project's key was stolen", others)
+      components.markers?.confirm(node)
       return conflicts.close(node)
     }
     if (first !== undefined) audit.watch.health.assertGood()
@@ -73,7 +80,7 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
             'One computer began a new audit log with this identity, and another still uses the earlier log.',
             `${describeLogStart({ at: began, reason })}.`,
           ]
-    if (!isProject(node))
+    if (!isProject(node) && audit.watch.isVolunteer(node))
       details.push(
         `Neither gets work. Ask its owner in person or by phone. After a theft, the owner joins with a new identity, and you run: askee volunteers move ${node} NEW`,
       )
@@ -82,13 +89,16 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
 
   return {
     source: () =>
-      conflicts.list().map((conflict) => ({
-        kind: 'partner-identity',
-        node: conflict.node,
-        at: conflict.at,
-        details: describe(conflict),
-        answer: (given) => answer(conflict.node, given),
-      })),
+      conflicts
+        .list()
+        .filter(needsAnswer)
+        .map((conflict) => ({
+          kind: 'partner-identity',
+          node: conflict.node,
+          at: conflict.at,
+          details: describe(conflict),
+          answer: (given) => answer(conflict.node, given),
+        })),
     async start() {
       // The evidence may have arrived before this start, or just before a crash.
       for (const conflict of conflicts.list()) stopWork(conflict)

@@ -1,9 +1,17 @@
-import { cpSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Fuel, silentLogger, systemClock } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import {
+  generateEvents,
+  MINUTE,
+  PASSWORD_GUESSING,
+  SHOP_TRAFFIC,
+  toJsonLines,
+} from '../../../../../packages/behavior/test/events.ts'
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { AgentMeshFixture, type HostedAgent, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
 import {
   createJoinCode,
@@ -11,7 +19,6 @@ import {
   initFleet,
   openFleetFolder,
   parseJoinCode,
-  publishDismissal,
   publishPolicy,
   serveFleet,
 } from '../../../src/features/fleet/index.ts'
@@ -130,6 +137,45 @@ describe('a volunteer that suspects its project', () => {
     expect(await volunteer.client.alarms()).toEqual([])
   })
 
+  it('BEH-7 does not take the project for a volunteer because it follows the project’s notices', async () => {
+    const { project, volunteer } = await acquaint()
+    await volunteer.client.follow(project.node)
+    await project.stop()
+    await attack(volunteer)
+    expect(
+      await volunteer.client.answerAlarm(`project-impostor-${project.node}`, { answer: 'real' }),
+    ).toEqual([])
+  })
+
+  it('BEH-7 keeps its finished work', async () => {
+    const { project, volunteer, consent } = await acquaint()
+    await project.stop()
+    const storedBytes = async () => (await volunteer.client.consent(consent)).storage?.usedBytes ?? 0
+    const before = await storedBytes()
+    await attack(volunteer)
+    expect(before).toBeGreaterThan(0)
+    expect(await storedBytes()).toBeGreaterThanOrEqual(before)
+    expect((await volunteer.client.projects())[0]?.totals?.tasks).toBeGreaterThanOrEqual(40)
+  })
+
+  it('BEH-7 still asks its owner after the consent has expired', async () => {
+    const { project, volunteer, consent } = await acquaint()
+    await project.stop()
+    const thief = await attack(volunteer)
+    await Promise.all([volunteer.stop(), thief.stop()])
+    hoursAhead += 170 * 24
+    const restarted = await start('volunteer')
+    await expect.poll(() => restarted.client.consent(consent), POLL).toMatchObject({ phase: 'expired' })
+    const [alarm] = await restarted.client.alarms()
+    expect(alarm?.kind).toBe('project-impostor')
+
+    expect(await restarted.client.answerAlarm(alarm?.id ?? '', { answer: 'real' })).toEqual([])
+    await restarted.stop()
+    const { client } = await start('volunteer')
+    expect(await client.alarms()).toEqual([])
+    await expect(client.renew(consent, {})).rejects.toMatchObject({ code: 'consent/impostor' })
+  })
+
   it('BEH-7 keeps working for a project whose key the impostor lacks, even if it has that project’s name', async () => {
     const { project, volunteer } = await acquaint()
     const namesake = await start('namesake')
@@ -166,7 +212,7 @@ describe('a volunteer that suspects its project', () => {
       const [machine] = openFleetFolder(fleet.directory).machines()
       expect(machine?.report?.problems.join()).toContain(`askee fleet dismiss DIRECTORY ${project.node}`)
 
-      await publishDismissal(fleet, project.node)
+      await runAskeeInReusedProcess(['fleet', 'dismiss', fleet.directory, project.node])
       await volunteer.client.syncFleet()
       expect(await volunteer.client.alarms()).toEqual([])
       await compute(thief)
@@ -177,7 +223,8 @@ describe('a volunteer that suspects its project', () => {
 })
 
 describe('a project that suspects a volunteer', () => {
-  it('BEH-7 names it, and blocks it if the alarm is real', async () => {
+  /** Starts a thief of the volunteer's key, and returns when the project has raised its alarm. */
+  async function suspectVolunteer(): Promise<{ project: HostedAgent; thief: HostedAgent; id: string }> {
     const { project, volunteer } = await acquaint()
     await volunteer.stop()
     steal('volunteer')
@@ -187,13 +234,55 @@ describe('a project that suspects a volunteer', () => {
     await Promise.all([submit(project), submit(project)])
     const expected = { kind: 'volunteer-impostor', node: volunteer.node, name: 'Kitchen' }
     await expect.poll(() => project.client.alarms(), POLL).toMatchObject([expected])
-    expect(await project.client.behavior()).toMatchObject([{ name: 'Kitchen' }])
+    return { project, thief, id: `volunteer-impostor-${volunteer.node}` }
+  }
 
-    const id = `volunteer-impostor-${volunteer.node}`
+  it('BEH-7 names it, and blocks it if the alarm is real', async () => {
+    const { project, thief, id } = await suspectVolunteer()
+    expect(await project.client.behavior()).toMatchObject([{ name: 'Kitchen' }])
     expect(await project.client.answerAlarm(id, { answer: 'real' })).toEqual([])
-    expect(project.requester.admission.statusOf(volunteer.node)).toBe('blocked')
+    expect(project.requester.admission.statusOf(thief.node)).toBe('blocked')
     await expect(project.client.answerAlarm(id, { answer: 'false' })).rejects.toMatchObject({
       code: 'alarms/unknown',
     })
+  })
+
+  it('BEH-7 keeps the alarm when the thief moves the standing with the stolen recovery secret', async () => {
+    const { project, thief, id } = await suspectVolunteer()
+    const { admission } = project.requester
+    const shares = await thief.client.splitPersonality({ total: 5, threshold: 3 })
+    await thief.stop()
+    const next = await start('next')
+    await next.client.restorePersonality(shares.slice(0, 3))
+    await accept(next, await invite(project))
+    await expect.poll(() => admission.holderOf(thief.node), POLL).toBe(next.node)
+
+    expect(await project.client.alarms()).toMatchObject([
+      { id, details: [expect.any(String), expect.stringContaining(next.node)] },
+    ])
+    expect(await project.client.answerAlarm(id, { answer: 'real' })).toEqual([])
+    expect(admission.statusOf(next.node)).toBe('blocked')
+  })
+
+  it('BEH-7 closes the alarm when the researcher moves the standing', async () => {
+    const { project, thief } = await suspectVolunteer()
+    const owner = await start('owner')
+    await accept(owner, await invite(project))
+    await project.client.changeVolunteer(owner.node, { replaces: thief.node })
+    expect(await project.client.alarms()).toEqual([])
+  })
+
+  it('BEH-7 lists no demotion beside the alarm, because its dismissal would close both', async () => {
+    const { project, thief, id } = await suspectVolunteer()
+    const [folder, now] = [join(mesh.directory, 'logs'), clock.now()]
+    const events = [
+      ...generateEvents('shop', now - 360 * MINUTE, now, () => SHOP_TRAFFIC),
+      ...generateEvents('shop', now - 20 * MINUTE, now, () => PASSWORD_GUESSING),
+    ]
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'events.jsonl'), toJsonLines(events))
+    await project.client.attachTelemetry({ folder, sources: [{ source: 'shop', node: thief.node }] })
+    expect(await project.client.behavior()).toMatchObject([{ tier: 3 }])
+    expect(await project.client.alarms()).toMatchObject([{ id }])
   })
 })

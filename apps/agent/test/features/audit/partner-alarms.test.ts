@@ -1,0 +1,27 @@
+import type { NodeId } from '@askee/core'
+import { expect, it } from 'vitest'
+import { createIdentityConflictAlarms } from '../../../src/features/audit/partner-alarms.ts'
+
+const CONFLICT = { node: 'partner' as NodeId, log: 'a', rival: 'b', began: null, reason: null, at: 0 }
+
+/** Lists the alarms about a conflict of a partner that has no consent from this node. */
+function listAlarms({ isVolunteer, isConfirmed }: { isVolunteer: boolean; isConfirmed: boolean }) {
+  const components = {
+    audit: { watch: { conflicts: { list: () => [CONFLICT] }, isVolunteer: () => isVolunteer } },
+    markers: { isConfirmed: () => isConfirmed },
+    requester: {},
+    suspectedProjects: { consentsOf: () => [], hasExpired: () => false },
+  }
+  return createIdentityConflictAlarms(components as never).source()
+}
+
+it('BEH-7 lists no second alarm about a project whose theft the owner has confirmed', () => {
+  expect(listAlarms({ isVolunteer: false, isConfirmed: true })).toEqual([])
+  expect(listAlarms({ isVolunteer: true, isConfirmed: true })).toHaveLength(1)
+})
+
+it('BEH-7 advises moving the standing of a volunteer, but not of a former project', () => {
+  const advises = (isVolunteer: boolean) =>
+    listAlarms({ isVolunteer, isConfirmed: false })[0]?.details.join().includes('askee volunteers move')
+  expect([advises(true), advises(false)]).toEqual([true, false])
+})
