@@ -18,7 +18,7 @@ interface CodeTexts {
   reasons: Texts<ReasonCode>
   timeline: { waits: Texts<RuleReasonCode> }
   rules: { contradictions: Texts<RuleWarningCode> }
-  trust: { causes: Texts<ZoneChangeCause> }
+  trust: { causes: Texts<ZoneChangeCause | 'expired'> }
   campaigns: {
     reasons: {
       tasks: Texts<JobWaitsView['tasks'][number]['reason']>

@@ -18,7 +18,6 @@ export type ZoneChangeCause =
   | 'first-seen'
   | 'right-results'
   | 'time'
-  | 'expired'
   | 'wrong-result'
   | 'broken-commitment'
   | 'unlike-itself'
@@ -40,13 +39,15 @@ export interface ZoneChange {
   readonly task: TaskId | null
   /** How many nodes outvoted the wrong result. 0 if the referee disproved the result, and null if a proof convicted the node. */
   readonly against: number | null
+  /** Set if the cause is `time` because a restriction expired, and not because trust decayed. */
+  readonly isExpiry?: true
 }
 
-/** The cause `time` is stored both for decayed trust and for an expired restriction. Renames the latter to `expired`. */
+/** Derives `isExpiry`, which is not stored. */
 export function markExpiries(changes: readonly ZoneChange[]): ZoneChange[] {
   return changes.map((change, i) => {
     const hasDecayed = change.zone === 'monitored' && (changes[i - 1]?.zone ?? 'trusted') === 'trusted'
-    return change.cause === 'time' && !hasDecayed ? { ...change, cause: 'expired' } : change
+    return change.cause === 'time' && !hasDecayed ? { ...change, isExpiry: true } : change
   })
 }
 

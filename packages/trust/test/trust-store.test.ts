@@ -44,7 +44,7 @@ describe('the trust store', () => {
       'first-seen: monitored',
       'right-results: trusted',
       'wrong-result: quarantined',
-      'expired: monitored',
+      'time: monitored',
     ])
     expect(store.history(ANNA)[2]).toMatchObject({ task: WRONG.task, against: 2 })
     for (let i = 0; i < 14; i++) store.observe(ANNA, 'right')
@@ -125,7 +125,7 @@ describe('the trust store', () => {
       'first-seen',
       'right-results',
       'unlike-itself',
-      'expired',
+      'time',
     ])
   })
 
@@ -134,7 +134,11 @@ describe('the trust store', () => {
     for (let i = 0; i < 11; i++) store.observe(ANNA, 'right')
     store.accuse(BERT, WRONG)
     await time.advance(60 * DAY)
-    expect([ANNA, BERT].map((node) => store.history(node).at(-1)?.cause)).toEqual(['time', 'expired'])
+    const changes = [ANNA, BERT].map((node) => store.history(node).at(-1))
+    expect(changes.map((change) => [change?.cause, change?.isExpiry])).toEqual([
+      ['time', undefined],
+      ['time', true],
+    ])
   })
 
   it('TRU-2 MON-3 ignores an impostor alarm about an unknown node or about a node in a longer quarantine', async () => {

@@ -78,7 +78,8 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
 }
 
 function causeOf(change: TrustChangeView): string {
-  return `${lookUp(messages.trust.causes, change.cause) ?? change.cause} ${details(change)}`.trim()
+  const cause = change.isExpiry ? 'expired' : change.cause
+  return `${lookUp(messages.trust.causes, cause) ?? cause} ${details(change)}`.trim()
 }
 
 /** Describes a volunteer's wrong result by naming the task and the nodes that returned a different result. */

@@ -50,11 +50,13 @@ const changeSchema = z.object({
   at: z.number(),
   zone,
   /**
-   * Why the zone changed: `first-seen`, `right-results`, `time`, `expired`, `wrong-result`, `broken-commitment`,
-   * `unlike-itself`, `accepted`, `pardoned`, `notice`, `notice-ended`, `audits-passed`, `behavior` or `telemetry`.
+   * Why the zone changed: `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`,
+   * `accepted`, `pardoned`, `notice`, `notice-ended`, `audits-passed`, `behavior` or `telemetry`.
    * Clients display unknown codes unchanged.
    */
   cause: z.string(),
+  /** Set if the cause is `time` because a restriction expired, and not because trust decayed. */
+  isExpiry: z.literal(true).optional(),
   /** The task on which the node misbehaved, if any. `against` counts the nodes that agreed on a different result. */
   task: z.string().nullable(),
   purpose: z.string().nullable(),

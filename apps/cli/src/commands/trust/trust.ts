@@ -203,9 +203,9 @@ const CAUSE_COMMANDS = {
   notice: "See 'askee trust notices'.",
 } satisfies Partial<Record<ZoneChangeCause, string>>
 
-function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
+function causeOf({ cause, isExpiry, task, purpose, against }: TrustChangeView): string {
   return [
-    escapeTerminalText(explainZoneChange(cause)),
+    escapeTerminalText(explainZoneChange(isExpiry ? 'expired' : cause)),
     task !== null && `${taskName(task, purpose)}.`,
     cause === 'wrong-result' && formatRefutation(against),
     findByCode(CAUSE_COMMANDS, cause),
