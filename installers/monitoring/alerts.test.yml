@@ -5,6 +5,11 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'askee_alarms{instance="lab",kind="project-impostor"}', values: '0x30 1x80 0x20' }
+      - { series: 'askee_alarms{instance="lab",kind="audit"}', values: '0x30 1x80 0x20' }
+      - { series: 'askee_behavior_alarms_total{instance="lab"}', values: '0x30 1x100' }
+      - { series: 'askee_behavior_alarms_total{instance="released"}', values: '0x30 1x100' }
+      - { series: 'askee_backup_alarms{instance="lab"}', values: '0x30 1x60' }
+      - { series: 'askee_key_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_alarms{instance="lab",kind="demotion"}', values: '0x30 1x100' }
       - { series: 'askee_behavior_messages_unusual_total{instance="lab"}', values: '0+1x90 91+20x40' }
       - { series: 'askee_behavior_messages_verified_total{instance="lab"}', values: '0+1000x130' }
@@ -17,13 +22,42 @@ tests:
       - { series: 'node_textfile_mtime_seconds{file="/var/lib/node/askee.prom"}', values: '0+60x30 1800x60' }
       - { series: 'askee_certificate_alarms{instance="lab"}', values: '0x30 1x60' }
     alert_rule_test:
+      - { eval_time: 30m, alertname: AskeeImpostor, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeImpostor
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lab, kind: project-impostor }
+            exp_annotations:
+              summary: An impostor may use the keys of lab or of a node that it works with
+              description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
+          - exp_labels: { severity: critical, instance: released }
+            exp_annotations:
+              summary: An impostor may use the keys of released or of a node that it works with
+              description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
+      - { eval_time: 115m, alertname: AskeeImpostor, exp_alerts: [] }
+      - { eval_time: 30m, alertname: AskeeBackup, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeBackup
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lab }
+            exp_annotations:
+              summary: A backup of lab is too old or cannot be restored
+              description: "'askee recovery status' says which and why."
+      - { eval_time: 30m, alertname: AskeeKeys, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeKeys
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lab }
+            exp_annotations:
+              summary: The keys of lab were used in an unusual way
+              description: "'askee status' says when and how."
       - { eval_time: 30m, alertname: AskeeAlarm, exp_alerts: [] }
       - eval_time: 110m
         alertname: AskeeAlarm
         exp_alerts:
-          - exp_labels: { severity: critical, instance: lab, kind: project-impostor }
+          - exp_labels: { severity: critical, instance: lab, kind: audit }
             exp_annotations:
-              summary: An alarm of the kind project-impostor is open on lab
+              summary: An alarm of the kind audit is open on lab
               description: "'askee alarms' explains it, and takes your answer."
       - { eval_time: 115m, alertname: AskeeAlarm, exp_alerts: [] }
       - eval_time: 35m

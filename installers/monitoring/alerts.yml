@@ -2,8 +2,18 @@
 groups:
   - name: askee
     rules:
+      # Agents up to 0.6.0 have no metric askee_alarms.
+      - alert: AskeeImpostor
+        expr: >-
+          askee_alarms{kind=~".+-(impostor|identity)"} > 0
+          or (increase(askee_behavior_alarms_total[1h]) > 0 unless ignoring (kind) askee_alarms)
+        labels: { severity: critical }
+        annotations:
+          summary: An impostor may use the keys of {{ $labels.instance }} or of a node that it works with
+          description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
+      # The kinds that have no rule of their own.
       - alert: AskeeAlarm
-        expr: askee_alarms{kind!="demotion"} > 0
+        expr: askee_alarms{kind!~".+-(impostor|identity)|demotion|backup|key-use"} > 0
         labels: { severity: critical }
         annotations:
           summary: An alarm of the kind {{ $labels.kind }} is open on {{ $labels.instance }}
@@ -47,6 +57,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The storage that {{ $labels.instance }} gives is nearly used up
+      - alert: AskeeBackup
+        expr: askee_backup_alarms > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A backup of {{ $labels.instance }} is too old or cannot be restored
+          description: "'askee recovery status' says which and why."
       - alert: AskeeCertificate
         expr: askee_certificate_alarms > 0
         for: 30m
@@ -54,6 +70,12 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} was not renewed
           description: "'askee status' says why."
+      - alert: AskeeKeys
+        expr: askee_key_alarms > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The keys of {{ $labels.instance }} were used in an unusual way
+          description: "'askee status' says when and how."
       - alert: AskeeSilent
         expr: time() - node_textfile_mtime_seconds{file=~".*askee[^/]*[.]prom"} > 600
         labels: { severity: critical }
