@@ -4,7 +4,13 @@
  */
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import { z } from 'zod'
-import { CASES, EARLY_BACKUP, type ImpostorCase, runCase } from '../../fixtures/impostors/cases.ts'
+import {
+  CASES,
+  EARLY_BACKUP,
+  type ImpostorCase,
+  REPEATED_RECOVERY,
+  runCase,
+} from '../../fixtures/impostors/cases.ts'
 import { Office, officeSkipReason } from '../../fixtures/impostors/office.ts'
 import { publishNextVersion } from '../../fixtures/impostors/release.ts'
 
@@ -38,6 +44,10 @@ describe.skipIf(officeSkipReason()).concurrent('installed agents that have been 
 
   it('BEH-7 raise no alarm when a project is restored from a backup that predates a volunteer', async () => {
     await runCase(prepared, EARLY_BACKUP)
+  })
+
+  it('BEH-7 raise no alarm when a project is restored twice in a day, and then repaired', async () => {
+    await runCase(prepared, REPEATED_RECOVERY)
   })
 
   for (const [name, one] of Object.entries<ImpostorCase & { title: string }>(CASES)) {
