@@ -20,11 +20,24 @@ let complaints: string[]
 
 const button = (name: string, on = page) => on.getByRole('button', { name, exact: true })
 
+async function simulateLaptop(on: Page): Promise<void> {
+  const laptop = { ...(await volunteer.client.hardware()), hasBattery: true }
+  await on.route('**/v1/hardware', (route) => route.fulfill({ json: laptop }))
+}
+
 async function expectAnswersInSight(on: Page, width: number, height: number): Promise<void> {
   await on.setViewportSize({ width, height })
-  for (const name of ['Agree', 'Decline']) {
-    const box = await button(name, on).boundingBox()
-    expect(box!.y + box!.height, `${name} at ${width} by ${height}`).toBeLessThanOrEqual(height)
+  const controls = {
+    Agree: button('Agree', on),
+    Decline: button('Decline', on),
+    battery: on.getByLabel('on battery'),
+  }
+  for (const [name, control] of Object.entries(controls)) {
+    const box = await control.boundingBox()
+    const label = `${name} at ${width} by ${height}`
+    expect(box!.y + box!.height, label).toBeLessThanOrEqual(height)
+    const topmost = `document.elementFromPoint(${box!.x + box!.width / 2}, ${box!.y + box!.height / 2}).tagName`
+    expect(await on.evaluate(topmost), label).toMatch(/BUTTON|INPUT/)
   }
 }
 
@@ -40,15 +53,14 @@ describe.skipIf(!isChromiumInstalled)('a consent in the window', () => {
     })
     page = await openDashboardPage(volunteer, browser, 'now', {})
     complaints = collectPageErrors(page)
-    const laptop = { ...(await volunteer.client.hardware()), hasBattery: true }
-    await page.route('**/v1/hardware', (route) => route.fulfill({ json: laptop }))
+    await simulateLaptop(page)
   })
   afterAll(async () => {
     await browser.close()
     await mesh.stop()
   })
 
-  it('DIS-6 has Agree and Decline in sight at every size, below a picture and a long description', async () => {
+  it('DIS-6 has Agree, Decline and the battery switch in sight at every size, below a picture and a long description', async () => {
     const { link } = await project.client.createInvitation({
       name: 'Reef Atlas',
       purpose: TEST_CONSENT_PURPOSE,
@@ -64,7 +76,10 @@ describe.skipIf(!isChromiumInstalled)('a consent in the window', () => {
     expect(await findProblemsInAllLooks(page, 'terms-laptop')).toEqual([])
 
     const prompt = await openDashboardPage(volunteer, browser, `prompt/${id}`, {})
+    await simulateLaptop(prompt)
+    await prompt.reload()
     await expectAnswersInSight(prompt, 440, 480)
+    await saveScreenshot(prompt, 'prompt-laptop')
     await prompt.context().close()
   })
 

@@ -29,7 +29,7 @@ const CLICK_GUARD_MS = 1000
 const DECLINED = 'declined in the window'
 
 /**
- * Shows who asks and the essential terms. The buttons are pinned to the window's lower edge.
+ * Shows who asks and the essential terms. The buttons and the battery switch are pinned to the window's lower edge.
  * Agreeing grants a consent with the limits on screen.
  */
 export function InvitationConsentForm(props: {
@@ -102,7 +102,6 @@ export function InvitationConsentForm(props: {
         <TranslationNote />
       </section>
       <ul class="rows habits">
-        {battery.row !== null && <li>{battery.row}</li>}
         {login.row !== null && <li>{login.row}</li>}
         <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
       </ul>
@@ -124,6 +123,7 @@ export function InvitationConsentForm(props: {
       </details>
       <div class="impartial answer">
         <ErrorAlert error={act.error ?? error} />
+        {battery.row}
         <ActionButton text={text.decline} class="button" disabled={act.busy} actions={act} act={decline} />
         {choices.kinds?.length === 0 ? (
           <p role="status">{text.nothingLeft}</p>

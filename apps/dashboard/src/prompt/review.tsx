@@ -98,10 +98,10 @@ export function PromptReview(props: {
         isContained={tier === 'contained'}
       />
       <TranslationNote />
-      {battery.row}
       {login.row}
       <ErrorAlert error={actions.error} />
       <div class="impartial pair pinned">
+        {battery.row}
         <ActionButton class="button" text={text.decline} actions={actions} act={decline} />
         <ActionButton class="button" text={text.agree} {...agreeing} act={(agent) => agree(agent, false)} />
       </div>
