@@ -244,6 +244,29 @@ describe('a copy of a disk whose user accepts its alarm', () => {
     DEADLINE_MS,
   )
 
+  it(
+    'BEH-7 is reported to the project even after the thief has moved the standing with the recovery code',
+    async () => {
+      const first = await mesh.host('project')
+      const volunteer = await mesh.hostVolunteer('volunteer', first)
+      await runTask(first)
+      const copy = await takeOver('volunteer', volunteer, first)
+      const { code } = await copy.client.recoveryCode()
+      await copy.stop()
+      const thief = await mesh.host('thief', first.addresses)
+      await thief.client.restoreComputer({ code, withoutFragment: true })
+      await grantTestConsent(thief, first)
+      await waitForCondition('moved', async () => (await standingAt(first, volunteer.node)) === 'retired')
+      await first.stop()
+
+      const project = await mesh.host('project')
+      await mesh.host('volunteer', project.addresses)
+      await alarmed(project, 'partner-identity')
+      expect(await standingAt(project, thief.node)).toBe('blocked')
+    },
+    DEADLINE_MS,
+  )
+
   it.each([
     ['false', 'admitted'],
     ['unblock', 'admitted'],

@@ -8,7 +8,10 @@ export const auditLogFeature = defineFeature({
   needs: [networkFeature],
   async create(context, { stores, mesh, knownPeers, trust }) {
     const isVolunteer = (peer: NodeId): boolean =>
-      (knownPeers.isKnown(peer) && !knownPeers.isAdmitted(peer)) || trust.countFinished(peer) > 0
+      (knownPeers.isKnown(peer) && !knownPeers.isAdmitted(peer)) ||
+      trust.countFinished(peer) > 0 ||
+      // Its count has moved with its standing.
+      trust.standing(peer).successor !== undefined
     return { audit: await openAuditService(context, stores, mesh, isVolunteer) }
   },
   services: ({ audit, consents }) => [

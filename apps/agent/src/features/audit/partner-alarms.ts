@@ -28,7 +28,9 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
     suspectedProjects.consentsOf(node).length > 0 ||
     (suspectedProjects.hasExpired(node) && !audit.watch.isVolunteer(node))
   const statusOf = (node: NodeId): string => admission.standingOf(node).status
-  const isShutOut = (node: NodeId): boolean => ['blocked', 'retired'].includes(statusOf(node))
+  // A thief can retire a volunteer with its recovery secret, so that alone decides nothing.
+  const isShutOut = (node: NodeId): boolean =>
+    admission.isTransferred(node) || statusOf(admission.holderOf(node)) === 'blocked'
 
   /** The owner may already have confirmed the same theft, by answering the project's impostor alarm. */
   const needsAnswer = ({ node }: IdentityConflict): boolean =>
@@ -36,7 +38,8 @@ export function createIdentityConflictAlarms(components: Components): IdentityCo
 
   function stopWork({ node }: IdentityConflict): void {
     suspectedProjects.suspend(node)
-    if (audit.watch.isVolunteer(node) && !isShutOut(node)) admission.change(node, { decision: 'blocked' })
+    if (audit.watch.isVolunteer(node) && !isShutOut(node))
+      admission.change(admission.holderOf(node), { decision: 'blocked' })
   }
 
   function handleNew(conflict: IdentityConflict): void {
