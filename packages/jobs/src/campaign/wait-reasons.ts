@@ -71,7 +71,7 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
   excluded: ['excluded, removed or stopped', 'See why, and what to do', 'askee volunteers'],
   'no-offer': [
     'connected, but not offering to work on this job',
-    `It sends no reason, and may also be suspended. ${ASK_OWNER}`,
+    `Its consent may be suspended, or it may have a wrong clock or an alarm about your project. ${ASK_OWNER}`,
   ],
   'consent-too-small': [
     'allowing less memory, time or disk space than a task needs',
