@@ -84,6 +84,8 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     const page = await open()
     await page.setViewportSize({ width: 840, height: 900 })
     await page.getByRole('button', { name: 'Help in this tab' }).waitFor()
+    // The manual shows this page for a server, which has a public address and therefore no such note.
+    await page.getByText('works only in the project’s own network').evaluate((note) => note.remove())
     await saveScreenshot(page, 'tab-offer')
     await page.setViewportSize({ width: 390, height: 740 })
     await press(page, 'Help in this tab')
