@@ -122,7 +122,7 @@ function createFleetAlertCommand(): Command {
 function createFleetDismissCommand(): Command {
   return createAuthoritySubcommand('dismiss')
     .description('answer the open alarms about a project of the policy as false, on all computers')
-    .argument('<project>', 'its whole id, which askee fleet machines prints with the alarm')
+    .argument('<project>', 'its whole id, as printed with the alarm in the list of computers')
     .action(async (directory: string, project: string, options: AuthorityOptions) => {
       const { isNodeId } = await import('@askee/keys')
       if (!isNodeId(project)) throw usageError('give the whole id of the project, which begins with 12D3KooW')
