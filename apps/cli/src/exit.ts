@@ -33,6 +33,7 @@ const BY_CODE: readonly [prefix: string, exit: number][] = [
   ['personality/ambiguous-partner', EXIT_CODES.usage],
   ['recovery/unknown-', EXIT_CODES.notFound],
   ['fleet/unknown-machine', EXIT_CODES.notFound],
+  ['fleet/unknown-project', EXIT_CODES.notFound],
   ['audit/range', EXIT_CODES.notFound],
   ['audit/unknown-profile', EXIT_CODES.notFound],
 ]

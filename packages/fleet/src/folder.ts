@@ -36,6 +36,7 @@ import {
   verifyFleetAlert,
   verifyFleetPolicy,
 } from './documents.ts'
+import { isPolicyProject } from './policy-projects.ts'
 
 /** How long to wait for another process to release its lock on the fleet's keys. */
 const LOCK_TIMEOUT = 20_000
@@ -334,9 +335,18 @@ export async function publishAlert(
   })
 }
 
-/** Signs and stores the decision that the present alarms about a project are false. The server then distributes it. */
+/**
+ * Signs and stores the decision that the present alarms about a project are false. The server then distributes it.
+ * @throws AskeeError `fleet/unknown-project`
+ */
 export async function publishDismissal(init: AuthorityInit, project: NodeId): Promise<FleetDismissal> {
   const fleet = openFleetFolder(init.directory)
+  const problems = fleet.machines().flatMap(({ report }) => report?.problems ?? [])
+  if (!isPolicyProject(project, fleet.policy()?.policy.invitations ?? [], problems))
+    throw new AskeeError(
+      'fleet/unknown-project',
+      `${project} is no project of the policy. Each alarm names its project in: askee fleet machines ${shellQuote(init.directory)}`,
+    )
   return withServerIdentity(init, async (service) => {
     const others = fleet.dismissals()?.dismissals.filter((one) => one.project !== project) ?? []
     const dismissal = { project, at: systemClock.now() }

@@ -1,5 +1,5 @@
 import type { MachineStatus } from '@askee/agent/fleet'
-import { systemClock } from '@askee/core'
+import { shellQuote, systemClock } from '@askee/core'
 import { formatCount, shortNodeId } from '@askee/core/text'
 import { Command } from 'commander'
 import {
@@ -31,7 +31,11 @@ export function createFleetMachinesCommand(): Command {
       if (options.json === true) return printJson(machines)
       if (machines.length === 0) return printToStdout('No machine has joined yet.')
       printToStdout(formatMachines(machines))
-      printNote(`\n${summarizeMachines(machines).join('\n')}`)
+      // A machine's report cannot know where the fleet's directory is.
+      const summary = summarizeMachines(machines)
+        .join('\n')
+        .replace(/(?<=askee fleet \w+ )DIRECTORY\b/g, () => shellQuote(directory))
+      printNote(`\n${summary}`)
     })
 }
 
