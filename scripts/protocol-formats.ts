@@ -1,6 +1,7 @@
 /** The requests and signed documents that scripts/protocol-reference.ts describes, each with its schemas and limits. */
 import type { ProtocolLimits } from '@askee/core'
 import { z } from 'zod'
+import { SUSPICION_LIMITS, suspicionSchema } from '../apps/agent/src/features/alarms/suspicion-protocol.ts'
 import { FRAUD_PROOF_LIMITS } from '../apps/agent/src/features/trust/proof-publisher.ts'
 import * as logStart from '../packages/audit/src/own/log-start-record.ts'
 import * as seals from '../packages/audit/src/own/seals.ts'
@@ -163,6 +164,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['discovery/inbox/1', INBOX_LIMITS, deliverySchema, NOTHING],
     ['project/update/1', project.UPDATE_LIMITS, project.updateRequestSchema, project.updateResponseSchema],
     ['project/credit/1', credit.CREDIT_LIMITS, credit.creditRequestSchema, credit.creditResponseSchema],
+    ['project/suspicion/1', SUSPICION_LIMITS, suspicionSchema, NOTHING],
     ['project/picture/1', project.PICTURE_LIMITS, "the picture's SHA-256", 'the picture'],
   ],
   trust: [

@@ -16,9 +16,10 @@ const COMMANDS: Readonly<Partial<Record<AlarmKind, string>>> = {
 }
 /** For the kinds that can mean a theft of this computer's own keys, the section of the manual with the next steps. */
 const THEFT_SECTIONS: Readonly<Partial<Record<AlarmKind, string>>> = {
-  'own-identity': 'another-computer-uses-my-identity',
-  audit: 'another-computer-uses-my-identity',
-  'key-use': 'a-computer-or-its-keys-were-stolen',
+  'own-identity': 'keys#another-computer-uses-my-identity',
+  audit: 'keys#another-computer-uses-my-identity',
+  'key-use': 'keys#a-computer-or-its-keys-were-stolen',
+  'suspicion-report': 'alarms#win-your-volunteers-back',
 }
 
 /** The open alarms with their answers. One that the user confirms here stays in view, because its next steps remain. */
@@ -66,7 +67,7 @@ function Alarm(props: {
       <p class="quiet small">{common.noticed(at)}</p>
       {isOpen && <p>{text.text}</p>}
       <p>
-        {text.next} {section !== undefined && <a href={`#help/operators/keys#${section}`}>{common.theft}</a>}
+        {text.next} {section !== undefined && <a href={`#help/operators/${section}`}>{common.theft}</a>}
       </p>
       {command !== undefined && <ShellCommand>{command}</ShellCommand>}
       {isOpen && answers.length > 0 && (

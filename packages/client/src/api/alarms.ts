@@ -11,6 +11,8 @@ export const ALARM_KINDS = [
   'volunteer-impostor',
   /** Two computers use the identity of one partner. */
   'partner-identity',
+  /** A volunteer reports that another computer may be using this project's key. It stops nothing here. */
+  'suspicion-report',
   /** The user's keys were used while the user was away, or far more often than before. */
   'key-use',
   /** This computer's data was rolled back or changed. It does no work meanwhile. */

@@ -25,6 +25,7 @@ export const VOLUNTEER_STATES = [
   'removed',
   'blocked',
   'clock-differs',
+  'suspects-project',
   'no-offer',
   'consent-ended',
   'offline',

@@ -78,7 +78,10 @@ export class AdmissionService {
       mesh.handle(COMPUTE_PROTOCOL_IDS.applyForStanding, limits, async ({ from, body }) => {
         const application = decode(body, standingApplicationSchema, limits.maxRequestBytes)
         const status = apply(from, application)
-        const standing = admission.standingOf(from, undefined, application.isStopped)
+        // A volunteer offers its owner to undo `retired`, but the researcher's move is final.
+        const standing = admission.isTransferred(from)
+          ? { status: 'blocked', until: null }
+          : admission.standingOf(from, undefined, application.isStopped)
         const { inherited = null } = admission.lineageOf(from)
         return encode({ ...listingFor(from), status, standing, inherited })
       }),

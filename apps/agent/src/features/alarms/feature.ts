@@ -9,6 +9,7 @@ import { createNameLookup } from './names.ts'
 import { createBackupAlarms, createKeyUseAlarms } from './own.ts'
 import { createPartnerAlarms } from './partners.ts'
 import { alarmSourcesFeature } from './sources.ts'
+import { createSuspicionReporter } from './suspicion-reporter.ts'
 
 /** The one list of open alarms and their answers, and the state of each partner. */
 export const alarmsFeature = defineFeature({
@@ -17,9 +18,12 @@ export const alarmsFeature = defineFeature({
     const all = { ...context, ...components }
     const { alarmSources } = components
     alarmSources.add(createPartnerAlarms(all)).add(createKeyUseAlarms(all)).add(createBackupAlarms(all))
+    alarmSources.add(components.suspicionReports.source)
     const namesOf = createNameLookup(context.identity.id, components.consents, components.requester)
-    return { namesOf, alarms: createAlarmList(alarmSources, namesOf) }
+    const suspicionReporter = createSuspicionReporter(all)
+    return { namesOf, alarms: createAlarmList(alarmSources, namesOf), suspicionReporter }
   },
+  services: ({ suspicionReporter }) => [suspicionReporter],
   routes: { ...alarmRoutes, ...behaviorRoutes },
   handlers: (components) => ({
     ...createBehaviorHandlers(components),

@@ -1,5 +1,5 @@
 import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
-import { AskeeError, errorText, type Logger, type NodeId } from '@askee/core'
+import { AskeeError, errorText, type Logger, type NodeId, type Timestamp } from '@askee/core'
 import { defineFeature } from '../../runtime/feature.ts'
 import { storageFeature } from '../storage/feature.ts'
 
@@ -21,10 +21,15 @@ export interface SuspectedProjects {
   suspend(project: NodeId): void
   /** Resumes the consents that `suspend` has suspended, unless a detector still suspects the project. */
   resume(project: NodeId): void
+  /** When `suspend` last suspended one of the project's consents. */
+  lastSuspensionOf(project: NodeId): Timestamp | undefined
+  /** Subscribes to the projects that are suspended or resumed. Returns a function that unsubscribes. */
+  onChange(listener: (project: NodeId) => void): () => void
 }
 
 export function createSuspectedProjects(consents: ConsentRegistry, logger: Logger): SuspectedProjects {
   const detectors: ((project: NodeId) => boolean)[] = []
+  const listeners = new Set<(project: NodeId) => void>()
   const has = (project: NodeId): boolean => detectors.some((isSuspected) => isSuspected(project))
   const consentsOf = (project: NodeId): ConsentEntry[] =>
     consents
@@ -64,11 +69,26 @@ export function createSuspectedProjects(consents: ConsentRegistry, logger: Logge
           logger.error({ consent: id, error: errorText(error) }, 'a suspension could not be stored yet')
         }
       }
+      for (const listener of listeners) listener(project)
     },
     resume(project) {
       if (has(project)) return
       for (const { id, phase } of consentsOf(project))
         if (phase === 'suspended' && suspensionReasonOf(id) === SUSPENSION_REASON) consents.resume(id)
+      for (const listener of listeners) listener(project)
+    },
+    lastSuspensionOf: (project) =>
+      consents
+        .list()
+        .filter(({ manifest }) => manifest.requester === project)
+        .flatMap(({ id }) => consents.history.entries(id))
+        .filter(({ act, content }) => act === 'suspended' && content.reason === SUSPENSION_REASON)
+        .map(({ at }) => at)
+        .sort((a, b) => a - b)
+        .at(-1),
+    onChange(listener) {
+      listeners.add(listener)
+      return () => void listeners.delete(listener)
     },
   }
 }

@@ -1,5 +1,6 @@
 import { volunteerRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
+import { createSuspicionReports } from '../alarms/suspicion-reports.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { networkFeature } from '../network/feature.ts'
 import { createAdmissionHandlers } from './admission-routes.ts'
@@ -28,9 +29,13 @@ export const volunteersFeature = defineFeature({
       requester.admission.recordGreeting(announced, previous),
     )
     const parts = { roster, requester, revocationExchange, invitations, mesh }
-    return { roster, agreementTracker: createAgreementTracker({ ...context, ...parts }) }
+    return {
+      roster,
+      agreementTracker: createAgreementTracker({ ...context, ...parts }),
+      suspicionReports: createSuspicionReports({ ...context, ...parts }),
+    }
   },
-  services: ({ roster, agreementTracker }) => [roster, agreementTracker],
+  services: ({ roster, agreementTracker, suspicionReports }) => [roster, agreementTracker, suspicionReports],
   routes: volunteerRoutes,
   handlers: (components) => ({
     ...createVolunteerHandlers(components),

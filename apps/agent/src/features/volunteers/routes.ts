@@ -11,6 +11,7 @@ import type { Member, Requester, Standing, VolunteerActivity } from '@askee/comp
 import type { Clock, Mesh, NodeId } from '@askee/core'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toTransfersField } from '../../http/transfer-views.ts'
+import type { SuspicionReports } from '../alarms/suspicion-reports.ts'
 import type { NodeKeyService } from '../keys/service.ts'
 import type { VolunteerRoster } from './roster.ts'
 
@@ -22,6 +23,7 @@ interface VolunteerComponents {
   readonly mesh: Pick<Mesh, 'isConnected'>
   readonly clock: Clock
   readonly nodeKeys?: Pick<NodeKeyService, 'peerClocks'>
+  readonly suspicionReports?: Pick<SuspicionReports, 'isSuspecting'>
 }
 
 const STATE_OF_ACTIVITY: Readonly<Record<VolunteerActivity, VolunteerState>> = {
@@ -71,6 +73,7 @@ const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set([
   'removed',
   'blocked',
   'clock-differs',
+  'suspects-project',
   'consent-ended',
   'offline',
 ])
@@ -97,7 +100,8 @@ export function createVolunteerHandlers(
   }
 }
 
-function listVolunteers({ roster, requester, mesh, clock, nodeKeys }: VolunteerComponents): VolunteerView[] {
+function listVolunteers(components: VolunteerComponents): VolunteerView[] {
+  const { roster, requester, mesh, clock, nodeKeys, suspicionReports } = components
   const now = clock.now()
   const states = statesInCampaigns(requester)
   const transfers = Map.groupBy(requester.transfers(), ({ peer }) => peer)
@@ -122,6 +126,7 @@ function listVolunteers({ roster, requester, mesh, clock, nodeKeys }: VolunteerC
     if (isConnected && nodeKeys?.peerClocks.isSkewed(node)) return 'clock-differs'
     if (isConnected && state === 'working') return state
     if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
+    if (isConnected && suspicionReports?.isSuspecting(node)) return 'suspects-project'
     return isConnected ? state : 'offline'
   }
   const toView = (member: Member): VolunteerView => {

@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Fuel, silentLogger, systemClock } from '@askee/core'
+import { encode, type Fuel, silentLogger, systemClock } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
@@ -13,6 +13,7 @@ import {
 import { createNullExecutor, EMPTY_MODULE } from '../../../../../packages/compute/bench/coordination.ts'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { AgentMeshFixture, type HostedAgent, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import { SUSPICION_PROTOCOL } from '../../../src/features/alarms/suspicion-protocol.ts'
 import {
   createJoinCode,
   encodeJoinCode,
@@ -212,6 +213,14 @@ describe('a volunteer that suspects its project', () => {
       const [machine] = openFleetFolder(fleet.directory).machines()
       expect(machine?.report?.problems.join()).toContain(`askee fleet dismiss DIRECTORY ${project.node}`)
 
+      const listed = await runAskeeInReusedProcess(['fleet', 'machines', fleet.directory])
+      expect(listed.stdout + listed.stderr).toContain(
+        `askee fleet dismiss ${fleet.directory} ${project.node}`,
+      )
+      const refused = await runAskeeInReusedProcess(['fleet', 'dismiss', fleet.directory, volunteer.node])
+      expect(refused.stderr).toContain('is no project of the policy')
+      expect(openFleetFolder(fleet.directory).dismissals()).toBeUndefined()
+
       await runAskeeInReusedProcess(['fleet', 'dismiss', fleet.directory, project.node])
       await volunteer.client.syncFleet()
       expect(await volunteer.client.alarms()).toEqual([])
@@ -219,6 +228,73 @@ describe('a volunteer that suspects its project', () => {
     } finally {
       await server.close()
     }
+  })
+})
+
+describe('a project whose volunteer suspects it', () => {
+  /** The project returns after a thief has raised its volunteer's alarm. */
+  async function receiveReport(): Promise<{ project: HostedAgent; volunteer: HostedAgent }> {
+    const { project: before, volunteer } = await acquaint()
+    await before.stop()
+    await (await attack(volunteer)).stop()
+    const project = await start('project', volunteer)
+    const expected = { kind: 'suspicion-report', node: volunteer.node }
+    await expect.poll(() => project.client.alarms(), POLL).toMatchObject([expected])
+    return { project, volunteer }
+  }
+
+  const report = (from: HostedAgent, to: HostedAgent, since: number | null): Promise<Uint8Array> =>
+    from.mesh.request(to.node, SUSPICION_PROTOCOL, encode({ since }))
+  const statesOf = async ({ client }: HostedAgent): Promise<string[]> =>
+    (await client.volunteers()).volunteers.map(({ state }) => state)
+
+  it('BEH-7 MON-4 lists the report until the volunteer dismisses its alarm', async () => {
+    const { project, volunteer } = await receiveReport()
+    expect(await statesOf(project)).toEqual(['suspects-project'])
+    await volunteer.client.answerAlarm(`project-impostor-${project.node}`, { answer: 'false' })
+    await expect.poll(() => project.client.alarms(), POLL).toEqual([])
+    expect(await statesOf(project)).not.toContain('suspects-project')
+    await compute(project)
+  })
+
+  it('BEH-7 works on with others, and does not reopen a dismissed report after a restart', async () => {
+    const { project, volunteer } = await receiveReport()
+    await accept(await start('other'), await invite(project))
+    await compute(project)
+    expect(
+      await project.client.answerAlarm(`suspicion-report-${volunteer.node}`, { answer: 'false' }),
+    ).toEqual([])
+    await project.stop()
+    hoursAhead += 48
+    const restarted = await start('project', volunteer)
+    await expect.poll(() => statesOf(restarted), POLL).toContain('suspects-project')
+    expect(await restarted.client.alarms()).toEqual([])
+  })
+
+  it('BEH-7 accepts one report a day from a volunteer, and none from an unknown or a blocked peer', async () => {
+    const { project, volunteer } = await acquaint()
+    const unknown = await start('unknown')
+    await unknown.client.dial(project.addresses[0] ?? '')
+    await report(unknown, project, 1)
+    expect(await project.client.alarms()).toEqual([])
+
+    const id = `suspicion-report-${volunteer.node}`
+    for (const since of [1, 2]) await report(volunteer, project, since)
+    expect(await project.client.alarms()).toMatchObject([{ id, name: 'Kitchen' }])
+    expect(await project.client.answerAlarm(id, { answer: 'false' })).toEqual([])
+    for (const since of [null, 3]) await report(volunteer, project, since)
+    expect(await project.client.alarms()).toEqual([])
+
+    hoursAhead += 25
+    await report(volunteer, project, 1)
+    expect(await project.client.alarms()).toEqual([])
+    await report(volunteer, project, 3)
+    expect(await project.client.answerAlarm(id, { answer: 'real' })).toEqual([])
+
+    hoursAhead += 25
+    project.requester.admission.change(volunteer.node, { decision: 'blocked' })
+    await report(volunteer, project, 4)
+    expect(await project.client.alarms()).toEqual([])
   })
 })
 
@@ -270,6 +346,16 @@ describe('a project that suspects a volunteer', () => {
     await accept(owner, await invite(project))
     await project.client.changeVolunteer(owner.node, { replaces: thief.node })
     expect(await project.client.alarms()).toEqual([])
+  })
+
+  it('BEH-7 does not offer the stolen identity a way back after the researcher has moved its standing', async () => {
+    const { project, volunteer } = await acquaint()
+    const owner = await start('owner')
+    await accept(owner, await invite(project))
+    await project.client.changeVolunteer(owner.node, { replaces: volunteer.node })
+    const listCodes = async () => (await volunteer.client.state()).reasons.map(({ code }) => code)
+    await expect.poll(listCodes, POLL).toContainEqual(expect.stringMatching(/^admission/))
+    expect(await listCodes()).toContain('admission/blocked')
   })
 
   it('BEH-7 lists no demotion beside the alarm, because its dismissal would close both', async () => {

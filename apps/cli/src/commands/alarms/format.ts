@@ -11,6 +11,7 @@ const INDENT = ' '.repeat(10)
 
 /** The commands that follow the window's advice. */
 const NEXT_COMMANDS = {
+  'suspicion-report': 'See: askee help operators/alarms#win-your-volunteers-back',
   'key-use': 'Replace them with: askee keys emergency --reason TEXT',
   backup: 'See them with: askee recovery status',
 } satisfies Partial<Record<AlarmKind, string>>
@@ -94,6 +95,10 @@ function formatStepsAfterConfirming({ kind, node }: AlarmView): string[] {
     case 'volunteer-impostor':
       return [
         `It is blocked. When its owner has joined with a new identity, run: askee volunteers move ${node} NEW`,
+      ]
+    case 'suspicion-report':
+      return [
+        'Nothing was stopped. Continue with a new identity: askee help operators/alarms#win-your-volunteers-back',
       ]
     case 'key-use':
       return ['All work is paused. Replace the keys with: askee keys emergency --reason TEXT']

@@ -44,6 +44,7 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   blocked: 'gets nothing until: askee volunteers unblock VOLUNTEER',
   'clock-differs':
     "its clock differed from this computer's at its last request: check the date and time on both",
+  'suspects-project': "reports that it has stopped, because another computer may be using this project's key",
   'no-offer': 'connected, but has not offered to work on a running job',
   'consent-ended': 'its consent expired or was revoked',
   offline: 'not connected',

@@ -18,6 +18,9 @@ export type AlarmsMessages = MessagesOf<typeof english, {
       'partner-identity': {
         title: (name: string | number) => string
       }
+      'suspicion-report': {
+        title: (name: string | number) => string
+      }
       demotion: {
         title: (name: string | number) => string
       }
