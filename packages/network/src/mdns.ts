@@ -3,6 +3,7 @@
  * private addresses, and queries and responds so often that its traffic grows with the square of the nodes.
  */
 import { createSocket, type Socket } from 'node:dgram'
+import { platform } from 'node:os'
 import { type Clock, createTokenBucket, orUndefined } from '@askee/core'
 import type { PeerDiscovery, PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
@@ -99,10 +100,13 @@ class MulticastDiscovery extends EventTarget {
     const link: Link = { socket, interfaces, mayRespond, isReady: false, hasFailed: false }
     const address = interfaces[0]?.ipv4?.address as string
     socket.on('error', () => (link.hasFailed = true))
+    // RFC 6762, section 11: a datagram is from the local link if it was sent to the group, or from a local subnet. Node reports
+    // neither its destination nor its interface. Only Linux can send from a socket that is bound to the group, and such a socket
+    // receives no unicast. Other systems can therefore accept only senders in a local subnet.
+    const isMulticastOnly = platform() === 'linux'
     socket.on('message', (datagram, from) => {
-      // Node does not report a datagram's interface, and Linux passes it to all sockets. A sender outside all subnets probably
-      // shares the cable of the best link.
-      const [best] = this.#links.values()
+      // Linux passes a datagram to all sockets. A sender outside all subnets probably shares the cable of the best link.
+      const [best] = isMulticastOnly ? this.#links.values() : []
       if ((this.#linkOf(from.address) ?? best) === link) this.#receive(link, datagram)
     })
     socket.once('listening', () => {
@@ -115,7 +119,7 @@ class MulticastDiscovery extends EventTarget {
         link.hasFailed = true
       }
     })
-    socket.bind(this.#port)
+    socket.bind(this.#port, isMulticastOnly ? GROUP : undefined)
     return link
   }
 

@@ -24,6 +24,7 @@ vi.mock('node:os', async (original) => ({
 }))
 
 const HOST = '127.0.0.1'
+const MDNS_GROUP = '224.0.0.251'
 const CASES = chooseCaseCount(500, 20_000)
 
 async function bindSocket(): Promise<Socket> {
@@ -92,14 +93,17 @@ describe('STUN', () => {
   })
 })
 
-it('NET-5 mDNS still answers after any datagram', async () => {
+/** Starts mDNS on loopback. Returns its query and its response, and the same response from another peer. */
+async function startMulticast() {
   const [client, peerId, clock] = [await bindSocket(), randomNodeId(), new VirtualTime()]
+  client.setMulticastInterface(HOST)
+  const onMulticast = vi.fn()
   const reserved = createSocket('udp4')
   await once(reserved.bind(0, HOST), 'listening')
   const { port } = reserved.address()
   await once(reserved.close(), 'close')
   const address = multiaddr(`/ip4/${HOST}/tcp/4001/p2p/${peerId}`)
-  const create = multicastDiscovery({ clock, onMulticast: () => {} }, port)
+  const create = multicastDiscovery({ clock, onMulticast }, port)
   const discovery = create({
     peerId: peerIdFromString(peerId),
     addressManager: { getAddresses: () => [address] },
@@ -113,14 +117,29 @@ it('NET-5 mDNS still answers after any datagram', async () => {
   const [query, response] = samples as [Buffer, Buffer]
   expect(String(response)).toContain(peerId)
   const foreign = Buffer.from(response.toString('latin1').replaceAll(peerId, randomNodeId()), 'latin1')
-
-  await expectToSurvive(mutationsOf(query, response, foreign), CASES, async (bytes) => {
+  /** Sends a datagram, and then waits for the response to a query. */
+  const send = async (bytes: Uint8Array, host: string): Promise<void> => {
     await clock.advance(10_000)
-    client.send(bytes, port, HOST)
-    client.send(query, port, HOST)
+    client.send(bytes, port, host)
+    client.send(query, port, MDNS_GROUP)
     for await (const [answer, from] of on(socket, 'message'))
       if (from.port === port && response.equals(answer)) return
-  })
+  }
+  return { query, response, foreign, send, onMulticast }
+}
+
+it('NET-5 mDNS still answers after any datagram', async () => {
+  const { query, response, foreign, send } = await startMulticast()
+  await expectToSurvive(mutationsOf(query, response, foreign), CASES, (bytes) => send(bytes, MDNS_GROUP))
+})
+
+it('NET-5 mDNS ignores a unicast response, whose source address can be forged', async ({ skip }) => {
+  if (process.platform !== 'linux') skip('only for Linux')
+  const { foreign, send, onMulticast } = await startMulticast()
+  await send(foreign, HOST)
+  expect(onMulticast).not.toHaveBeenCalled()
+  await send(foreign, MDNS_GROUP)
+  expect(onMulticast).toHaveBeenCalledOnce()
 })
 
 describe("UPnP's search for a router", () => {
@@ -173,6 +192,7 @@ describe("UPnP's search for a router", () => {
     events.on('ssdp:search-response', ({ USN }) => accepted.push(USN))
     const receive = (address: string, text: string) => socket.emit('message', Buffer.from(text), { address })
     receive('20.0.0.1', `${ANSWER} far sender${location}`)
+    receive('10.2.0.1', `${ANSWER} private sender beyond a router${location}`)
     receive(HOST, `${ANSWER} far location\r\nLOCATION: http://20.0.0.1/`)
     receive(HOST, `${ANSWER} named location\r\nLOCATION: http://router.invalid/`)
     receive(HOST, `${ANSWER}${location}`)

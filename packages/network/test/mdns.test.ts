@@ -14,15 +14,21 @@ import { describeInterfaces } from './interface-table.ts'
 import { randomNodeId } from './nodes.ts'
 
 const QUERY = encode({ type: 'query', questions: [{ name: MDNS_SERVICE, type: 'PTR' }] })
-const machine = vi.hoisted(() => ({ interfaces: {}, createSocket: (): unknown => undefined }))
+const machine = vi.hoisted(() => ({
+  interfaces: {},
+  platform: 'linux',
+  createSocket: (): unknown => undefined,
+}))
 vi.mock('node:dgram', () => ({ createSocket: () => machine.createSocket() }))
 vi.mock('node:os', async (original) => ({
   ...(await original<object>()),
   networkInterfaces: () => machine.interfaces,
+  platform: () => machine.platform,
 }))
 
 /** Starts a node that listens on all of these interfaces. As on Linux, each of its sockets receives every datagram. */
-async function startNode(table: Record<string, string>) {
+async function startNode(table: Record<string, string>, platform = 'linux') {
+  machine.platform = platform
   const [time, peerId] = [new VirtualTime(), peerIdFromString(randomNodeId())]
   const sockets = new Set<EventEmitter>()
   /** For each datagram, its interface's address and the hosts that it announces. */
@@ -103,6 +109,19 @@ it("NET-1 mDNS finds a neighbor in its response, and ignores the node's own", as
   const { receive, state } = await startNode({ wlan0: '192.168.1.2/24', docker0: '172.17.0.1/16' })
   receive('192.168.1.3', neighbor.state.last)
   expect([neighbor.state.found, state.found]).toEqual([[], [`${neighbor.peerId} /ip4/192.168.1.3/tcp/4001`]])
+})
+
+it.each(['win32', 'darwin'])('NET-5 on %s, mDNS ignores a sender outside all subnets', async (platform) => {
+  const neighbor = await startNode({ wlan0: '192.168.1.3/24' })
+  neighbor.receive('192.168.1.2')
+  const { receive, take, state } = await startNode({ wlan0: '192.168.1.2/24' }, platform)
+  for (const sender of ['12.0.0.2', '192.168.2.3']) {
+    receive(sender, neighbor.state.last)
+    receive(sender, QUERY)
+  }
+  expect([state.found, await take()]).toEqual([[], []])
+  receive('192.168.1.3', neighbor.state.last)
+  expect(state.found).toHaveLength(1)
 })
 
 it('NET-1 mDNS follows interfaces that appear, vanish and return', async () => {

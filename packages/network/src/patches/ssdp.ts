@@ -4,6 +4,7 @@ import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { MINUTE } from '@askee/core/units'
 import type { uPnPNAT } from '@libp2p/upnp-nat'
+import { isInLocalSubnet } from '../interfaces.ts'
 import { isPrivateHost } from '../special-addresses.ts'
 
 /** The pause between searches while no router has answered. With libp2p's 5 s, a node without one multicasts all day. */
@@ -51,8 +52,9 @@ async function patchSsdp(): Promise<void> {
     const [parse] = this.listeners(DATAGRAM)
     this.removeAllListeners(DATAGRAM).on(DATAGRAM, (datagram: Buffer, from: RemoteInfo) => {
       try {
-        if ([from.address, ...listLocationHosts(datagram)].every((host) => isOnLocalNetwork(host)))
-          parse?.(datagram, from)
+        // On a campus, a private address may lie beyond a router.
+        if (!isInLocalSubnet(from.address.replace(/%.*/, ''))) return
+        if (listLocationHosts(datagram).every((host) => isOnLocalNetwork(host))) parse?.(datagram, from)
       } catch {
         // A malformed datagram is dropped.
       }
