@@ -2,7 +2,12 @@ import { type Mesh, type NodeId, sha256 } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_REPLICATION_FACTOR, DHT_STEP_TIMEOUT_MS, DHT_TIMEOUT_MS } from './defaults.ts'
+import {
+  DHT_REPLICATION_FACTOR,
+  DHT_STEP_TIMEOUT_MS,
+  DHT_TIMEOUT_MS,
+  MAX_DEPARTED_DHT_PEERS,
+} from './defaults.ts'
 import { withDialDeadline } from './dial-deadline.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
@@ -127,12 +132,24 @@ async function connectByRelay(components: Components, peer: PeerId, signal: Abor
   )
 }
 
-/** Removes a peer without a direct address from the routing table when it disconnects. A relay would list volunteers who left long ago. */
+/**
+ * Removes a peer without a direct address from the routing table when it disconnects. A relay would list volunteers who left long
+ * ago. Of the other peers, only those that left last stay, because a relay's table has no limit of its own.
+ */
 export function dropDepartedPeers(dht: KadDHT, { libp2p }: MeshParts<'libp2p'>): void {
   const table = getRoutingTable(dht)
+  /** The disconnected peers that have a direct address, oldest first. */
+  const departed = new Map<string, PeerId>()
+  const remove = async (peer: PeerId): Promise<void> => {
+    departed.delete(`${peer}`)
+    if (libp2p.getConnections(peer).length === 0) await table.remove(peer)
+  }
   const forget = async (peer: PeerId): Promise<void> => {
     const { direct } = await readAddresses(libp2p, peer)
-    if (direct.length === 0 && libp2p.getConnections(peer).length === 0) await table.remove(peer)
+    if (direct.length === 0) return remove(peer)
+    departed.delete(`${peer}`)
+    const [oldest = peer] = departed.set(`${peer}`, peer).values()
+    if (departed.size > MAX_DEPARTED_DHT_PEERS) await remove(oldest)
   }
   libp2p.addEventListener('peer:disconnect', ({ detail }) => void forget(detail).catch(() => undefined))
 }

@@ -144,6 +144,8 @@ export const SUPERSEDED_PING_TIMEOUT_MS = 8 * SECOND
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
 export const DHT_REPLICATION_FACTOR = 20
+/** Maximum number of disconnected peers that stay in the routing table. */
+export const MAX_DEPARTED_DHT_PEERS = 1000
 /** Timeout of a whole DHT operation, including its wait for `MAX_DHT_DIALS` behind other operations. */
 export const DHT_TIMEOUT_MS = 40 * SECOND
 /** Timeout of each step of a DHT message, which bounds the delay that a dead peer adds to a lookup. */

@@ -41,6 +41,7 @@ import { abandonSilentAddresses } from './patches/address-timeout.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { type AddressFilter, splitByAudience, withSharedReservations } from './patches/private-addresses.ts'
+import { relayDht } from './patches/relay-routing-table.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
 import { withSafeAbort } from './patches/yamux.ts'
 import { quietLogger } from './quiet-logger.ts'
@@ -126,6 +127,8 @@ export async function buildLibp2pOptions(
     lacksRelayHost(address) || `${address}`.includes('/udp/')
   // `filterPrivateRelays` has already decided on the relayed addresses.
   const isShared: AddressFilter = (address) => !open || isRelayed(address) || isPublished(address, announce)
+  const createDht: typeof kadDHT = (options = {}) =>
+    isRelay ? relayDht(options, maxConnections) : kadDHT(options)
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -192,7 +195,7 @@ export async function buildLibp2pOptions(
       }),
       pubsub: createGossipService(components.topics, components.clock, init.excluded?.has),
       dht: withoutDhtPings(
-        kadDHT({
+        createDht({
           protocol: DHT_PROTOCOL,
           kBucketSize: DHT_REPLICATION_FACTOR,
           querySelfInterval: DHT_SELF_QUERY_INTERVAL_MS,

@@ -33,6 +33,7 @@ const PATCHES: Record<string, Record<string, string>> = {
     [RELAY]: 'makeReservation',
     '@libp2p/identify@4.1.19': 'getAddresses getConnections',
   },
+  'relay-routing-table.ts': { [DHT]: 'routingTable closestPeers kb root peers left right kadId' },
   'relay-server.ts': { [RELAY]: 'reservationStore handleConnect stopHop' },
   'relay-transport.ts': { [RELAY]: 'onStop' },
   'ssdp.ts': { '@achingbrain/ssdp@4.2.4': 'abortController parseSsdpMessage' },
