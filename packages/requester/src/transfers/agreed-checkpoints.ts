@@ -44,6 +44,11 @@ const POSTPONED = new AskeeError(
   'compute/checkpoint',
   'the volunteer has paused, or its line is too slow for the saved work',
 )
+/**
+ * Errors that also occur once in a healthy task. Its node deletes the checkpoint when the task finishes, and a chunk that another
+ * task's download is just storing looks private.
+ */
+const RACE_CODES = ['mesh/not-found', 'compute/checkpoint']
 
 /** Receives progress reports, downloads checkpoints that f+1 replicas agree on, and serves them to resuming nodes. */
 export class AgreedCheckpointService {
@@ -60,6 +65,8 @@ export class AgreedCheckpointService {
   readonly #handovers = new WeakMap<LeaseRecord, Digest>()
   /** The rate at which each lease's node uploaded last, in bytes per ms. */
   readonly #rates = new WeakMap<LeaseRecord, number | undefined>()
+  /** The leases for which a download has failed with one of `RACE_CODES`. Only further failures are reported. */
+  readonly #failedOnce = new WeakSet<LeaseRecord>()
   readonly #all = new Set<Pinned>()
   #bytes = 0
 
@@ -203,12 +210,10 @@ export class AgreedCheckpointService {
     } catch (error) {
       logger.debug({ lease: id, error: errorText(error) }, 'a checkpoint could not be downloaded')
       const code = errorCode(error) ?? 'compute/checkpoint'
-      if (
-        error !== POSTPONED &&
-        !campaign.abort.signal.aborted &&
-        campaign.state.leases.get(id)?.stage === 'live'
-      )
-        loop.post(campaign, { type: 'checkpoint-failed', now: clock.now(), code })
+      const isLive = !campaign.abort.signal.aborted && campaign.state.leases.get(id)?.stage === 'live'
+      if (error === POSTPONED || !isLive) return
+      if (RACE_CODES.includes(code) && !this.#failedOnce.has(lease)) this.#failedOnce.add(lease)
+      else loop.post(campaign, { type: 'checkpoint-failed', now: clock.now(), code })
     } finally {
       this.#rates.set(lease, budget.bytesPerMs)
       transfers.end(campaign, subject, id)
