@@ -1,4 +1,4 @@
-import { explainDialFailure, httpGet } from '@askee/network'
+import { explainDialFailure, httpGet, SIGN_IN_ADVICE } from '@askee/network'
 import { invitationError } from './errors.ts'
 
 /** Maximum size of an invitation page. The generated page has only a few kilobytes, but may be embedded in a larger web page. */
@@ -17,13 +17,14 @@ export function findInvitationPageUrl(text: string): string | undefined {
  * @throws AskeeError `invitation/unreachable`, or `invitation/unknown` if the server reports that there is no such page
  */
 export async function downloadPage(address: string, signal: AbortSignal): Promise<string> {
-  const unreachable = (why: string, cause?: unknown): Error =>
-    invitationError('invitation/unreachable', `The page ${address} cannot be read: ${why}.`, cause)
+  const unreachable = (why: string, cause?: unknown, advice = ''): Error =>
+    invitationError('invitation/unreachable', `The page ${address} cannot be read: ${why}.${advice}`, cause)
   let url = URL.parse(address)
   for (let redirects = 0; url?.protocol === 'https:' && redirects <= MAX_REDIRECTS; redirects++) {
     const { status, location, text } = await get(url, signal).catch((error: unknown) => {
       const { cause, error: why } = explainDialFailure(error)
-      throw unreachable(cause === 'not-askee' ? 'what answers is not an https server' : why, error)
+      const reason = cause === 'not-askee' ? 'what answers is not an https server' : why
+      throw unreachable(reason, error, ` ${SIGN_IN_ADVICE}`)
     })
     if (status === 200) return text
     if (status === 404 || status === 410)

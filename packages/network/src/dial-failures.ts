@@ -10,6 +10,8 @@ export interface DialFailure {
 }
 
 const PORT_443 = 'ask for the address of a relay on port 443'
+/** A captive portal answers in place of any server, or blocks all other ports. */
+export const SIGN_IN_ADVICE = 'If this network has a sign-in page, as in a hotel, sign in with a browser.'
 
 const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   'name-not-found':
@@ -17,14 +19,12 @@ const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   'no-route':
     'Check that this computer is online and the address is right. If this network requires a proxy, start the agent with HTTPS_PROXY set. On a Mac, allow Askee (or your terminal) in System Settings > Privacy & Security > Local Network.',
   refused: `Check that the agent there runs and listens on this port. If a firewall rejects the port, ${PORT_443}.`,
-  timeout: `The computer is off, or a firewall blocks the port. Behind a firewall, ${PORT_443}, and set HTTPS_PROXY if this network requires a proxy.`,
+  timeout: `The computer is off, or a firewall blocks the port. Behind a firewall, ${PORT_443}, and set HTTPS_PROXY if this network requires a proxy. ${SIGN_IN_ADVICE}`,
   'private-address': 'If you trust this address, pass it to the agent with --bootstrap.',
   'unsupported-address': 'Use an address like /ip4/HOST/tcp/PORT/p2p/ID or /dns4/NAME/tcp/443/tls/ws/p2p/ID.',
-  certificate:
-    "Check this computer's clock, and tell the relay's operator. If your network inspects TLS, name its certificate file in NODE_EXTRA_CA_CERTS.",
-  'not-websocket':
-    "Tell the relay's operator: the agent behind the web server is down, or the server does not forward WebSocket upgrades.",
-  'not-askee': 'Check the port, and whether the address needs /ws or /tls/ws after it.',
+  certificate: `Check this computer's clock, and tell the relay's operator. If your network inspects TLS, name its certificate file in NODE_EXTRA_CA_CERTS. ${SIGN_IN_ADVICE}`,
+  'not-websocket': `Tell the relay's operator: the agent behind the web server is down, or the server does not forward WebSocket upgrades. ${SIGN_IN_ADVICE}`,
+  'not-askee': `Check the port, and whether the address needs /ws or /tls/ws after it. ${SIGN_IN_ADVICE}`,
   full: 'Your agent tries again by itself. If this lasts, ask its owner to raise the limit with --max-connections, or for the address of another relay.',
   busy: 'Try again in a minute. A running agent does that by itself.',
   'wrong-peer':

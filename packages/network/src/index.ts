@@ -9,7 +9,7 @@ export { BlockFetcher } from './blocks/fetching.ts'
 export { BlockServer, type BlockServerInit } from './blocks/serving.ts'
 export { subscriberOf } from './connections/inbound-gate.ts'
 export { type ConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
-export { explainDialFailure } from './dial-failures.ts'
+export { explainDialFailure, SIGN_IN_ADVICE } from './dial-failures.ts'
 export type {
   Libp2pMesh,
   Libp2pMeshComponents,

@@ -292,6 +292,16 @@ describe('the connection state of explicitly dialled peers', () => {
       expect(await failureOf(`${address}/p2p/${id}`)).toMatchObject({ cause })
   })
 
+  it('NET-4 advises signing in to the network if a captive portal answers', async () => {
+    const portal = await listening(
+      createServer((_request, response) => response.writeHead(302, { location: '/login' }).end()),
+    )
+    for (const suffix of ['', '/ws', '/tls/ws'])
+      expect(await failureOf(`/ip4/127.0.0.1/tcp/${portal}${suffix}/p2p/${id}`)).toMatchObject({
+        remedy: expect.stringContaining('sign in with a browser'),
+      })
+  })
+
   it.each([
     [403, 'proxy-refused'],
     [407, 'proxy-login'],

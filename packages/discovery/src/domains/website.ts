@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { explainDialFailure, httpGet } from '@askee/network'
+import { explainDialFailure, httpGet, SIGN_IN_ADVICE } from '@askee/network'
 import { domainError } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
@@ -58,13 +58,13 @@ function toDomainError(error: unknown, domain: string): Error {
   const { message, code = message } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
   if (explainDialFailure(error).cause === 'private-address') {
-    const text = `${domain} leads into a private network or to this computer. Askee connects to websites on the open internet only.`
+    const text = `${domain} leads into a private network or to this computer. Askee connects to websites on the open internet only. ${SIGN_IN_ADVICE}`
     return domainError('domain/private-address', text, error)
   }
   if (CERTIFICATE.test(code)) {
-    const text = `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`
+    const text = `The website of ${domain} cannot be verified: its certificate is invalid (${code}). ${SIGN_IN_ADVICE} Otherwise check this computer's clock, or tell the website's owner.`
     return domainError('domain/certificate', text, error)
   }
-  const text = `The website of ${domain} does not answer (${code}). Check the name, or try again later.`
+  const text = `The website of ${domain} does not answer (${code}). Check the name and your connection, or try again later.`
   return domainError('domain/unreachable', text, error)
 }
