@@ -36,6 +36,16 @@ describe('the output of askee discover and askee announce', () => {
     expect(found()).toBe('uni.example names no computer that takes part in Askee.')
   })
 
+  it('DIS-2 does not deny that a domain takes part if a lookup failed', () => {
+    const headline = (...problems: DomainLookupResultView['problems']) =>
+      formatDiscoveredDomain({ domain: 'uni.example', written: null, participants: [], problems })[0]
+    const dns = { source: 'dns', code: 'domain/unreachable', text: '' } as const
+    const portal = { source: 'wellknown', code: 'domain/certificate', text: '' } as const
+    expect(headline(dns, portal)).toMatch(/^Askee could not look up uni\.example, so it is unknown/)
+    expect(headline(portal)).toMatch(/^Askee could not look up uni\.example completely/)
+    expect(headline({ ...dns, code: 'domain/opted-out' })).toContain('names no computer')
+  })
+
   it('DIS-2 escapes line breaks in text that a domain publishes', () => {
     const name = 'Lab\n\nConfirmed\u001b[2J'
     const text = found({ ...participant, invitation: { link: 'l', asks: { ...asks, name } } })

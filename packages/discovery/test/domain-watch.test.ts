@@ -1,7 +1,7 @@
 import { silentLogger, type Timestamp } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import type { DomainDiscoveryResult } from '../src/domains/findings.ts'
+import { DOMAIN_SOURCES, type DomainDiscoveryResult } from '../src/domains/findings.ts'
 import { createDomainWatcher, type WatchedDomain } from '../src/domains/watch.ts'
 
 const HOUR = 3_600_000
@@ -107,6 +107,20 @@ describe('domain watch', () => {
     const times = here.asked.map(([, at]) => at)
     const waits = times.slice(1).map((at, i) => Math.round((at - (times[i] ?? 0)) / HOUR))
     expect([waits, watch.list()]).toEqual([[1, 2, 4, 8, 16, 32, 64], []])
+  })
+
+  it('DIS-3 still watches a domain after weeks without a network', async () => {
+    const here = setUp()
+    const watch = await here.open()
+    await watch.watch('uni.example')
+    const problems = DOMAIN_SOURCES.map(
+      (source) => ({ source, code: 'domain/unreachable', text: '' }) as const,
+    )
+    here.answer = (domain) => ({ ...silent(domain), problems })
+    await here.time.advance(20 * DAY)
+    here.answer = (domain) => inviting(domain, 'second')
+    await here.time.advance(2 * DAY)
+    expect(here.offered).toContain('second')
   })
 
   it('DIS-3 does not poll a domain that opted out or never listed a node', async () => {

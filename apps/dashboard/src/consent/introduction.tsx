@@ -11,6 +11,7 @@ import { pairedInvitations } from '../invitation/copy-warnings.tsx'
 import type { Manifest } from '../invitation/manifest.ts'
 import { ProjectText } from '../project/content.tsx'
 import { useProjectFace } from '../prompt/project.tsx'
+import { lookUpWebsite } from './domain-lookup.ts'
 
 /** Who asks and what for, with the project's picture and description. */
 export function Introduction({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
@@ -69,7 +70,7 @@ export function Origin(props: {
   const act = useActionRunner()
   const [isDenied, setDenied] = useState(false)
   const ask = async (agent: ControlClient, name: string): Promise<void> => {
-    const { participants } = await agent.discover(name)
+    const { participants } = await lookUpWebsite(agent, name)
     setDenied(!participants.some((one) => one.confirmed && one.node === manifest.aud))
     onAsked()
   }

@@ -5,6 +5,7 @@ import { getControlClient, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
+import { lookUpWebsite } from '../consent/domain-lookup.ts'
 import { messages } from '../i18n/index.ts'
 import { practiceMessages } from '../i18n/practice.ts'
 import { CopyWarnings, invitationWarnings } from '../invitation/copy-warnings.tsx'
@@ -58,7 +59,7 @@ export function PromptReview(props: {
     return isPractice ? leavePrompt('practice') : window.close()
   }
   const checkDomain = async (agent: ControlClient, domain: string): Promise<void> => {
-    await agent.discover(domain)
+    await lookUpWebsite(agent, domain)
     const checked = await agent.review(id, {})
     setReview(checked)
     if (!checked.domainConfirmed) throw new Error(text.denied(domain))

@@ -66,6 +66,16 @@ export const domainLookupResultSchema = z.object({
 })
 export type DomainLookupResultView = z.output<typeof domainLookupResultSchema>
 
+/** The codes of a source that could not be read. A captive portal causes most of them too. */
+const LOOKUP_FAILURE = /^domain\/(unreachable|too-slow|too-large|certificate|redirected|private-address)$/
+
+/** Returns the failures of a domain's sources. What such a source publishes is unknown. */
+export function listFailedLookups({
+  problems,
+}: Pick<DomainLookupResultView, 'problems'>): DomainLookupResultView['problems'] {
+  return problems.filter(({ code }) => LOOKUP_FAILURE.test(code))
+}
+
 /** Routes for discovering nodes by domain name. */
 export const domainRoutes = {
   announce: post('/v1/domains/announce', {

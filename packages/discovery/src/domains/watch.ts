@@ -11,7 +11,7 @@ import { DAY, HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import type { DomainDiscovery } from './domains.ts'
 import { domainError } from './errors.ts'
-import type { DomainDiscoveryResult } from './findings.ts'
+import { DOMAIN_SOURCES, type DomainDiscoveryResult } from './findings.ts'
 import { parseDomainName } from './name.ts'
 
 /** At most one domain is queried per interval, however many are due. */
@@ -19,6 +19,7 @@ const POLL_INTERVAL_MS = 60_000
 /** A domain is dropped after this many polls in a row find no node. The wait between them doubles, up to almost three days. */
 const MAX_MISSES = 8
 const MAX_WATCHED = 256
+const NO_ANSWER = ['domain/unreachable', 'domain/too-slow']
 
 const watchedSchema = z.strictObject({
   domain: z.string().max(253),
@@ -44,8 +45,11 @@ export function scheduleNextPoll(
 ): WatchedDomain | null {
   if (problems.some(({ code }) => code === 'domain/opted-out')) return null
   if (participants.length > 0) return { domain, misses: 0, next: now + DAY * (1 + jitter / 4) }
-  if (misses + 1 >= MAX_MISSES) return null
-  return { domain, misses: misses + 1, next: now + HOUR * 2 ** misses * (1 + jitter / 4) }
+  const isOffline = problems.filter(({ code }) => NO_ANSWER.includes(code)).length === DOMAIN_SOURCES.length
+  const next = now + HOUR * 2 ** misses * (1 + jitter / 4)
+  if (misses + 1 < MAX_MISSES) return { domain, misses: misses + 1, next }
+  // A poll without any answer says nothing about the domain.
+  return isOffline ? { domain, misses, next: now + DAY * (1 + jitter / 4) } : null
 }
 
 export interface DomainWatcherComponents {

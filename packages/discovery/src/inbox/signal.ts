@@ -110,5 +110,6 @@ export function listReadinessSignals({
   )
   if (signals.length > 0) return signals
   const reasons = problems.map(({ text }) => ` ${text}`).join('')
-  throw invitationError('invitation/not-ready', `${domain} names no computer with an open inbox.${reasons}`)
+  const text = `Askee found no computer with an open inbox at ${domain}.${reasons}`
+  throw invitationError('invitation/not-ready', text)
 }

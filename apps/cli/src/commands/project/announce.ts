@@ -1,5 +1,5 @@
 import { readFile, writeFile } from 'node:fs/promises'
-import type { ControlClient, DomainListingView } from '@askee/client'
+import { type ControlClient, type DomainListingView, listFailedLookups } from '@askee/client'
 import { AskeeError, fileErrorReason } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -92,6 +92,11 @@ async function check(
   const { participants, problems } = await client.discover(domain)
   const own = participants.find((one) => one.node === node)
   for (const line of formatDiscoveryProblems({ problems })) printHint(line)
+  const [failed, alsoFailed] = listFailedLookups({ problems })
+  if (failed !== undefined && own === undefined) {
+    const text = `This computer was not found at ${domain}, but the lookup was incomplete. To see what to publish: askee announce ${domain}`
+    throw new AskeeError(alsoFailed?.code ?? 'domain/absent', text)
+  }
   if (own === undefined) {
     throw new AskeeError(
       'domain/absent',

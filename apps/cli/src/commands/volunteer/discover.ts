@@ -1,4 +1,4 @@
-import type { DomainLookupResultView, WatchedDomainView } from '@askee/client'
+import { type DomainLookupResultView, listFailedLookups, type WatchedDomainView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
@@ -44,7 +44,7 @@ export function createDiscoverCommand(): Command {
 
 function watchLine({ domain, participants }: DomainLookupResultView): string {
   return participants.length === 0
-    ? `\n${domain} will not be asked again: it has to name a computer first.`
+    ? `\n${domain} was not added to the watched domains, because no computer was found.`
     : `\n${domain} is asked once a day from now on. To list new invitations: askee consent list --all\nOpen one by its id: askee join ID`
 }
 
@@ -56,13 +56,17 @@ function watchedText(watched: readonly WatchedDomainView[]): string {
   )
 }
 
-export function formatDiscoveredDomain({ domain, written, participants }: DomainLookupResultView): string[] {
+export function formatDiscoveredDomain(found: DomainLookupResultView): string[] {
+  const { domain, written, participants } = found
+  const failed = listFailedLookups(found)
+  const absence =
+    failed.length === 0
+      ? `${domain} names no computer that takes part in Askee.`
+      : `Askee could not look up ${domain}${failed.length === 1 ? ' completely' : ''}, so it is unknown whether it takes part.`
   const inviting = participants.filter(({ invitation }) => invitation !== null)
   const unicode = `In Unicode it reads "${escapeTerminalText(written ?? '')}". Other names can look the same: compare ${domain}.`
   return [
-    participants.length === 0
-      ? `${domain} names no computer that takes part in Askee.`
-      : `${domain} takes part in Askee.`,
+    participants.length === 0 ? absence : `${domain} takes part in Askee.`,
     ...(written === null ? [] : [unicode]),
     ...participants.flatMap((one) => [
       '',
