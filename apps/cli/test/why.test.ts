@@ -31,7 +31,7 @@ describe('askee why and askee pause', () => {
       threshold: 10,
     } as const
     expect(formatWorkState({ ...state, reasons: [{ ...reason, action: 'freeze' }] })[1]).toBe(
-      'You are using it. You have been away for 1 of 10 minutes. Until 2026-01-05 22:00. Work now with: askee resume --for 30m',
+      'You are using it. You have been away for 1 of 10 minutes. At least until 2026-01-05 22:00. Work now with: askee resume --for 30m',
     )
   })
 

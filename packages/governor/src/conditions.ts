@@ -126,8 +126,10 @@ export function evaluateRules(observed: ObservedSignals, rules: Rules, now: Time
   const reports = CONDITIONS.flatMap((condition): ReportedReason[] => {
     const { code } = condition
     const held = observed.held[code]
-    const until = (held?.last ?? 0) + holdTime(condition, rules)
-    if (held === undefined || now >= until) return []
+    const holdEnd = (held?.last ?? 0) + holdTime(condition, rules)
+    if (held === undefined || now >= holdEnd) return []
+    // The end is unknown while the latest reading still violates the rule.
+    const until = held.last === observed.signals.at ? null : holdEnd
     const threshold = condition.limit?.(rules) ?? null
     return [{ code, until, measured: held.measured, threshold, action: freezeOrStop(held.since, now) }]
   })

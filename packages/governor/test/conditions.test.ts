@@ -69,6 +69,16 @@ describe('rule evaluation', () => {
     expect(objections(UNATTENDED_RULES, busy)).toEqual([])
   })
 
+  it('GOV-4 gives no end for a metered line until it is no longer metered', () => {
+    const endOf = (observed: ReturnType<typeof observeSignals>) =>
+      evaluateRules(observed, DEFAULT_RULES, observed.signals.at).rules.find(
+        ({ code }) => code === 'rules/metered',
+      )?.until
+    const metered = observeSignals(undefined, { ...AWAY, metered: true }, DEFAULT_RULES)
+    const unmetered = observeSignals(metered, { ...AWAY, at: NOON + 10_000 }, DEFAULT_RULES)
+    expect([endOf(metered), endOf(unmetered)]).toEqual([null, NOON + MINUTE])
+  })
+
   it('GOV-3 resumes work only after a signal has stayed well below its threshold for a minute', () => {
     const hot = (...degrees: readonly number[]): readonly string[] =>
       objections(DEFAULT_RULES, ...degrees.map((temperature) => ({ temperature })))

@@ -36,6 +36,9 @@ const STATES: Readonly<Record<WorkStateView['state'], string>> = {
 /** Stands for `work/none` just after a resume, when the projects have not answered yet. */
 const ASKING = 'work/asking'
 
+/** Matches the reasons whose end moves with each further input or measurement. */
+const RENEWED_REASON = /^(rules\/(user-active|touched)$|safety\/felt-)/
+
 /** Explains in sentences whether this machine is working, since and until when, why, and which tasks are running. */
 export function formatWorkState({
   state,
@@ -97,7 +100,8 @@ function reasonLine(reason: StateReasonView): string {
   if (code === ASKING) return 'It is asking your projects for work. See what comes of it with: askee why'
   const name = project ? `"${project}": ` : ''
   const cause = code === 'task/unknown' ? (error?.code ?? '') : ''
-  const lead = code.startsWith('admission/') ? 'The exclusion ends at' : 'Until'
+  let lead = code.startsWith('admission/') ? 'The exclusion ends at' : 'Until'
+  if (RENEWED_REASON.test(code)) lead = 'At least until'
   const end = until === null || code === 'person/paused' ? '' : `${lead} ${formatLocalTime(until)}.`
   return escapeTerminalText(name + formatReason(code, cause, explainMeasurement(reason), end))
 }
