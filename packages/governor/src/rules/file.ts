@@ -58,6 +58,11 @@ export function parseRulesFile(text: string, ambiguity: AmbiguityPolicy = 'refus
   return hours === undefined ? rules : { ...rules, hours: mergeSpans(hours) }
 }
 
+/** Whether a rules file has only blank lines and comments. */
+export function isEmptyRulesFile(text: string): boolean {
+  return text.split(/[\r\n]/).every((line) => stripLine(line) === '')
+}
+
 /** Strips comments, trailing separators and quotation marks from a line. */
 function stripLine(raw: string): string {
   // Pasted text often has Unicode spaces, and long runs of spaces would make the later patterns slow.

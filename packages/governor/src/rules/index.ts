@@ -3,7 +3,13 @@
 export * from '../../compat/rules.ts'
 export type { GovernorReasonCode } from '../state.ts'
 export { findRuleWarnings, RULE_WARNING_CODES, type RuleWarningCode } from './contradictions.ts'
-export { decodeRulesFile, formatRulesFile, MAX_RULES_LENGTH, parseRulesFile } from './file.ts'
+export {
+  decodeRulesFile,
+  formatRulesFile,
+  isEmptyRulesFile,
+  MAX_RULES_LENGTH,
+  parseRulesFile,
+} from './file.ts'
 export {
   isWithinHours,
   MINUTES_PER_DAY,

@@ -98,6 +98,10 @@ async function changePolicy(current: PolicyContent, options: PolicyOptions): Pro
     printNote(
       `warning: this drops the previous policy's ${dropped.join(' and ')}. --add-invitation and --remove-invitation would keep them.`,
     )
+  if (links.length === 0 && nobody !== true)
+    printNote(
+      'warning: this policy has no invitation, so the machines work for nobody. Add one with --add-invitation LINK.',
+    )
   return {
     rules: rules === undefined ? base.rules : await readRules(rules),
     invitations: withoutDuplicates(links),

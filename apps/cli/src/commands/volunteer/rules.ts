@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import type { RulesView } from '@askee/client'
 import type { Command } from 'commander'
 import { printHint } from '../../terminal/hints.ts'
-import { printJson, printToStdout } from '../../terminal/output.ts'
+import { printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { formatDamage } from '../data/damage.ts'
 import { createUnreadableFileError } from '../files.ts'
@@ -40,9 +40,16 @@ export function createRulesCommand(): Command {
 
 /** Reads a rules file in any common text encoding. `-` reads standard input. */
 export async function readRulesFile(file: string): Promise<string> {
-  const { decodeRulesFile } = await import('@askee/governor/rules')
+  const { decodeRulesFile, isEmptyRulesFile } = await import('@askee/governor/rules')
   try {
-    return decodeRulesFile(new Uint8Array(await (file === '-' ? buffer(process.stdin) : readFile(file))))
+    const text = decodeRulesFile(
+      new Uint8Array(await (file === '-' ? buffer(process.stdin) : readFile(file))),
+    )
+    if (isEmptyRulesFile(text))
+      printNote(
+        'warning: the rules file is empty. It replaces all rules with the defaults for a personal computer.',
+      )
+    return text
   } catch (error) {
     throw createUnreadableFileError(file, error)
   }
