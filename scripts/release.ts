@@ -83,18 +83,6 @@ async function main(): Promise<void> {
       ? `${folder} is signed and up to date\n`
       : `${folder} waits for signatures of: ${waiting.join(', ')}. Whoever has such keys runs: npm run release -- sign\n`,
   )
-  if (command === 'publish') await warnOfNewerPatches()
-}
-
-/** Runs after signing, because the signing computer may be offline, and each lookup then waits for its timeout. */
-async function warnOfNewerPatches(): Promise<void> {
-  process.stderr.write(
-    'Checking the pinned dependencies for newer patches. This needs a network; Ctrl+C skips it.\n',
-  )
-  const { text } = await checkPinnedDependencies().catch((error: unknown) => ({
-    text: `The pinned dependencies could not be checked: ${errorText(error)}\n`,
-  }))
-  process.stderr.write(text)
 }
 
 function usage(): void {
