@@ -84,7 +84,7 @@ const MUTATIONS: readonly (readonly [
     ['if(Array.isArray(stored))cache(', 'if(false)cache('],
     ['read:()=>select.all().map(', 'read:()=>[].map('],
   ],
-  ['markers raise no alarm', 'impostor', 'the alarm about', ['else alarm(`impostor`)', 'else;']],
+  ['markers raise no alarm', 'impostor', 'the alarm about', [')alarm(`impostor`)', ');']],
 ]
 
 /** Returns an environment in which every Node process applies the edits as it loads the bundle. */
