@@ -1,6 +1,6 @@
-import { accessSync, constants, statfsSync, statSync } from 'node:fs'
+import { accessSync, constants, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { AskeeError, toFileError } from '@askee/core'
+import { AskeeError, readFileSystemSize, toFileError } from '@askee/core'
 
 /** The command by which the user confirms that older data was restored on purpose. */
 export const ACCEPT_RESTORED_COMMAND = 'askee data accept-restored'
@@ -65,8 +65,7 @@ function accessErrorAt(path: string): unknown {
     const found = statSync(path, { throwIfNoEntry: false })
     if (found?.isDirectory() === true) return { code: 'EISDIR' }
     if (found !== undefined) accessSync(path, constants.R_OK | constants.W_OK)
-    const { bavail, bsize } = statfsSync(folder)
-    return bavail * bsize < MIN_FREE_BYTES ? { code: 'ENOSPC' } : undefined
+    return readFileSystemSize(folder).freeBytes < MIN_FREE_BYTES ? { code: 'ENOSPC' } : undefined
   } catch (refusal) {
     return refusal
   }

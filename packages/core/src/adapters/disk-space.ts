@@ -28,6 +28,14 @@ export interface DiskClaim {
 /** The bytes that this thread's writes in progress have yet to write, by device. */
 const claimedBytes = new Map<number, number>()
 
+/** The size and the free space of the file system that holds `path`, which must exist. The size is 0 if it is unknown. */
+export function readFileSystemSize(path: string): { totalBytes: number; freeBytes: number } {
+  const { bavail, blocks, bsize, frsize } = statfsSync(path)
+  // Linux counts blocks in `frsize`, and `bsize` is 256 times that on virtiofs. Older versions of Node lack `frsize`.
+  const blockBytes = frsize || bsize
+  return { totalBytes: blocks * blockBytes, freeBytes: bavail * blockBytes }
+}
+
 /**
  * Measures the disk that holds `path`, which need not exist yet.
  * @returns undefined if the file system reports no size. Only a failed write then shows that it is full
@@ -36,10 +44,10 @@ export function measureDisk(path: string): DiskSpace | undefined {
   let existing = resolve(path)
   while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing)
   return orUndefined(() => {
-    const { bavail, blocks, bsize } = statfsSync(existing)
-    if (blocks === 0) return undefined
-    const reserveBytes = Math.min(DISK_RESERVE.maxBytes, Math.floor(DISK_RESERVE.share * blocks * bsize))
-    return { device: statSync(existing).dev, freeBytes: bavail * bsize, reserveBytes }
+    const { totalBytes, freeBytes } = readFileSystemSize(existing)
+    if (totalBytes === 0) return undefined
+    const reserveBytes = Math.min(DISK_RESERVE.maxBytes, Math.floor(DISK_RESERVE.share * totalBytes))
+    return { device: statSync(existing).dev, freeBytes, reserveBytes }
   })
 }
 

@@ -1,5 +1,4 @@
-import { statfsSync } from 'node:fs'
-import { AskeeError } from '@askee/core'
+import { AskeeError, readFileSystemSize } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import { usableMemoryBytes } from '../compute/slots.ts'
 
@@ -11,9 +10,9 @@ export interface MachineCapacity {
 
 /** @param directory a folder on the disk that tasks use */
 export function readMachineCapacity(directory: string): MachineCapacity {
-  const { blocks, bsize } = statfsSync(directory)
+  const { totalBytes } = readFileSystemSize(directory)
   // A tmpfs without a limit and some network disks report zero blocks, which means that the size is unknown.
-  return { memoryBytes: usableMemoryBytes(), diskBytes: blocks * bsize || Number.POSITIVE_INFINITY }
+  return { memoryBytes: usableMemoryBytes(), diskBytes: totalBytes || Number.POSITIVE_INFINITY }
 }
 
 /**
