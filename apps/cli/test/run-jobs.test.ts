@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { concat, digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
@@ -217,6 +217,19 @@ it.for([
   expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1', ...moved }])
 })
 
+it.skipIf(process.platform === 'win32')('CMP-9 follows the umask in the whole output folder', async () => {
+  const { run, agent } = await inFolder({ a: '1' })
+  const before = process.umask(0o002)
+  onTestFinished(() => void process.umask(before))
+  agent.verification = { tolerates: 1 }
+  await run('--each a --output-dir out --f 1')
+  expect((await run('--each a --output-dir out --f 2')).notes).toContain('.askee-replaced-')
+  const modes = readdirSync('out', { recursive: true, encoding: 'utf8' }).map((name) =>
+    (statSync(join('out', name)).mode & 0o777).toString(8),
+  )
+  expect(new Set(modes)).toEqual(new Set(['664', '775']))
+})
+
 it('CMP-20 a change to strict applies to repeated rows too', async () => {
   const { run, agent } = await inFolder({ 't.csv': 'k\n1\n1\n1\n' })
   agent.verification = { tolerates: 10, own: true }
@@ -259,6 +272,29 @@ describe('a run with parameters', () => {
       `008,"'-2,5 ""x""",failed,3,1.500,008.failed/stdout,exit code 3`,
       '',
     ])
+  })
+
+  it('CMP-9 passes the original values when results.csv is the next job’s table', async () => {
+    const { run } = await inFolder({
+      't.csv': `k\n-/-\n-O2\n'=1\nx;=1+1\n#1\ntotal\n`.replaceAll('\n', ',n\n'),
+    })
+    const commands = async (line: string): Promise<unknown[]> => {
+      vi.mocked(printToStdout).mockClear()
+      await run(`${line} --dry-run -- {k}`)
+      return vi.mocked(printToStdout).mock.calls.flat()
+    }
+    await run('--params t.csv --literal --output-dir out -- {k}')
+    const original = await commands('--params t.csv --literal')
+    expect(original.join()).toMatch(/-O2.*x;=1\+1.*total/s)
+    expect(await commands('--params out/results.csv')).toEqual(original)
+  })
+
+  it('CMP-9 warns if a user’s table has an apostrophe that may have protected a cell', async () => {
+    const { run, inputs } = await inFolder({ 't.csv': "k\n'tis\n'-O2\n" })
+    expect((await run('--params t.csv -- {k}')).notes).toContain(
+      "line 3, column k: the program gets '-O2 with",
+    )
+    expect(inputs().map((input) => /'(?:tis|-O2)/.test(input))).toEqual([true, true])
   })
 
   it('CMP-9 keeps the results of volunteers and their table when it is repeated with --local', async () => {

@@ -57,6 +57,7 @@ export type NoticeCode =
   | 'submitted'
   | 'summary'
   | 'sweep-values'
+  | 'table-apostrophe'
   | 'table-encoding'
   | 'table-header'
   | 'task-failed'

@@ -25,7 +25,7 @@ interface Options {
 }
 
 export class GeneratedFiles implements Facts {
-  readonly summary = new Summary()
+  readonly summary: Summary
   readonly values = new ValueLines()
   readonly contents: Contents
   readonly items = new ItemRows()
@@ -39,6 +39,7 @@ export class GeneratedFiles implements Facts {
   #pending: Part | undefined
 
   constructor(version: Header['version'], { onCall, maxEntries, maxValueBytes = Infinity }: Options = {}) {
+    this.summary = new Summary(version)
     this.contents = new Contents(maxEntries)
     this.#version = version
     this.#onCall = onCall

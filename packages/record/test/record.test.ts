@@ -90,6 +90,21 @@ describe('a record', () => {
     })
   })
 
+  it.each([
+    [1, '"x;=1+1"', "'-inf"],
+    [2, `"x;'=1+1"`, '-inf'],
+  ] as const)('CMP-24 verifies a table of version %i, which writes %s and %s', async (version, ...cells) => {
+    const tasks = ['x;=1+1', '-inf'].map((name) => ({ ...job.tasks[0]!, name }))
+    const signed = signJob(
+      job.module,
+      tasks.map(({ input }) => digestOf(input)),
+    )
+    const files = await recordOf({ ...job, tasks, signed, receipts: [] }, { version })
+    for (const cell of cells) expect(String(files.get('results.csv'))).toContain(`\n${cell},`)
+    const found = await verify(bench.unpackTo(`cells-${version}`, files), { sample: 0 })
+    expect(found.verdict).toBe('verified')
+  })
+
   it("CMP-24 keeps users' text as text in the page, the table, the paths and the terminal", async () => {
     const text = '<script>alert(1)</script>\x1b[2J\u202e'
     const names = [text, '../../up', '=1+1', 'CON', 'con', 'home/ada/secret', 'x'.repeat(300), 'con.out/in']

@@ -1,7 +1,9 @@
+import { unprotectCsvCell } from '@askee/core/csv'
 import { decodeText, escapeTerminalText, formatCount } from '@askee/core/text'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
+import { findStatusColumn, parseGeneratedTable } from './generated-table.ts'
 
 export const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
 const DELIMITERS = [',', ';', '\t', '|']
@@ -38,11 +40,13 @@ export interface TableOptions {
   readonly header?: boolean
 }
 
-/** Every row has one cell for each column; cells are trimmed text. */
+/** Every row has one cell for each column. Cells are trimmed text, unless the table is as Askee wrote it. */
 export interface ParameterTable {
   readonly columns: readonly string[]
   readonly rows: readonly ParameterTableRow[]
   readonly delimiter: string
+  /** Absent for a user's own table. `edited` if it has the columns of a table of results, but another program has saved it. */
+  readonly origin?: 'generated' | 'edited'
 }
 
 /** Normalizes a column name, ignoring case, Unicode form, spaces, underscores and hyphens. */
@@ -68,6 +72,8 @@ export function parseTable(
   const refuse: Refuse = (problem, line) =>
     usageError(`${escapeTerminalText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
   const decoded = decode(Buffer.from(bytes), name, emit)
+  const generated = hasHeader ? parseGeneratedTable(decoded) : undefined
+  if (generated !== undefined) return { ...generated, delimiter: ',', origin: 'generated' }
   const text = decoded.replace(DELIMITER_LINE, '')
   const names = new Set(wanted.map(normalizeColumnName))
   const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? detectDelimiter(text, names)
@@ -103,7 +109,13 @@ export function parseTable(
     emit((rows.every(isQuoted) ? note : warning)('table-header', `${escapeTerminalText(name)}: ${problem}`))
   }
   const table = alignColumns(isNamed ? { ...header, cells: ['', ...header.cells] } : header, rows, refuse)
-  return { ...table, delimiter }
+  if (findStatusColumn(table.columns) < 0) return { ...table, delimiter }
+  return {
+    columns: table.columns.map(unprotectCsvCell),
+    rows: table.rows.map((row) => ({ ...row, cells: row.cells.map(unprotectCsvCell) })),
+    delimiter,
+    origin: 'edited',
+  }
 }
 
 /** Returns a header that is as wide as the first row. */

@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path'
+import { unprotectCsvCell } from '@askee/core/csv'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
@@ -180,7 +181,8 @@ function choicesOf(
 ): Combination[] {
   const { emit } = context
   const { columns } = table
-  if (!options.literal) checkStrayRows(table, options.params ?? '', used, emit)
+  if (!options.literal && table.origin !== 'generated')
+    checkStrayRows(table, options.params ?? '', used, emit)
   checkShortRows(table, options, used, emit)
   if (columns.every((_, i) => !used.has(i))) {
     const example = `{${escapeTerminalText(columns[0] ?? '')}}`
@@ -277,6 +279,12 @@ function usedColumn(
   const annotated = texts.findIndex((text) => ANNOTATED.test(text))
   if (annotated >= 0 && !options.literal && cells.some(({ text }) => Number(text)))
     emit(warning('number-format', `${where(annotated)}: a program may misread ${texts[annotated]}`))
+  const guarded = texts.findIndex((text) => unprotectCsvCell(text) !== text)
+  if (guarded >= 0 && !options.literal && table.origin === undefined) {
+    const problem = `the program gets ${escapeTerminalText(texts[guarded] ?? '')} with its apostrophe`
+    const remedy = "If the table comes from a results.csv, keep that table's header and all its columns"
+    emit(warning('table-apostrophe', `${where(guarded)}: ${problem}. ${remedy}`))
+  }
   return cells
 }
 

@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, utimesSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync, utimesSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import { digestOf, renameWithRetrySync, systemClock } from '@askee/core'
+import { digestOf, renameWithRetrySync, systemClock, systemRandom, toHex } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import {
   type CampaignInput,
@@ -331,7 +331,8 @@ function foreignError(path: string): Error {
 function setAside(paths: readonly string[], outputDir: string, emit: Emit, reason: string): void {
   const [first] = paths
   if (first === undefined) return
-  const folder = mkdtempSync(join(outputDir, '.askee-replaced-'))
+  // Not `mkdtemp`, whose folders are private whatever the umask.
+  const folder = join(outputDir, `.askee-replaced-${toHex(systemRandom.bytes(6))}`)
   for (const path of paths) {
     const target = join(folder, relative(outputDir, path))
     mkdirSync(dirname(target), { recursive: true })

@@ -155,6 +155,9 @@ function withoutDuplicates(files: readonly ProgramFile[]): ProgramFile[] {
   return [...byPath.values()]
 }
 
+/** What a text file cannot hold: control characters other than tabs and line breaks, and unpaired surrogates. */
+const UNWRITABLE = /[^\P{Cc}\t\n\r]|\p{Cs}/gu
+
 /** The result of a call that returned a value. Its JSON takes the place of a program's standard output. */
 function returned(encoded: Uint8Array, printed: string, created: readonly ProgramFile[]): CallResult {
   const formatted = orUndefined(() => formatValue(encoded))
@@ -162,7 +165,7 @@ function returned(encoded: Uint8Array, printed: string, created: readonly Progra
   const { json, cell, isPartial } = formatted
   const files = isPartial ? [...created, { path: VALUE_FILE, bytes: encoded }] : [...created]
   const output = { stdout: utf8(`${json}\n`), stderr: utf8(printed), files, exitCode: 0 }
-  const value = cell.length > MAX_CELL_LENGTH ? '' : escapeTerminalText(cell)
+  const value = cell.length > MAX_CELL_LENGTH ? '' : cell.replace(UNWRITABLE, escapeTerminalText)
   return { outcome: { output, trap: null }, value, error: '' }
 }
 

@@ -1,6 +1,7 @@
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import { digestOf, orUndefined, renameWithRetrySync } from '@askee/core'
+import { formatCsvCell } from '@askee/core/csv'
 import { escapeTerminalText } from '@askee/core/text'
 import { type Emit, type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
@@ -13,8 +14,6 @@ const TABLE = /^results(?:-\d+)?\.csv$/
  * replaced. 0.6.0 and earlier wrote only the digest.
  */
 const WRITTEN = '.askee-tables'
-/** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
-const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
 
 /** `parameters` for the table of a run with `--sweep` or `--params`, and `plain` for any other. */
 type TableKind = 'parameters' | 'plain'
@@ -116,7 +115,7 @@ function listCells(
 }
 
 function formatCsv(lines: readonly (readonly string[])[]): Buffer {
-  const text = lines.map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
+  const text = lines.map((cells) => `${cells.map(formatCsvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.
   return Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
 }
@@ -180,9 +179,4 @@ function outcomeCells(
   return ignoreAcceptedExitCode(failure, okExit) === null
     ? ['ok', exitCode, seconds, `${name}.out`, '']
     : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
-}
-
-function csvCell(cell: string): string {
-  const text = FORMULA.test(cell) ? `'${cell}` : cell
-  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -117,6 +117,12 @@ it("CMP-24 writes each item's value, files and row, and fails only the item with
   ])
 })
 
+it('CMP-24 writes tabs and line breaks of a string to the table, but no escape sequence', async () => {
+  const { fetch, read } = createFolder([taskOutput([String.raw`"a\tb\nc\u001b"`])])
+  await fetch('0')
+  expect(read('results.csv')).toContain('0,ok,"a\tb\nc\\u{1b}",0.out,')
+})
+
 it("CMP-24 follows items that a later run has moved or removed, and leaves the user's files alone", async () => {
   const { fetch, at, read } = createFolder([taskOutput(['10', '11', '12'])])
   await fetch('0')

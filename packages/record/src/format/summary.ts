@@ -1,5 +1,6 @@
 /** Reduces the index to what the page, the table and the metadata show. The writer and the verifier both feed it. */
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
+import { formatCsvCell } from '@askee/core/csv'
 import { asBuffer } from '../bytes.ts'
 import type { Layout } from './layout.ts'
 import { visible } from './paths.ts'
@@ -14,7 +15,7 @@ import {
   PYTHON_READ_BYTES,
   SUPPORT_FILE,
 } from './python.ts'
-import type { Content, FileRef, PartLine, RecordedResult, TaskLine } from './schema.ts'
+import type { Content, FileRef, Header, PartLine, RecordedResult, TaskLine } from './schema.ts'
 import { counted } from './text.ts'
 
 /** How many tasks, files and settings the page lists. */
@@ -121,6 +122,11 @@ export class Summary {
   #okExit: readonly number[] = []
   #isPartStored = true
   #partShared: readonly NamedFile[] = []
+  readonly #formatCell: (cell: string) => string
+
+  constructor(version: Header['version']) {
+    this.#formatCell = version === 1 ? formatFirstVersionCell : formatCsvCell
+  }
 
   addPart(line: PartLine, { manifest }: SignedManifest, module: Described, shared?: Described): void {
     this.#okExit = line.okExit
@@ -175,7 +181,8 @@ export class Summary {
     ]
     const answers = this.python?.isFunction ? outputs.find(({ name }) => name === ANSWER_FILE) : undefined
     const places = [(answers ?? output?.content.stored?.files[0])?.path, inputs[0]?.path]
-    return `${[...cells, seconds, result?.fuel, ...places, command].map(csvCell).join(',')}\n`
+    const row = [...cells, seconds, result?.fuel, ...places, command]
+    return `${row.map((cell) => this.#formatCell(visible(String(cell ?? '')))).join(',')}\n`
   }
 
   #count({ input, result, failure, excerpt }: TaskLine, layout: Layout | undefined): string {
@@ -283,9 +290,8 @@ function previewOf(start: Uint8Array): string[] {
   return lines.map((line) => line.replace(/[\t\r ]+/g, ' ').replace(/^ | $/g, '')).filter(Boolean)
 }
 
-/** A spreadsheet would evaluate a cell that begins like a formula, unless it is a number. */
-function csvCell(value: string | number | null | undefined): string {
-  const cell = visible(String(value ?? ''))
+/** Version 1 protects only the start of a cell. Its records verify only while this stays as it is. */
+function formatFirstVersionCell(cell: string): string {
   const text = /^[-+=@]/.test(cell) && !/^[-+][\d.]+(?:e[-+]?\d+)?$/i.test(cell) ? `'${cell}` : cell
   return /[",;]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -89,10 +89,12 @@ export class JobFolder {
     const zip = new ZipFile()
     const stream = zip.outputStream as Readable
     zip.on('error', (error: Error) => stream.destroy(error))
+    // The agent's files are private, and unzip would restore that mode.
+    const options = { mode: 0o100644 }
     // ZIP allows no name that starts like a Windows drive, as the result of an input `a:1.csv` does.
     for (const path of await this.list('results'))
-      zip.addFile(join(this.path, 'results', path), path.replace(/^([a-z]):/i, '$1%3A'))
-    zip.addBuffer(table, 'results.csv')
+      zip.addFile(join(this.path, 'results', path), path.replace(/^([a-z]):/i, '$1%3A'), options)
+    zip.addBuffer(table, 'results.csv', options)
     zip.end()
     return stream
   }

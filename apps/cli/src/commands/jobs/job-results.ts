@@ -137,7 +137,7 @@ export function listTasks(parts: readonly EndedPart[]): ResultRow[] {
 }
 
 export function toItemRow(item: ItemResult): ResultRow {
-  return { ...item, preview: formatPreview(Buffer.from(item.value)) }
+  return { ...item, preview: formatPreview(Buffer.from(escapeTerminalText(item.value))) }
 }
 
 /** Prints the failed rows first. */

@@ -217,7 +217,8 @@ async function listItems(record: RecordedResults, written?: readonly ItemResult[
       const result = results[results.length === positions.length ? offset : 0]
       if (position === null || result === undefined) continue
       const failure = describeFailure(result.outcome)
-      const preview = formatPreview(result.value ? Buffer.from(result.value) : result.outcome.output.stdout)
+      const value = escapeTerminalText(result.value)
+      const preview = formatPreview(value ? Buffer.from(value) : result.outcome.output.stdout)
       rows[position] = toRow(String(position), failure && (result.error || failure), preview)
     }
     for (const { position, json } of await task.readItems()) {
