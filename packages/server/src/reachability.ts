@@ -34,7 +34,12 @@ export async function checkReachability(
   node: string,
   ports: readonly number[],
 ): Promise<ServerCheck[]> {
-  const found = await lookup(domain, { all: true }).catch(() => [])
+  const found = await lookup(domain, { all: true }).catch(({ code }: NodeJS.ErrnoException) =>
+    code === 'ENOTFOUND'
+      ? []
+      : `${domain} could not be looked up (${code}). Check this machine's connection.`,
+  )
+  if (typeof found === 'string') return [{ name: 'DNS', state: 'failed', text: found }]
   const addresses = [...new Set(found.map(({ address }) => address))]
   const checks = addresses.flatMap((host) => [
     attempt(`website at ${host}`, 'failed', (signal) => checkWebsite(domain, host, node, signal)),
