@@ -68,4 +68,17 @@ describe('completion', () => {
       expect(stdout.trim()).toBe('local')
     })
   }
+
+  it.skipIf(spawnSync('pwsh', ['-v']).status !== 0)(
+    'CLI-1 PowerShell passes no character to askee that cmd.exe would interpret',
+    async () => {
+      const line = `askee verify 'R&D' "a|b" '%c%`
+      const script = `function askee { $global:passed = $args | ForEach-Object { $_ } }
+        ${COMPLETION_SCRIPTS.powershell}
+        $null = TabExpansion2 $env:LINE $env:LINE.Length; $passed -join ' '`
+      const env = { ...process.env, LINE: line }
+      const { stdout } = await promisify(execFile)('pwsh', ['-NoProfile', '-c', script], { env })
+      expect(stdout).toMatch(/^completion powershell [^&|%"]*R_D[^&|%"]*$/)
+    },
+  )
 })

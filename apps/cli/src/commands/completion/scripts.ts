@@ -67,8 +67,10 @@ Register-ArgumentCompleter -Native -CommandName askee -ScriptBlock {
   param($word, $command, $cursor)
   $before = @($command.CommandElements | Select-Object -Skip 1 |
     Where-Object { $_.Extent.EndOffset -lt $cursor } | ForEach-Object { "--before=$($_.Extent.Text)" })
+  # askee may be a batch file, for which cmd.exe would interpret these characters. No candidate has one.
+  $words = @("--word=$word") + $before | ForEach-Object { $_ -replace '[&|<>^%!"\\r\\n]', '_' }
   # Without candidates, PowerShell completes paths.
-  askee completion powershell "--word=$word" @before 2>$null | Select-Object -Skip 1 | ForEach-Object {
+  askee completion powershell $words 2>$null | Select-Object -Skip 1 | ForEach-Object {
     $value, $description = $_ -split '\\t', 2
     if (-not $description) { $description = $value }
     [System.Management.Automation.CompletionResult]::new($value, $value, 'ParameterValue', $description)

@@ -20,6 +20,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from .._errors import AskeeError, with_keywords
+from .batch_file import without_batch_file
 
 
 def run_askee(
@@ -34,7 +35,7 @@ def run_askee(
     :raises AskeeError: if there is no such command
     """
     env = _environment()
-    command = [*find_command(), *words]
+    command = without_batch_file([*find_command(), *words])
     # Standard output goes to a file, because a pipe could fill up while only standard error is being read.
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout:
         process = subprocess.Popen(
@@ -104,7 +105,9 @@ def checked_output(ended: subprocess.CompletedProcess[str]) -> str:
     if ended.returncode == 0:
         return ended.stdout
     if "unknown command" in ended.stderr:
-        raise AskeeError("askee/command", f"{ended.args[0]} is too old to run Python functions: update Askee")
+        # The first word may be Node.
+        program = next((word for word in ended.args[:2] if word.endswith("askee.js")), ended.args[0])
+        raise AskeeError("askee/command", f"{program} is too old to run Python functions: update Askee")
     raise AskeeError("askee/runtime", ended.stderr.strip()[-2000:] or ended.stdout.strip()[-2000:])
 
 

@@ -17,6 +17,7 @@ from typing import NamedTuple, TypedDict, cast
 from .._agent import control_socket
 from .._errors import AskeeError
 from .api import Problem
+from .batch_file import without_batch_file
 from .command import find_command
 
 
@@ -74,7 +75,7 @@ def _open_tunnel(host: str) -> _Tunnel:
     """
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
-    command = [*find_command(), "tunnel", "--json", "--", host, str(socket)]
+    command = without_batch_file([*find_command(), "tunnel", "--json", "--", host, str(socket)])
     # The user must see ssh's messages, such as a login link or a request for a security key. A notebook shows
     # only what is written to `sys.stderr`, and not what a child process writes, so a thread copies them.
     needs_relay = sys.stderr is not None and not sys.stderr.isatty()
