@@ -6,7 +6,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { createControlClient } from '@askee/client'
+import { createControlClient, findAgentProcess, sendStopSignal } from '@askee/client'
 import { errorText, systemTimers } from '@askee/core'
 import { startAgentProcess } from './agent/process.ts'
 import { resolveAgentLaunchSettings } from './agent/program.ts'
@@ -56,7 +56,9 @@ async function startAgent(): Promise<void> {
 }
 
 async function stopAgent(): Promise<void> {
+  const agent = findAgentProcess(program.dataDirectory)
   if (await isRunning()) await client.stop()
+  else if (agent !== undefined) await sendStopSignal(agent, program.dataDirectory)
 }
 
 function isRunning(): Promise<boolean> {

@@ -79,8 +79,12 @@ export function explainSilence(agent: AgentProcess | undefined): string {
     return `The agent (process ${agent.pid}) is suspended, as by Ctrl-Z.\nTo continue it: fg in its terminal, or kill -CONT ${agent.pid}\nTo end it: askee stop`
   const silent = 'does not answer. It may be overloaded, suspended or hung.\nIf this lasts,'
   if (agent === undefined || agent.state === 'dead') return `The agent ${silent} continue or end its process.`
-  const kill = process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9'
-  return `The agent (process ${agent.pid}) ${silent} end it with: ${kill} ${agent.pid}`
+  return `The agent (process ${agent.pid}) ${silent} end it with: ${formatKillCommand(agent.pid)}`
+}
+
+/** The command with which a user ends a process at once. */
+export function formatKillCommand(pid: number): string {
+  return `${process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9'} ${pid}`
 }
 
 /** Describes the end of an agent that did not stop in order. */

@@ -19,6 +19,7 @@ export {
   explainDeath,
   explainSilence,
   findAgentProcess,
+  formatKillCommand,
   isMissing,
 } from './agent-process.ts'
 export * from './browser.ts'
@@ -27,6 +28,7 @@ export { createSocketTransport } from './http.ts'
 export { readOwnedFile } from './owned-file.ts'
 export { inspectProcess } from './process-info.ts'
 export * from './repair-markers.ts'
+export { listenForStopSignal, sendStopSignal } from './stop-signal.ts'
 
 /**
  * Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe.

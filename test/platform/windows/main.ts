@@ -1,10 +1,11 @@
 /**
- * `npm run test:platform -- windows [app|command|download|idle|native|signed|packages [FILE…]|apps]`: tests Askee for Windows under Wine. The default is the first six.
+ * `npm run test:platform -- windows [app|command|download|idle|native|shell|signed|packages [FILE…]|apps]`: tests Askee for Windows under Wine. The default is the first seven.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
  * - `download`: the installer opens the invitation that it was downloaded for.
  * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
+ * - `shell`: Python's arguments bypass cmd.exe, the command finds Python, and a starting agent can be stopped.
  * - `signed`: the signatures of a signed installer, and `askee self-test`.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  * - `apps`: the same for the tests in `apps/`.
@@ -29,7 +30,7 @@ const INSTALLER_TOOLS = ['makensis', 'import', 'osslsigncode', 'sbverify', '7z']
 const PACKAGES =
   'wine wine64 wine64-preloader fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
 const [part, ...files] = process.argv[2] === 'apps' ? ['packages', 'apps/'] : process.argv.slice(2)
-const DEFAULT_PARTS = ['app', 'command', 'download', 'idle', 'native', 'signed']
+const DEFAULT_PARTS = ['app', 'command', 'download', 'idle', 'native', 'shell', 'signed']
 const parts = part === undefined ? DEFAULT_PARTS : [part]
 
 if (!parts.every((name) => [...DEFAULT_PARTS, 'packages'].includes(name)))
@@ -43,10 +44,8 @@ if (part !== 'signed' && part !== 'download') prepareCheckout()
 if (parts.includes('app') || parts.includes('native')) prepareNativePrograms()
 if (parts.includes('app') || parts.includes('download')) prepareInstaller()
 if (parts.includes('signed')) prepareSignedInstaller()
-if (parts.includes('command')) {
-  cachePackageMetadata()
-  preparePython()
-}
+if (parts.includes('command')) cachePackageMetadata()
+if (parts.includes('command') || parts.includes('shell')) preparePython()
 
 const config = fileURLToPath(new URL('vitest.config.ts', import.meta.url))
 const tests = ['vitest', 'run', '--config', config, ...parts.map((name) => `windows/${name}.test`)]

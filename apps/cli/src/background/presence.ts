@@ -8,6 +8,7 @@ import {
   findAgentProcess,
   inspectProcess,
   isMissing,
+  listenForStopSignal,
   rotateAgentLog,
 } from '@askee/client'
 import { findOtherLockHost, orUndefined, systemTimers } from '@askee/core'
@@ -37,6 +38,7 @@ export function announcePresence(
   { data, control, lifeline }: PresenceInit,
   command: AgentProcessRecord['command'],
 ): (phase: AgentProcessRecord['phase']) => void {
+  listenForStopSignal(data)
   const path = join(data, AGENT_PROCESS_FILE)
   const record = {
     pid: process.pid,

@@ -7,8 +7,10 @@ import {
   type ControlClient,
   explainDeath,
   findAgentProcess,
+  formatKillCommand,
   inspectProcess,
   openAgentLog,
+  sendStopSignal,
 } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
@@ -120,22 +122,30 @@ export function continueAgent(agent: AgentProcess | undefined): void {
 export async function stopAgent(client: ControlClient, data: string | undefined): Promise<void> {
   const find = (): AgentProcess | undefined => (data === undefined ? undefined : findAgentProcess(data))
   const agent = find()
-  await client.stop().catch((error: unknown) => {
+  let pid = agent?.isVerified ? agent.pid : undefined
+  await client.stop().catch(async (error: unknown) => {
     const found = find()
-    if (errorCode(error) !== 'client/unreachable' || found?.isVerified !== true) throw error
-    // It has no socket yet, or no more. A second signal would kill an agent that is stopping.
-    if (found.phase !== 'stopping') process.kill(found.pid, 'SIGTERM')
+    if (errorCode(error) !== 'client/unreachable' || data === undefined || found === undefined) throw error
+    // It has no socket yet, or no more.
+    if (await sendStopSignal(found, data)) pid = found.pid
+    else throw process.platform === 'win32' && find()?.state === 'starting' ? notStoppedError(found) : error
   })
   const hasStopped = async (): Promise<boolean> => {
     const found = find()
-    if (agent?.isVerified) return found?.pid !== agent.pid || found.state === 'dead'
+    if (pid !== undefined) return found?.pid !== pid || found.state === 'dead'
     const { isDataDirectoryLocked } = await import('@askee/agent')
     return !(await isAgentRunning(client)) && (data === undefined || !isDataDirectoryLocked(data))
   }
   if (await waitUntil(hasStopped, async () => 'Waiting: the agent saves its tasks and closes its data.'))
     return
-  const remedy = agent?.isVerified ? `. To end it at once: kill -9 ${agent.pid}` : ''
+  const remedy = pid === undefined ? '' : `. To end it at once: ${formatKillCommand(pid)}`
   throw new AskeeError('cli/timeout', `the agent is still stopping${remedy}`)
+}
+
+/** The agent is of version 0.6.0 or older, or it has crashed and another program has its id. */
+function notStoppedError({ pid }: AgentProcess): AskeeError {
+  const text = `process ${pid} was recorded as a starting agent, but cannot be asked to stop.\nIf the Task Manager lists it as Node.js, end it with: ${formatKillCommand(pid)}`
+  return new AskeeError('client/unreachable', text)
 }
 
 async function explainWait(state: string, data: string): Promise<string> {
