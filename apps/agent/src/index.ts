@@ -9,6 +9,7 @@ export {
   isDataDirectory,
   isDataDirectoryLocked,
   readSecretFile,
+  retainSecretFile,
   unlockWithPassphraseFile,
 } from '@askee/data-directory'
 export { applyProxyToFetch, hasPublicAddress, isPrivateHost } from '@askee/network'

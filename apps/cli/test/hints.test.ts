@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { COMMAND_LIST, renderCommandList } from '../../../scripts/command-hints.ts'
 import { createProgram } from '../src/program.ts'
 import { withInheritedOptions, withNpxPrefix } from '../src/terminal/hints.ts'
@@ -74,4 +74,11 @@ it('CLI-1 a suggested command that needs encrypted keys inherits the options tha
   expect(withInheritedOptions('askee authority lists ca', argv)).toBe(
     `askee authority lists ${argv.join(' ')} ca`,
   )
+})
+
+it('OPS-9 a suggested command names no credential of a systemd unit, which is gone once the unit stops', () => {
+  vi.stubEnv('CREDENTIALS_DIRECTORY', '/run/credentials/askee-machine.service')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const argv = ['agent', '--passphrase-file', '/run/credentials/askee-machine.service/passphrase']
+  expect(withInheritedOptions('askee data repair', argv)).toBe('askee data repair --passphrase-file FILE')
 })

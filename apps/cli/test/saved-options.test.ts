@@ -8,6 +8,7 @@ import {
   applySavedOptions,
   listOptions,
   readSavedOptions,
+  replaceSavedPassphraseFile,
   saveOptions,
 } from '../src/background/saved-options.ts'
 import { createAgentCommand } from '../src/commands/agent/agent.ts'
@@ -44,6 +45,25 @@ it('OPS-9 a typed option replaces all saved values of that option, and no others
 
 it.each(['--newer-limit=1', '--slots=0', '--data=/other'])('OPS-9 refuses the saved option %s', (word) => {
   expect(() => applySavedOptions(parse('--json'), [word])).toThrow('askee start --reset')
+})
+
+it('KEY-2 a start uses the file of a changed passphrase, also after it was moved over the old one', async () => {
+  const data = createFolder()
+  const [first = '', second = '', third = ''] = ['first', 'second', 'third'].map((name) => join(data, name))
+  const readOptions = () => {
+    const command = parse('--json')
+    applySavedOptions(command, readSavedOptions(data))
+    return command.opts()
+  }
+  for (const file of [second, third]) writeFileSync(file, '')
+  expect(await replaceSavedPassphraseFile(data, second)).toBe(false)
+  await saveOptions(data, [`--passphrase-file=${first}`, '--slots=2'])
+  for (const file of [second, third]) {
+    expect(await replaceSavedPassphraseFile(data, file)).toBe(true)
+    expect(readOptions()).toMatchObject({ passphraseFile: file, slots: 2 })
+  }
+  renameSync(third, second)
+  expect(readOptions()).toMatchObject({ passphraseFile: second })
 })
 
 it('OPS-9 damaged options come from their second copy, and never give way to the defaults', async () => {

@@ -10,6 +10,14 @@ const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 const KEEP_FILE_ADVICE =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
+/** The files of {@link retainSecretFile}, by path. */
+const retained = new Map<string, Buffer>()
+
+/** Keeps a file's content in memory, for a process that is about to lose the right to read it. @throws AskeeError `agent/secret-file` */
+export async function retainSecretFile(path: string): Promise<void> {
+  retained.set(path, await readPrivateFile(path))
+}
+
 /**
  * Reads a passphrase or PIN from the first line of a file. The file must be UTF-8 or UTF-16, and readable only by its owner.
  * @throws AskeeError `agent/secret-file` if the file is not such a file, or if the line contains control characters
@@ -71,6 +79,8 @@ function legacyWarning(path: string, passphrase: string): string {
 
 /** @throws AskeeError `agent/secret-file` if the file is missing, too large, or readable by other users */
 export async function readPrivateFile(path: string): Promise<Buffer> {
+  const content = retained.get(path)
+  if (content !== undefined) return Buffer.from(content)
   try {
     const found = await stat(path)
     if (!found.isFile()) throw refusal(path, 'is not a file')

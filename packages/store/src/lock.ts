@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import {
@@ -36,6 +36,14 @@ export function lockDirectory(directory: string): () => void {
 
 function takeFileLock(directory: string): SQLite {
   const path = join(directory, 'lock')
+  // Root also checks the lock of a user's agent. It would empty the link's target, which is no database.
+  const entry = process.geteuid?.() === 0 ? orUndefined(() => lstatSync(path)) : undefined
+  if (entry?.isSymbolicLink() && entry.uid !== 0)
+    throw new AskeeError(
+      'agent/foreign-directory',
+      `${path} is another user's link, which root does not follow. Delete it.`,
+      { path },
+    )
   let lock: SQLite | undefined
   try {
     lock = new SQLite(path, { timeout: 0 })
@@ -64,7 +72,11 @@ function takeFileLock(directory: string): SQLite {
 function recordHost(directory: string): void {
   const path = join(directory, LOCK_HOST_FILE)
   // On a local disk the name serves only messages. A laptop or container may have another after a crash, and must still start.
-  if (!mayBeShared(directory)) return void orUndefined(() => writeFileSync(path, hostname(), { mode: 0o600 }))
+  if (!mayBeShared(directory)) {
+    // A new file, because the folder's owner could have put a link here for root.
+    orUndefined(() => rmSync(path, { force: true }))
+    return void orUndefined(() => writeFileSync(path, hostname(), { flag: 'wx', mode: 0o600 }))
+  }
   if (orUndefined(() => readFileSync(path, 'utf8')) === hostname()) return
   try {
     writeFileSync(path, hostname(), { flag: 'wx', mode: 0o600, flush: true })

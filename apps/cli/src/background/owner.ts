@@ -13,10 +13,13 @@ import {
 import { userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { AskeeError, orUndefined, shellQuote } from '@askee/core'
-import { printNote } from '../terminal/output.ts'
+import { escapeTerminalText, printNote } from '../terminal/output.ts'
+import { findPrivateState, reopenPrivateState } from './private-state.ts'
 
 /** The variables that configure an agent's proxy and trusted certificates. */
 export const NETWORK_VARIABLES = /^(?:HTTPS_PROXY|NO_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|SSL_CERT_DIR)$/i
+/** The options that name a passphrase or a PIN. */
+const SECRET_OPTION = /^(?:passphrase|newPassphrase|devicePassphrase|pin)File$/
 const PROXY = /^https_proxy$/i
 /** The folders whose entries are checked too. The others may hold very many. */
 const SMALL_FOLDERS = ['keys', 'keys/secrets', 'remembered', 'server']
@@ -49,6 +52,48 @@ export async function actAsOwner(data: string, options: object = {}): Promise<vo
   await assertNotLockedOut(data)
 }
 
+/**
+ * Like {@link actAsOwner}, for a command that leaves no agent running. It also works on the data of a systemd unit, whose owner
+ * can read neither the enclosing folder nor the passphrase. The command may start again, so call this before reading any input.
+ */
+export async function maintainAsOwner(data: string, options: object = {}): Promise<void> {
+  await actAsOwner(data, await prepareMaintenance(data, options))
+}
+
+/**
+ * Like {@link maintainAsOwner}, for a command that root may also run as itself.
+ * @throws AskeeError `agent/foreign-directory` if root would have to follow another user's link
+ */
+export async function tryToMaintainAsOwner(data: string, options: object = {}): Promise<void> {
+  const obstacle = tryToActAsOwner(data, await prepareMaintenance(data, options))
+  if (obstacle === undefined) return
+  const link = (orUndefined(() => readdirSync(data, { recursive: true, withFileTypes: true })) ?? [])
+    .filter((entry) => entry.isSymbolicLink())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .find((path) => lstatSync(path).uid !== 0)
+  if (link === undefined) return
+  const reason = `Root does not follow the link ${escapeTerminalText(link)}, and cannot act as that user, because ${obstacle}.`
+  assertNotRootForOtherUser(data, reason)
+}
+
+/** Opens the data to its owner, and reads root's own secret files. Returns the options whose files the owner must read. */
+async function prepareMaintenance(data: string, options: object): Promise<object> {
+  if (findOtherOwner(data) === undefined) return options
+  reopenPrivateState(data)
+  const { retainSecretFile } = await import('@askee/agent')
+  const entries = Object.entries(options)
+  const secrets = entries.filter(([key, path]) => SECRET_OPTION.test(key) && path && isControlledByRoot(path))
+  for (const [, path] of secrets) await retainSecretFile(path)
+  return Object.fromEntries(entries.filter((entry) => !secrets.includes(entry)))
+}
+
+/** Whether a file and all folders and links that lead to it are root's, so that no user has chosen the file. */
+function isControlledByRoot(file: string): boolean {
+  const isRoots = (path: string): boolean =>
+    lstatSync(path).uid === 0 && (dirname(path) === path || isRoots(dirname(path)))
+  return orUndefined(() => isRoots(resolve(file)) && isRoots(realpathSync(file))) === true
+}
+
 /** Like {@link actAsOwner}, but keeps a proxy's login, because the owner cannot read the environment of a process that was root's. */
 export async function runAsOwner(data: string, options: object): Promise<void> {
   const proxies = Object.entries(process.env).filter(([name]) => PROXY.test(name))
@@ -57,8 +102,8 @@ export async function runAsOwner(data: string, options: object): Promise<void> {
   Object.assign(process.env, Object.fromEntries(proxies))
 }
 
-/** Like {@link actAsOwner}, for a command that root may also run as itself. Returns why root has remained root. */
-export function tryToActAsOwner(data: string, options: object = {}): string | undefined {
+/** Returns why root has remained root, if the data is another user's. */
+function tryToActAsOwner(data: string, options: object): string | undefined {
   const owner = findOtherOwner(data)
   if (owner === undefined) return undefined
   const files = Object.entries(options).flatMap(([key, value]) =>
@@ -104,7 +149,11 @@ function replaceEnvironment(user: string, home: string): void {
 export function assertNotRootForOtherUser(data: string, reason: string): void {
   const owner = findOtherOwner(data)
   if (owner?.isCertain !== true) return
-  const text = `${data} belongs to another user, who could not open files that root writes. ${reason}\nNothing was changed. Run the command as that user, with: sudo -u '#${owner.uid}'`
+  const remedy =
+    findPrivateState(data) === undefined
+      ? `Run the command as that user, with: sudo -u '#${owner.uid}'`
+      : 'That user reaches the folder only in its systemd unit. Start the unit, or use systemd-run with the same User, DynamicUser and StateDirectory.'
+  const text = `${data} belongs to another user, who could not open files that root writes. ${reason}\nNothing was changed. ${remedy}`
   throw new AskeeError('agent/foreign-directory', text, { path: data })
 }
 

@@ -1,6 +1,6 @@
 /** The options that `askee start` saves in the data directory, and that apply however its agent is started. */
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { readOwnedFile } from '@askee/client'
 import { AskeeError, isDiskFull, orUndefined, shellQuote } from '@askee/core'
@@ -14,6 +14,8 @@ const FILE = 'agent-options.json'
 const NOT_SAVED = 'data control json lifeline try fleet-code-file reset unset'.split(' ')
 /** The data cannot be opened without these. They name files, and never hold a secret themselves. */
 export const KEY_OPTIONS = 'device-key passphrase-file pkcs11-module pkcs11-token pin-file'.split(' ')
+
+const PASSPHRASE_FILE = '--passphrase-file='
 
 const fileSchema = z.object({
   options: z.array(z.string().startsWith('--').max(8192)).max(1024),
@@ -96,13 +98,44 @@ export async function saveOptions(data: string, options: OptionWords): Promise<v
 }
 
 /**
+ * Saves the file of a changed passphrase, if the old one was saved. The old path stays as a fallback, because users also move the
+ * new file over the old one.
+ * @returns whether the next start reads `file`
+ */
+export async function replaceSavedPassphraseFile(data: string, file: string): Promise<boolean> {
+  const word = PASSPHRASE_FILE + resolve(file)
+  try {
+    const saved = readSavedOptions(data)
+    const used = withoutMovedPassphraseFile(saved).findLast(isPassphraseFile)
+    if (used === undefined || used === word) return used === word
+    // Root may have read the file for the owner.
+    accessSync(file, constants.R_OK)
+    await saveOptions(data, [...saved.filter((one) => !isPassphraseFile(one)), used, word])
+    return true
+  } catch {
+    // The passphrase has changed, so the command must not fail.
+    return false
+  }
+}
+
+function isPassphraseFile(word: string): boolean {
+  return word.startsWith(PASSPHRASE_FILE)
+}
+
+/** Drops the file of {@link replaceSavedPassphraseFile} if it is gone. Otherwise it applies, as the last value of its option. */
+function withoutMovedPassphraseFile(words: OptionWords): OptionWords {
+  const [, newer] = words.filter(isPassphraseFile)
+  return words.filter((word) => word !== newer || existsSync(word.slice(PASSPHRASE_FILE.length)))
+}
+
+/**
  * Sets those options of `command` that its command line leaves at their defaults.
  * @throws AskeeError `cli/options-damaged` for an unknown option or value, as a newer version may have saved
  */
 export function applySavedOptions(command: Command, words: OptionWords): void {
   const parser = new Command().exitOverride().configureOutput({ writeErr: () => undefined })
   for (const option of command.options.filter(isSavable)) parser.addOption(option)
-  if (orUndefined(() => parser.parseOptions([...words]).unknown.length) !== 0)
+  if (orUndefined(() => parser.parseOptions([...withoutMovedPassphraseFile(words)]).unknown.length) !== 0)
     throw damaged(command.getOptionValue('data'), 'has an option that this version does not accept')
   for (const [key, value] of Object.entries(parser.opts())) {
     const isOpen = (command.getOptionValueSource(key) ?? 'default') === 'default'

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { COMMANDS } from './command-list.ts'
 import { printNote } from './output.ts'
@@ -53,7 +54,9 @@ export function extractAgentOptions(
     .map((option) => {
       const at = own.findLastIndex((word) => word === option || word.startsWith(`${option}=`))
       const value = own[at] === option ? own[at + 1] : own[at]?.slice(option.length + 1)
-      return value === undefined ? '' : ` ${option} ${shellQuote(value)}`
+      if (value === undefined) return ''
+      // systemd deletes a unit's credentials when it stops.
+      return ` ${option} ${dirname(value) === process.env.CREDENTIALS_DIRECTORY ? 'FILE' : shellQuote(value)}`
     })
     .join('')
 }

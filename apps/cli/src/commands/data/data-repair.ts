@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type DamageView, REPAIR_REQUESTED_FILE } from '@askee/client'
 import { AskeeError, errorCode, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { actAsOwner } from '../../background/owner.ts'
+import { maintainAsOwner } from '../../background/owner.ts'
 import { applySavedKeyOptions } from '../../background/saved-options.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
@@ -35,7 +35,7 @@ export function createRepairCommand(): Command {
       process.umask(0o077)
       const { agentPaths, repairData } = await import('@askee/agent')
       const repairHere = async (): Promise<readonly DamageView[]> => {
-        await actAsOwner(options.data, options)
+        await maintainAsOwner(options.data, options)
         applySavedKeyOptions(command)
         return repairData({
           dataDirectory: options.data,

@@ -1,7 +1,7 @@
 import type { AcceptRestoredDataResult, DatabaseMismatch } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
-import { actAsOwner } from '../../background/owner.ts'
+import { maintainAsOwner } from '../../background/owner.ts'
 import { applySavedKeyOptions } from '../../background/saved-options.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
@@ -49,7 +49,7 @@ function createAcceptRestoredCommand(): Command {
     .option(...JSON_OPTION)
     .action(async (options: AcceptOptions, command: Command) => {
       process.umask(0o077)
-      await actAsOwner(options.data, options)
+      await maintainAsOwner(options.data, options)
       applySavedKeyOptions(command)
       const { acceptRestoredData } = await import('@askee/agent')
       const accepted = await acceptRestoredData({

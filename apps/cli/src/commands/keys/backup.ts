@@ -2,7 +2,9 @@ import { realpath } from 'node:fs/promises'
 import { AskeeError, errorCode, shellQuote, systemRandom, toFileError } from '@askee/core'
 import { tryStat } from '@askee/jobs'
 import { Command, Option } from 'commander'
-import { actAsOwner, tryToActAsOwner } from '../../background/owner.ts'
+import { maintainAsOwner, tryToMaintainAsOwner } from '../../background/owner.ts'
+import { reopenPrivateState } from '../../background/private-state.ts'
+import { replaceSavedPassphraseFile } from '../../background/saved-options.ts'
 import { printNpxHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import {
@@ -55,8 +57,10 @@ export function createKeysRestoreCommand(): Command {
     .action(async (file: string, options: RestoreOptions) => {
       process.umask(0o077)
       const deviceKey = toDeviceKeyChoice(options, '--device-passphrase-file')
+      // The command may start again, and the backup may be a pipe.
+      reopenPrivateState(options.data)
       const backup = await readBackup(file)
-      await actAsOwner(options.data, options)
+      await maintainAsOwner(options.data, options)
       const { restoreKeyBackup, unlockWithPassphraseFile } = await import('@askee/agent')
       const change = `askee keys passphrase --backup ${shellQuote(file)} --passphrase-file ${shellQuote(options.passphraseFile)} --new-passphrase-file FILE`
       const node = await unlockWithPassphraseFile(
@@ -102,10 +106,14 @@ export function createPassphraseCommand(): Command {
     .action(async (options: PassphraseOptions) => {
       const { data, backup, newPassphraseFile } = options
       // Root may do this itself, because the replaced file keeps its owner.
-      if (backup === undefined) tryToActAsOwner(data, options)
+      if (backup === undefined) await tryToMaintainAsOwner(data, options)
       await changeKeyPassphrase(options)
+      const isSaved = backup === undefined && (await replaceSavedPassphraseFile(data, newPassphraseFile))
       if (options.json === true) return printJson({ changed: backup ?? data })
       printToStdout(`the passphrase of ${backup ?? data} is now the one in ${newPassphraseFile}`)
+      if (isSaved) printNote('The agent now starts with that file.')
+      else if (backup === undefined)
+        printNote('Wherever a service or a command names the old file, replace it or name the new one.')
       printNote('Copies made before now still open with the old passphrase.')
     })
 }

@@ -3,7 +3,7 @@ import { basename, dirname, resolve } from 'node:path'
 import type { ControlClient, RecoveryStatusView } from '@askee/client'
 import { AskeeError, shellQuote, systemRandom, systemTimers } from '@askee/core'
 import type { Command } from 'commander'
-import { tryToActAsOwner } from '../../background/owner.ts'
+import { tryToMaintainAsOwner } from '../../background/owner.ts'
 import { makeCommandsPasteable, printHint } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
@@ -251,8 +251,9 @@ function createDismissStandbyCommand(): Command {
       const { agentPaths } = await import('@askee/agent')
       const { alone, directory } = agentPaths(options.data ?? defaultDataDirectory())
       // Root may do this itself, because the agent only deletes the file.
-      tryToActAsOwner(directory)
-      writeFileSync(alone, '')
+      await tryToMaintainAsOwner(directory)
+      rmSync(alone, { force: true })
+      writeFileSync(alone, '', { flag: 'wx' })
       // A waiting agent deletes the file to confirm.
       for (let tries = 0; existsSync(alone) && tries < 50; tries++) await systemTimers.sleep(200)
       if (!existsSync(alone)) return printNote('The agent continues without a standby.')

@@ -4,7 +4,8 @@ import { resolve } from 'node:path'
 import { shellQuote, systemClock } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { Command } from 'commander'
-import { actAsOwner } from '../../background/owner.ts'
+import { actAsOwner, maintainAsOwner } from '../../background/owner.ts'
+import { reopenPrivateState } from '../../background/private-state.ts'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { normalizePathArguments } from '../../paths.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -59,8 +60,10 @@ export function createRecoveryRestoreCommand(): Command {
     .action(async (names: string[], options: RestoreOptions) => {
       process.umask(0o077)
       const deviceKey = toDeviceKeyChoice(options, '--device-passphrase-file')
+      // The command may start again, which must not happen after the key was typed.
+      reopenPrivateState(options.data)
       const key = await readRecoveryKey(options.keyFile, options.share)
-      await actAsOwner(options.data, { ...options, keyFile: undefined })
+      await maintainAsOwner(options.data, { ...options, keyFile: undefined })
       const { restoreNode } = await import('@askee/agent')
       const places = [...new Set(await Promise.all(names.map((name) => resolveRestoreTarget(name, key))))]
       const restored = await restoreNode({ dataDirectory: options.data, deviceKey, key, places })

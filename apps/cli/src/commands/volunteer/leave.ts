@@ -5,7 +5,7 @@ import type { ControlClient } from '@askee/client'
 import { createControlClient } from '@askee/client'
 import { AskeeError, errorCode, errorText, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
-import { actAsOwner, tryToActAsOwner } from '../../background/owner.ts'
+import { maintainAsOwner, tryToMaintainAsOwner } from '../../background/owner.ts'
 import { applySavedOptions, listOptions, tryReadSavedOptions } from '../../background/saved-options.ts'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -154,8 +154,8 @@ async function agentFor(options: LeaveOptions, command: Command): Promise<Reache
     return { client, stop }
   }
   // Whatever root writes before an erasure is erased too.
-  if (options.erase === true) tryToActAsOwner(options.data, options)
-  else await actAsOwner(options.data, options)
+  if (options.erase === true) await tryToMaintainAsOwner(options.data, options)
+  else await maintainAsOwner(options.data, options)
   const { agentPaths, DEFAULT_AGENT_INIT, startAgent, waitingForLeaseError } = await import('@askee/agent')
   const { unsure } = agentPaths(options.data)
   const wait = startStandbyTimeout(unsure, waitingForLeaseError(options.data).message, printNote)
