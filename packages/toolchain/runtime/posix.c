@@ -90,6 +90,7 @@ static int create_unique(char *name, int suffix_length, int flags) {
 WEAK int mkstemp(char *name) { return create_unique(name, 0, 0); }
 WEAK int mkstemps(char *name, int suffix_length) { return create_unique(name, suffix_length, 0); }
 WEAK int mkostemp(char *name, int flags) { return create_unique(name, 0, flags); }
+WEAK int mkostemps(char *name, int suffix_length, int flags) { return create_unique(name, suffix_length, flags); }
 WEAK char *mkdtemp(char *name) { return make_unique(name, 0) || mkdir(name, 0700) ? NULL : name; }
 
 WEAK char *mktemp(char *name) {
@@ -101,6 +102,13 @@ WEAK char *tmpnam(char *name) {
   static char own[L_tmpnam];
   name = strcpy(name ? name : own, "/tmp/fileXXXXXX");
   return make_unique(name, 0) ? NULL : name;
+}
+
+WEAK char *tempnam(const char *folder, const char *prefix) {
+  char *name;
+  if (asprintf(&name, "%s/%.5sXXXXXX", folder ? folder : "/tmp", prefix ? prefix : "file") < 0) return NULL;
+  make_unique(name, 0);
+  return name;
 }
 
 WEAK FILE *tmpfile(void) {
@@ -151,6 +159,7 @@ WEAK void sync(void) {}
 WEAK void openlog(const char *name, int options, int facility) {}
 WEAK void syslog(int priority, const char *format, ...) {}
 WEAK void vsyslog(int priority, const char *format, va_list arguments) {}
+WEAK int setlogmask(int mask) { return 0xff; }
 WEAK void closelog(void) {}
 
 // The time zone is UTC.

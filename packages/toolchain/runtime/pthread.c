@@ -141,6 +141,8 @@ int pthread_setname_np(pthread_t thread, const char *name) { return 0; }
 int pthread_setcancelstate(int state, int *old) { return 0; }
 int pthread_setcanceltype(int type, int *old) { return 0; }
 int pthread_setconcurrency(int level) { return 0; }
+WEAK int pthread_getconcurrency(void) { return 0; }
+WEAK void pthread_testcancel(void) {}
 int pthread_atfork(void (*prepare)(void), void (*parent)(void), void (*child)(void)) { return 0; }
 
 void _pthread_cleanup_push(struct __ptcb *handler, void (*function)(void *), void *argument) {
@@ -209,6 +211,7 @@ int pthread_once(pthread_once_t *state, void (*initialize)(void)) {
 int pthread_mutexattr_init(pthread_mutexattr_t *attributes) { return attributes->__attr = 0; }
 int pthread_mutexattr_destroy(pthread_mutexattr_t *attributes) { return 0; }
 int pthread_mutexattr_settype(pthread_mutexattr_t *attributes, int type) { return attributes->__attr = type, 0; }
+WEAK int pthread_mutexattr_gettype(const pthread_mutexattr_t *attributes, int *type) { return *type = attributes->__attr, 0; }
 int pthread_mutex_destroy(pthread_mutex_t *mutex) { return 0; }
 
 int pthread_mutex_init(pthread_mutex_t *mutex, const pthread_mutexattr_t *attributes) {
@@ -272,12 +275,16 @@ static int release(int *holders) {
   return wake(holders);
 }
 
+WEAK int pthread_rwlockattr_init(pthread_rwlockattr_t *attributes) { return 0; }
+WEAK int pthread_rwlockattr_destroy(pthread_rwlockattr_t *attributes) { return 0; }
 int pthread_rwlock_init(pthread_rwlock_t *lock, const pthread_rwlockattr_t *attributes) { return lock->__u.__i[0] = 0; }
 int pthread_rwlock_destroy(pthread_rwlock_t *lock) { return 0; }
 int pthread_rwlock_rdlock(pthread_rwlock_t *lock) { return acquire(lock->__u.__i, false, NO_DEADLINE); }
 int pthread_rwlock_wrlock(pthread_rwlock_t *lock) { return acquire(lock->__u.__i, true, NO_DEADLINE); }
 int pthread_rwlock_tryrdlock(pthread_rwlock_t *lock) { return acquire(lock->__u.__i, false, 0); }
 int pthread_rwlock_trywrlock(pthread_rwlock_t *lock) { return acquire(lock->__u.__i, true, 0); }
+WEAK int pthread_rwlock_timedrdlock(pthread_rwlock_t *lock, const struct timespec *deadline) { return acquire(lock->__u.__i, false, nanoseconds(deadline)) ? ETIMEDOUT : 0; }
+WEAK int pthread_rwlock_timedwrlock(pthread_rwlock_t *lock, const struct timespec *deadline) { return acquire(lock->__u.__i, true, nanoseconds(deadline)) ? ETIMEDOUT : 0; }
 int pthread_rwlock_unlock(pthread_rwlock_t *lock) { return release(lock->__u.__i); }
 int pthread_spin_init(pthread_spinlock_t *lock, int shared) { return *lock = 0; }
 int pthread_spin_destroy(pthread_spinlock_t *lock) { return 0; }
@@ -296,6 +303,8 @@ int pthread_barrier_init(pthread_barrier_t *barrier, const pthread_barrierattr_t
   return count ? 0 : EINVAL;
 }
 
+WEAK int pthread_barrierattr_init(pthread_barrierattr_t *attributes) { return 0; }
+WEAK int pthread_barrierattr_destroy(pthread_barrierattr_t *attributes) { return 0; }
 int pthread_barrier_destroy(pthread_barrier_t *barrier) { return 0; }
 
 int pthread_barrier_wait(pthread_barrier_t *barrier) {

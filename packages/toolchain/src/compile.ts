@@ -1,7 +1,7 @@
 /** The compiler commands: `askee cc`, `askee c++`, `askee f77` and `askee fc`. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, parse } from 'node:path'
+import { join, parse, resolve, sep } from 'node:path'
 import {
   type CompilerCommandLine,
   isCxxSource,
@@ -27,6 +27,8 @@ import { findZig } from './zig.ts'
 
 /** The sources with which autoconf, CMake and Meson test the compiler. Link-time optimization would only delay them. */
 const CONFIGURE_TEST = /^conftest\.|\/CMake(?:Scratch|Tmp)\/|\/meson-private\//
+/** The programs that those tests and simple scripts link. CMake compiles and links in separate calls, so only the output identifies them. */
+const CONFIGURE_PROGRAM = /\/(?:conftest(?:\.\w+)?|cmTC_\w+(?:\.\w+)?|meson-private\/.*|dev\/null)$/
 
 /** Runs a compiler command line, and returns its exit code. */
 export async function runCompiler(
@@ -103,7 +105,8 @@ async function compileAndLink(
     libraries.push(join(await buildLibf2c(zig, report), 'libf2c.a'))
   // Imported lazily, because most calls only compile.
   const { linkProgram } = await import('./link.ts')
-  const options = { isCxx, wantsLto: wantsLto(args), output, scratch }
+  const isProbe = CONFIGURE_PROGRAM.test(resolve(output).replaceAll(sep, '/'))
+  const options = { isCxx, wantsLto: wantsLto(args), isProbe, output, scratch }
   if (!(await linkProgram(zig, libraries, options, report))) throw new ToolFailure()
   const configuration = sources.some(({ path }) => CONFIGURE_TEST.test(path))
     ? undefined

@@ -12,6 +12,13 @@ import type { ZigInstallation } from './zig.ts'
 const MUSL = 'musl/src'
 const TOP = 'wasi/libc-top-half/musl/src'
 const BOTTOM = 'wasi/libc-bottom-half/cloudlibc/src'
+/** Sources of musl that work in a task as they are, but that wasi-libc leaves out. */
+export const ADDED_SOURCES: readonly string[] = [
+  ...['legacy/err', 'ipc/ftok', 'termios/cfgetospeed', 'termios/cfsetospeed', 'termios/cfmakeraw'],
+  ...['dn_comp', 'dn_expand', 'dn_skipname', 'ether', 'herror', 'hstrerror', 'ns_parse', 'res_state'].map(
+    (name) => `network/${name}`,
+  ),
+].map((name) => `${MUSL}/${name}.c`)
 
 /** Writes the changed sources into `folder`. Returns the path of each, with the flags that find its headers. */
 export async function writeLibcSources(
@@ -23,6 +30,11 @@ export async function writeLibcSources(
   const wrapped = new Map<string, string>()
   for (const { file, prefix, suffix } of MATH_WRAPPERS)
     wrapped.set(file, prefix + (await readFile(join(libc, file), 'utf8')) + suffix)
+  for (const file of ADDED_SOURCES)
+    wrapped.set(
+      file,
+      `#define __progname __askee_program_name()\n${await readFile(join(libc, file), 'utf8')}`,
+    )
   const sources = new Map<string, string[]>()
   for (const [name, text] of [...wrapped, ...(await applyPatches(patches, libc))]) {
     const path = join(folder, `libc-${basename(name)}`)

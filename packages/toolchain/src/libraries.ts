@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { ensureCachedFolder } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
 import { MATH_WRAPPERS } from './libc-math.ts'
-import { writeLibcSources } from './libc-sources.ts'
+import { ADDED_SOURCES, writeLibcSources } from './libc-sources.ts'
 import { reportProgress, type ToolchainOutput } from './output.ts'
 import { readPatches } from './patches.ts'
 import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
@@ -71,7 +71,7 @@ export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promis
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
 export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
   const patches = readPatches('libc')
-  const hash = createHash('sha256').update(JSON.stringify([MATH_WRAPPERS, patches]))
+  const hash = createHash('sha256').update(JSON.stringify([MATH_WRAPPERS, ADDED_SOURCES, patches]))
   for (const path of filesIn(RUNTIME, '{*.{c,cpp,h},include/**/*.h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]

@@ -9,6 +9,7 @@ import { addFortranLibraries } from './fortran/on-demand.ts'
 import { defineLargestCommonBlocks, findBlockData } from './fortran.ts'
 import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES, resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
+import { compileUnavailableFunctions, isUnavailableFunction } from './unavailable.ts'
 import { runSetupCommand, type ZigInstallation } from './zig.ts'
 
 const LINKER_FLAGS = [
@@ -77,6 +78,8 @@ interface LinkOptions {
   readonly isCxx: boolean
   /** Whether to use link-time optimization where possible. */
   readonly wantsLto: boolean
+  /** Whether the program is a configure test, which must not find a function that only fails. */
+  readonly isProbe: boolean
   readonly output: string
   /** A folder for temporary files. */
   readonly scratch: string
@@ -86,7 +89,7 @@ interface LinkOptions {
 export async function linkProgram(
   zig: ZigInstallation,
   inputs: readonly string[],
-  { isCxx, wantsLto, output, scratch }: LinkOptions,
+  { isCxx, wantsLto, isProbe, output, scratch }: LinkOptions,
   report: ToolchainOutput,
 ): Promise<boolean> {
   const [libc, runtime] = [await buildLibc(zig, report), await buildRuntimeLibrary(zig)]
@@ -107,6 +110,7 @@ export async function linkProgram(
     return result
   }
   let hasFortran = false
+  const unavailable: string[] = []
   /** Any link can reach more code, and so need more of LAPACK or of the Fortran library. */
   const linkWith = async (...more: string[]) => {
     args.push(...more)
@@ -117,6 +121,14 @@ export async function linkProgram(
         result.stderr.matchAll(/undefined symbol: (.*)/g),
         ([, name]) => name as string,
       )
+      const failing = isProbe
+        ? []
+        : [...new Set(missing)].filter((name) => isUnavailableFunction(name) && !unavailable.includes(name))
+      if (failing.length > 0) {
+        unavailable.push(...failing)
+        args.push(await compileUnavailableFunctions(zig, failing, scratch))
+        continue
+      }
       const completed = await addFortranLibraries(args, missing, zig, report)
       if (completed === undefined) return result
       args = completed
@@ -184,6 +196,7 @@ export async function linkProgram(
     Array.from(map.matchAll(/\(unsupported\.c\.o\):\((\w+)\)/g), ([, name]) => name as string),
     'Such calls will fail, because a task has no other processes, timers, network or shared libraries.',
   )
+  warn(unavailable, 'Such calls will fail with ENOSYS, because a task lacks these system functions.')
   if (map.includes('__rs_default'))
     warn(['std::random_shuffle'], 'In a task it ignores srand, and gives another order than with g++.')
   let { module, records: bitcode } = extractBitcode(await readFile(linked))

@@ -77,6 +77,8 @@ export async function buildLibrary(
     for (const source of pending)
       await run('clang', ...flags(source), '-w', '-c', source, '-o', objectOf(source))
   }
-  await Promise.all(Array.from({ length: availableParallelism() }, worker))
+  // All compilers must have ended before a failure deletes their folder.
+  for (const outcome of await Promise.allSettled(Array.from({ length: availableParallelism() }, worker)))
+    if (outcome.status === 'rejected') throw outcome.reason
   await run('ar', 'rcs', `lib${name}.a`, ...sources.map(objectOf))
 }

@@ -51,13 +51,14 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
     () => {
       const { shell, askee, build } = createProject({
         'configure.ac': `AC_INIT(f, 1)\nAC_PROG_CC\nAC_CHECK_SIZEOF(long)\nAC_RUN_IFELSE([AC_LANG_PROGRAM()], [], [exit 1])
+        AC_CHECK_FUNCS(mlock pipe2)
         AC_CONFIG_HEADERS(config.h)\nAC_CONFIG_FILES(Makefile)\nAC_OUTPUT`,
         'Makefile.in': 'f: f.c config.h\n\t@CC@ f.c -o f',
         'f.c': FACTORIAL,
       })
       shell('autoconf; autoheader; ./configure')
       expect(askee('build', 'make').stderr).toMatch(/made for this machine.*askee build \.\/configure/s)
-      expect(build('./configure')).toContain('size of long... 4')
+      expect(build('./configure')).toMatch(/size of long... 4.*mlock... yes.*pipe2... no/s)
       // The recorded compiler also works without askee build.
       expect(shell('make').status).toBe(0)
       expect(askee('run', 'f', '--local').stdout).toBe(RESULT)
@@ -74,11 +75,14 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
         file(WRITE config.h "#define SIZEOF_LONG \${size}")
         find_package(OpenMP REQUIRED)\nfind_package(ZLIB REQUIRED)
         find_library(HOST pthread)\nfind_path(HEADER gnu/stubs.h)\nmessage(STATUS "\${size} \${HOST} \${HEADER}")
+        include(CheckFunctionExists)\ncheck_function_exists(mlock MLOCK)\ncheck_function_exists(pipe2 PIPE2)
         add_executable(f f.c)\ntarget_link_libraries(f OpenMP::OpenMP_C ZLIB::ZLIB)`,
         'size.c': PRINT_SIZE,
         'f.c': FACTORIAL,
       })
-      expect(build('cmake -B out; cmake --build out')).toContain('4 HOST-NOTFOUND HEADER-NOTFOUND')
+      expect(build('cmake -B out; cmake --build out')).toMatch(
+        /4 HOST-NOTFOUND HEADER-NOTFOUND.*mlock - found.*pipe2 - not found/s,
+      )
       expect(askee('run', 'out/f', '--local').stdout).toBe(RESULT)
     },
   )
@@ -87,6 +91,7 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
     const { askee, build } = createProject({
       'meson.build': `project('f', 'c')
         size = meson.get_compiler('c').run(files('size.c')).stdout()
+        assert(meson.get_compiler('c').has_function('mlock') and not meson.get_compiler('c').has_function('pipe2'))
         configure_file(output: 'config.h', configuration: {'SIZEOF_LONG': size})
         test('f', executable('f', 'f.c', dependencies: [dependency('openmp'), dependency('zlib')]))`,
       'size.c': PRINT_SIZE,
