@@ -42,7 +42,8 @@ const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
 
 /** Patterns for the code, name and message of errors from Node and libp2p. The first match wins. */
 const PATTERNS: readonly (readonly [RegExp, DialFailureCause, string])[] = [
-  [/ENOTFOUND|EAI_AGAIN|ENODATA/, 'name-not-found', 'the name was not found'],
+  [/EAI_AGAIN/, 'name-not-found', 'the name could not be looked up'],
+  [/ENOTFOUND|ENODATA/, 'name-not-found', 'the name was not found'],
   [/ENETUNREACH|EHOSTUNREACH|EADDRNOTAVAIL|EACCES|EPERM/, 'no-route', 'there is no route to this address'],
   [/ECONNREFUSED/, 'refused', 'the connection was refused'],
   [/CERT|SELF_SIGNED|UNABLE_TO_(GET|VERIFY)/, 'certificate', 'the TLS certificate is not valid'],
