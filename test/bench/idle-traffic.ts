@@ -123,7 +123,10 @@ export async function measureIdleTraffic(
     await sleep(SETTLING)
     const idle = (project: Project): Promise<Rates> => project.measure(() => sleep(minutes * MINUTE))
     const [few, many] = await Promise.all([idle(small), idle(large)])
-    for (const { lines, counted } of [few, many])
+    log(`M-34: measuring for ${minutes} minutes with the small project off …`)
+    await small.stopServer()
+    const alone = await idle(small)
+    for (const { lines, counted } of [few, many, alone])
       log(
         `  MB a day, and as counted: ${lines.map((line, i) => `${line.toFixed(1)} (${counted[i]?.toFixed(1)})`).join(', ')}`,
       )
@@ -133,14 +136,14 @@ export async function measureIdleTraffic(
       restored += Number(await large.restore(i, code))
     await large.stopServer()
     const withoutServer = Number(await large.restore(RESTORES, codes[RESTORES] as string))
-    return rate({ few, many, working }, restored, withoutServer)
+    return rate({ few, many, working, alone }, restored, withoutServer)
   } finally {
     await Promise.all([small.remove(), large.remove()])
   }
 }
 
 function rate(
-  { few, many, working }: Record<'few' | 'many' | 'working', Rates>,
+  { few, many, working, alone }: Record<'few' | 'many' | 'working' | 'alone', Rates>,
   restored: number,
   withoutServer: number,
 ): BenchmarkReport {
@@ -161,6 +164,15 @@ function rate(
         aim: 30,
         control: { what: 'during a job', value: median(working.lines) },
         isInUserTable: true,
+      },
+      {
+        ...shared,
+        what: 'traffic of an idle volunteer whose project is off, busiest line',
+        value: Math.max(...alone.lines),
+        unit: 'MB a day',
+        least: 30,
+        aim: 10,
+        control: { what: 'during a job', value: median(working.lines) },
       },
       {
         ...shared,

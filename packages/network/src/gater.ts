@@ -3,6 +3,7 @@ import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { FullPeers } from './connections/full-peers.ts'
 import { MAX_STORED_PEERS } from './defaults.ts'
+import type { PartnerAddressStore } from './partners/address-store.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { getHost, getRelayPeerId, getTargetPeerId, isRelayed } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
@@ -17,10 +18,15 @@ export class TrustedAddresses {
   /** Each key is a peer's id and its host on the local network. */
   readonly #hosts = new BoundedMap<string, boolean>(MAX_STORED_PEERS)
   readonly #self: string | undefined
+  readonly #partners: Pick<PartnerAddressStore, 'allows'> | undefined
 
-  /** @param self this node. The addresses of peers at its own relay are trusted, so that it can pass them on */
-  constructor(self?: NodeId) {
+  /**
+   * @param self this node. The addresses of peers at its own relay are trusted, so that it can pass them on
+   * @param partners the only addresses whose trust outlasts a restart
+   */
+  constructor(self?: NodeId, partners?: Pick<PartnerAddressStore, 'allows'>) {
     this.#self = self
+    this.#partners = partners
   }
 
   /** Trusts an address supplied by the user or the configuration. */
@@ -49,6 +55,7 @@ export class TrustedAddresses {
 
   allows(address: Multiaddr, peer: string | undefined): boolean {
     if (this.#addresses.has(withoutPeer(address)) || this.isNeighbor(peer)) return true
+    if (peer !== undefined && this.#partners?.allows(address, peer as NodeId)) return true
     if (!isRelayed(address)) return this.#hosts.has(`${peer} ${getHost(address)}`)
     return this.#self !== undefined && getRelayPeerId(address) === this.#self
   }

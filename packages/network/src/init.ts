@@ -52,8 +52,8 @@ export interface Libp2pMeshInit {
   /**
    * The kind of network:
    * - `local`: all hosts are trusted. Private addresses are used and announced.
-   * - `public`: a private address is dialled and stored only if `bootstrap` lists it, it is passed to `dial`, or it comes from
-   *   the local network.
+   * - `public`: a private address is dialled and stored only if `bootstrap` lists it, it is passed to `dial`, it comes from
+   *   the local network, or a partner was last connected there.
    */
   readonly network: 'local' | 'public'
   /** The gossip topics and their rules. The node relays no other topic. */
@@ -82,7 +82,7 @@ export interface Libp2pMeshInit {
   readonly bootstrap?: readonly string[]
   /** STUN servers as `HOST:PORT`, in addition to those of Askee relays. Only public addresses are contacted. Default: none. */
   readonly stun?: readonly string[]
-  /** Storage for the peer store, this node's DHT records and its listen ports. Without it nothing survives a restart. */
+  /** Storage for the peer store, partners' addresses, own DHT records and listen ports. Without it nothing survives a restart. */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
   readonly mdns?: OnOffSetting
@@ -113,6 +113,11 @@ export interface Libp2pMeshInit {
   readonly maxConnections?: number | undefined
   /** Whether a peer works for this node, or this node for it. Such a peer is never disconnected for an unknown one. */
   readonly isKnown?: (peer: NodeId) => boolean
+  /**
+   * Whether a live consent links a peer and this node, in either direction. With `memory`, such a peer is redialled at the
+   * address where it was last connected, even if that is private.
+   */
+  readonly isPartner?: (peer: NodeId) => boolean
   /** Whether a known peer has long done no work. On a full node, such a peer gives way to other known peers. */
   readonly isDormant?: (peer: NodeId) => boolean
   /** Peers that lose their places in the gossip mesh. They stay connected, and can still send and receive messages. */

@@ -6,6 +6,7 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import {
   isBehindVpn,
   ListeningPorts,
+  PartnerAddressStore,
   PeerStoreFile,
   relayStatsOf,
   sortByInterface,
@@ -42,6 +43,8 @@ import {
 } from './listen-failures.ts'
 import { MulticastSchedule } from './multicast-schedule.ts'
 import { createNeighborDialer } from './neighbors.ts'
+import { startAddressExchange } from './partners/address-exchange.ts'
+import { PartnerDialer } from './partners/dialer.ts'
 import { limitDhtConnections } from './patches/dht-connections.ts'
 import { createPeerDiscovery, limitAdvertisedPeers } from './patches/dht-discovery.ts'
 import { rateLimitDhtMessages } from './patches/dht-rate-limits.ts'
@@ -136,7 +139,11 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
   }
   try {
-    const trusted = new TrustedAddresses(identity.id)
+    const { isKnown = () => false, isDormant = () => false, isPartner } = init
+    const partners =
+      init.memory && isPartner && new PartnerAddressStore(init.memory, { ...components, isPartner })
+    await partners?.load()
+    const trusted = new TrustedAddresses(identity.id, partners)
     const bootstrap = (init.bootstrap ?? []).map((address) => multiaddr(address))
     for (const address of bootstrap) trusted.addAddress(address)
     const announced = init.announce ?? []
@@ -195,7 +202,6 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       offences,
       libp2p: node,
     }
-    const { isKnown = () => false, isDormant = () => false } = init
     const peers = new ConnectedPeers({ ...parts, known, isKnown, isDormant })
     // A node with an announced address may be behind a TCP proxy, through which every inbound peer looks local.
     const isLocal = (one: Connection): boolean =>
@@ -247,6 +253,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const countDialable = (): number => (peers.relayCount > 0 ? trusted.neighbors().length : known.size)
     const settling = new SettlingPeriod({ ...parts, countDialable })
     const discoverPeers = createPeerDiscovery(dht, lookup, parts)
+    const isWanted = (peer: NodeId): boolean =>
+      peers.get(peer) === undefined && peers.size < context.limit.limit && !init.excluded?.has(peer)
+    const partnerDialer = partners && new PartnerDialer({ ...parts, addresses: partners, isWanted })
     const peerManager = new PeerManager(
       {
         ...parts,
@@ -260,7 +269,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         },
         countRelays: () => peers.relayCount,
         isSettling: () => settling.isRunning,
-        onMoved: () => multicast.restart(),
+        onMoved() {
+          multicast.restart()
+          partnerDialer?.resetBackoffs()
+        },
         onPinned: () => save.soon(),
       },
       { bootstrap, minimumPeers, period },
@@ -324,6 +336,18 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       if (isOpen && protocols.includes(REQUEST_PROTOCOL)) requests.prepare(peerId.toString() as NodeId)
     })
 
+    // libp2p withholds a public address until distant peers confirm it, but a campus needs it.
+    const listUnconfirmed = (): string[] =>
+      listening
+        .addresses()
+        .filter((at) => isPublicIPv4Listener(at) && !isBehindVpn(at))
+        .map((at) => `${at}/p2p/${identity.id}`)
+        .filter((at) => !node.getMultiaddrs().some((one) => `${one}` === at))
+    if (partners !== undefined) {
+      const exchange = { ...parts, addresses: partners, request, dispatcher, isLocal, listUnconfirmed }
+      stops.push(() => partners.close(), startAddressExchange(exchange))
+    }
+
     signal?.throwIfAborted()
     stops.push(() => node.stop())
     await node.start()
@@ -347,6 +371,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     maintenance.start()
     stops.push(() => peerManager.stop())
     peerManager.start()
+    stops.push(() => partnerDialer?.stop())
+    partnerDialer?.start(period)
     const connections = startConnectionManager(
       {
         ...parts,
@@ -375,14 +401,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       ...createRecordService(dht, maintenance, parts),
       ...lookup,
       node,
-      addresses() {
-        // libp2p withholds a public address until distant peers confirm it, but an invitation on a campus needs it.
-        const unconfirmed = listening
-          .addresses()
-          .filter((at) => isPublicIPv4Listener(at) && !isBehindVpn(at))
-          .map((at) => `${at}/p2p/${identity.id}`)
-        return sortByInterface([...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])])
-      },
+      addresses: () =>
+        sortByInterface([...new Set([...node.getMultiaddrs().map(String), ...listUnconfirmed()])]),
       neighbors() {
         multicast.queryNow()
         return trusted.neighbors()

@@ -227,4 +227,21 @@ export function defineDesignTests({ hosts, startProjects, ...init }: Setting): v
       .poll(() => computer.client.personalityOf(desktop.node), PATIENCE)
       .toMatchObject({ id: (await desktop.client.personality()).id })
   })
+
+  if (init.campus === undefined) return
+
+  it('SIM-6 a project keeps its volunteer when either gets a new address while both are off', async () => {
+    await Promise.all([agents.b.kill(), agents.liar.kill()])
+    for (const mover of ['a', 'desktop'] as const) {
+      await Promise.all([agents.a.stop(), agents.desktop.stop()])
+      deployment.agents.net.renumber(hosts[mover], 77)
+      const [a, desktop] = await Promise.all([
+        deployment.agent(hosts.a),
+        deployment.agent(hosts.desktop, ['--unattended']),
+      ])
+      agents = { ...agents, a, desktop }
+      const id = await submit('a', 'echo', [mover], { f: 0 })
+      await expect.poll(async () => (await a.client.campaign(id)).tasks[0]?.state, PATIENCE).toBe('accepted')
+    }
+  })
 }

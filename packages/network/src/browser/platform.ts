@@ -38,4 +38,5 @@ export const startStunServer: Platform['startStunServer'] = unavailable
 export const testRelay: Platform['testRelay'] = unavailable
 export const httpGet: Platform['httpGet'] = unavailable
 export const ListeningPorts = unavailable as unknown as Platform['ListeningPorts']
+export const PartnerAddressStore = unavailable as unknown as Platform['PartnerAddressStore']
 export const PeerStoreFile = unavailable as unknown as Platform['PeerStoreFile']

@@ -2,6 +2,7 @@ import type { Requester, VolunteerLoad } from '@askee/compute'
 import type { ConsentRegistry, RevocationNotifier } from '@askee/consent'
 import { BoundedMap, type CampaignId, type Clock, type NodeId } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
+import type { VolunteerRoster } from '../volunteers/roster.ts'
 
 /** Maximum volunteers tracked, several times the most that a node can connect. The least recently active is forgotten first. */
 const MAX_VOLUNTEERS = 100_000
@@ -20,12 +21,16 @@ export interface KnownPeers {
    * weaker sign of trust than `isAdmitted`, because any peer can volunteer for a task.
    */
   isKnown(peer: NodeId): boolean
+  /** Whether the peer holds a live consent of this node's user, or has given this node a consent that is not known to have ended. */
+  isPartner(peer: NodeId): boolean
   /** Whether the peer is known only as a volunteer, and has long had no task. Offers and pause notices do not count. */
   isDormant(peer: NodeId): boolean
   /** Records a volunteer that has made a verified offer with the token `consent`, or that worked for this node before a restart. */
   addVolunteer(peer: NodeId, consent?: string): void
   /** From now on, records the volunteers' work, and forgets those that are accused or whose consent is revoked. */
   observe(requester: Pick<Requester, 'onEvent' | 'onVolunteerLoad'>, revocations: RevocationNotifier): void
+  /** From now on, counts the roster's volunteers as partners. The roster needs the mesh, and so is created later. */
+  observeRoster(roster: Pick<VolunteerRoster, 'hasConsent'>): void
 }
 
 interface Volunteer {
@@ -41,6 +46,7 @@ export function createKnownPeers(
   clock: Clock,
 ): KnownPeers {
   const volunteers = new BoundedMap<NodeId, Volunteer>(MAX_VOLUNTEERS)
+  let roster: Pick<VolunteerRoster, 'hasConsent'> | undefined
   const isAdmitted = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
 
   function addVolunteer(peer: NodeId, consent?: string): void {
@@ -60,12 +66,16 @@ export function createKnownPeers(
   return {
     isAdmitted,
     isKnown: (peer) => volunteers.has(peer) || isAdmitted(peer),
+    isPartner: (peer) => roster?.hasConsent(peer) === true || isAdmitted(peer),
     isDormant(peer) {
       const volunteer = volunteers.get(peer)
       if (volunteer === undefined || volunteer.campaigns.size > 0) return false
       return clock.monotonic() - volunteer.lastWork > DORMANT_AFTER && !isAdmitted(peer)
     },
     addVolunteer,
+    observeRoster(next) {
+      roster = next
+    },
     observe(requester, revocations) {
       requester.onVolunteerLoad(recordLoad)
       requester.onEvent((event) => {

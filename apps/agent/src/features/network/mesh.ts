@@ -79,6 +79,7 @@ export function createAgentMesh(
       relayServer: init.relay,
       maxConnections: init.maxConnections,
       isKnown: knownPeers.isKnown,
+      isPartner: knownPeers.isPartner,
       isDormant: knownPeers.isDormant,
       excluded: { has: (peer) => stopped.has(peer) && !mayWork(peer), onAdded: onStopped },
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },

@@ -12,7 +12,8 @@ import { createVolunteerHandlers } from './routes.ts'
 export const volunteersFeature = defineFeature({
   needs: [networkFeature],
   observes: [computeFeature],
-  create(context, { revocations, revocationExchange, invitations, trust, requester, mesh, personality }) {
+  create(context, components) {
+    const { revocations, revocationExchange, invitations, trust, requester, mesh, personality } = components
     const roster = createVolunteerRoster({
       ...context,
       revocations,
@@ -20,6 +21,7 @@ export const volunteersFeature = defineFeature({
       requester,
       mesh,
     })
+    components.knownPeers.observeRoster(roster)
     requester.admission.setMoveHandler((from, to) => {
       trust.move(from, to)
       return { tasks: trust.countFinished(to), taskTime: Math.round(roster.move(from, to)) }

@@ -44,6 +44,8 @@ export interface VolunteerRoster extends Startable {
   count(): number
   /** When the consent of a node's last offer ends. Undefined if the node has made no offer. */
   consentEndOf(node: NodeId): Timestamp | undefined
+  /** Whether the node has agreed, and its consent is not known to have ended. */
+  hasConsent(node: NodeId): boolean
   /** Records that a connected node has a live consent, whose token it has not presented. */
   recordAgreement(node: NodeId): void
   /** Whether the node is listed without a token, and is not known to have ended its consent. */
@@ -193,6 +195,11 @@ export function createVolunteerRoster(
   return {
     count: () => entries.size,
     isConsentUnknown: (node) => entries.get(node)?.record.consent === UNKNOWN_CONSENT,
+
+    hasConsent(node) {
+      const record = entries.get(node)?.record
+      return record !== undefined && (record.consent === UNKNOWN_CONSENT || record.consentEnds > clock.now())
+    },
 
     consentEndOf(node) {
       const record = entries.get(node)?.record

@@ -42,6 +42,18 @@ describe('known peers', () => {
     expect(peers.filter(isAdmitted)).toEqual([granted])
   })
 
+  it('NET-4 are partners only while a consent lasts, in either direction', () => {
+    const { consents, isPartner, addVolunteer, observeRoster } = setting()
+    const peers = [newId(), newId(), newId()] as const
+    const [project, volunteer, former] = peers
+    const { id } = grantForTest(consents, project)
+    addVolunteer(former)
+    observeRoster({ hasConsent: (node) => node === volunteer })
+    expect(peers.filter(isPartner)).toEqual([project, volunteer])
+    consents.revoke(id, 'a test')
+    expect(peers.filter(isPartner)).toEqual([volunteer])
+  })
+
   it('NET-7 become dormant without tasks, however often they offer', async () => {
     const { time, addVolunteer, load, isDormant } = setting()
     const peers = [newId(), newId()] as const

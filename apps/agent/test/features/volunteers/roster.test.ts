@@ -134,6 +134,21 @@ describe('the volunteer roster', () => {
     expect([roster.list(), table.all()]).toEqual([[], []])
   })
 
+  it('NET-4 counts a consent from the agreement until it is revoked or expires, also across a restart', async () => {
+    const { roster, time, offer, revoke } = await createFixture()
+    const nodes = ['agreed', 'withdrew', 'worked', 'revoked', 'unknown'] as NodeId[]
+    for (const node of nodes.slice(0, 2)) roster.recordAgreement(node)
+    for (const node of nodes.slice(2, 4)) offer(node, { consentExpires: time.now() + DAY })
+    expect(nodes.filter(roster.hasConsent)).toEqual(nodes.slice(0, 4))
+    roster.endAgreement('withdrew' as NodeId)
+    revoke('revoked', 'first')
+    await roster.stop()
+    await roster.start()
+    expect(nodes.filter(roster.hasConsent)).toEqual(['agreed', 'worked'])
+    await time.advance(DAY)
+    expect(nodes.filter(roster.hasConsent)).toEqual(['agreed'])
+  })
+
   it('NET-7 names the volunteers that keep their priority after a restart', async () => {
     const { time, roster, table, offer, revoke } = await createFixture()
     offer('anna', { tasks: 2 })
