@@ -2,6 +2,10 @@
 import type { ProtocolLimits } from '@askee/core'
 import { z } from 'zod'
 import { SUSPICION_LIMITS, suspicionSchema } from '../apps/agent/src/features/alarms/suspicion-protocol.ts'
+import {
+  CONSENT_PERIOD_LIMITS,
+  consentPeriodSchema,
+} from '../apps/agent/src/features/consents/period-protocol.ts'
 import { FRAUD_PROOF_LIMITS } from '../apps/agent/src/features/trust/proof-publisher.ts'
 import * as logStart from '../packages/audit/src/own/log-start-record.ts'
 import * as seals from '../packages/audit/src/own/seals.ts'
@@ -165,6 +169,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['project/update/1', project.UPDATE_LIMITS, project.updateRequestSchema, project.updateResponseSchema],
     ['project/credit/1', credit.CREDIT_LIMITS, credit.creditRequestSchema, credit.creditResponseSchema],
     ['project/suspicion/1', SUSPICION_LIMITS, suspicionSchema, NOTHING],
+    ['project/consent-period/1', CONSENT_PERIOD_LIMITS, consentPeriodSchema, NOTHING],
     ['project/picture/1', project.PICTURE_LIMITS, "the picture's SHA-256", 'the picture'],
   ],
   trust: [

@@ -21,7 +21,16 @@ tests:
       - { series: 'askee_peers_refused_total{instance="lab"}', values: '0x30 5x60' }
       - { series: 'node_textfile_mtime_seconds{file="/var/lib/node/askee.prom"}', values: '0+60x30 1800x60' }
       - { series: 'askee_certificate_alarms{instance="lab"}', values: '0x30 1x60' }
+      - { series: 'askee_expiries{instance="lab",kind="consent",state="upcoming"}', values: '0x30 1x60' }
     alert_rule_test:
+      - { eval_time: 30m, alertname: AskeeExpiry, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeExpiry
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: lab, kind: consent, state: upcoming }
+            exp_annotations:
+              summary: An expiry of the kind consent is upcoming on lab
+              description: "'askee status' names the time and the remedy."
       - { eval_time: 30m, alertname: AskeeImpostor, exp_alerts: [] }
       - eval_time: 35m
         alertname: AskeeImpostor

@@ -70,6 +70,12 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} was not renewed
           description: "'askee status' says why."
+      - alert: AskeeExpiry
+        expr: askee_expiries > 0
+        labels: { severity: warning }
+        annotations:
+          summary: An expiry of the kind {{ $labels.kind }} is {{ $labels.state }} on {{ $labels.instance }}
+          description: "'askee status' names the time and the remedy."
       - alert: AskeeKeys
         expr: askee_key_alarms > 0
         labels: { severity: critical }

@@ -5,6 +5,7 @@ import { campaignsFeature } from './features/campaigns/feature.ts'
 import { computeFeature } from './features/compute/feature.ts'
 import { consentsFeature } from './features/consents/feature.ts'
 import { domainsFeature } from './features/domains/feature.ts'
+import { expiriesFeature } from './features/expiries/feature.ts'
 import { fleetFeature } from './features/fleet/feature.ts'
 import { governorFeature } from './features/governor/feature.ts'
 import { hardwareFeature } from './features/hardware/feature.ts'
@@ -56,5 +57,6 @@ export const FEATURES = [
   practiceFeature,
   hardwareFeature,
   alarmsFeature,
+  expiriesFeature,
   nodeFeature,
 ] as const

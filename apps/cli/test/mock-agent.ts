@@ -130,7 +130,7 @@ export class MockAgent {
     if (route === 'volunteers') return this.#volunteers()
     if (route === 'trust-summary')
       return { zones: { trusted: this.trusted, monitored: 0, quarantined: 0, isolated: 0 }, nodes: [] }
-    if (route === 'alarms') return []
+    if (route === 'alarms' || route === 'expiries') return []
     if (route === 'volunteer-warnings') return { total: 0, warnings: [] }
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))

@@ -42,6 +42,8 @@ export const AGENT_FEATURES = [
   'record-listing',
   /** `/v1/alarms`, and `alarms` in the status. */
   'alarms',
+  /** `/v1/expiries`, `expiries` in the status, and the volunteers' order `consent`. */
+  'expiries',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -6,6 +6,7 @@ import { complianceRoutes } from './api/compliance.ts'
 import { consentRoutes } from './api/consents.ts'
 import { damageRoutes } from './api/damage.ts'
 import { domainRoutes } from './api/domains.ts'
+import { expiryRoutes } from './api/expiries.ts'
 import { fleetRoutes } from './api/fleet.ts'
 import { hardwareRoutes } from './api/hardware.ts'
 import { historyRoutes } from './api/history.ts'
@@ -35,6 +36,7 @@ import { workRoutes } from './api/work.ts'
 export const ROUTES_BY_FEATURE = {
   Node: nodeRoutes,
   Alarms: alarmRoutes,
+  Expiries: expiryRoutes,
   Network: networkRoutes,
   Work: workRoutes,
   Repair: damageRoutes,

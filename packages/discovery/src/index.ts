@@ -9,7 +9,7 @@ export { type AddressScope, getHost, getPeerId, isForOwnNetwork, listRelayHosts 
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'
 export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.ts'
-export { signParticipationLine } from './domains/participation.ts'
+export { MAX_SIGNAL_AGE_MS, signParticipationLine } from './domains/participation.ts'
 export { createDomainWatcher, type DomainWatcher, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export {

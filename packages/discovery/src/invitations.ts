@@ -24,7 +24,13 @@ import {
   sortForLink,
 } from './addresses.ts'
 import { invitationError } from './errors.ts'
-import { buildFullLink, buildShortLink, MAX_LINK_BOOTSTRAP_PEERS, SHORT_LINK_DIGEST_BYTES } from './link.ts'
+import {
+  buildFullLink,
+  buildShortLink,
+  isSiteSecret,
+  MAX_LINK_BOOTSTRAP_PEERS,
+  SHORT_LINK_DIGEST_BYTES,
+} from './link.ts'
 import { createInvitationOpener, type Opened } from './open.ts'
 import { downloadPage } from './page.ts'
 import {
@@ -126,6 +132,11 @@ export interface OwnInvitation {
   readonly route: 'relay' | 'declared' | 'direct'
 }
 
+/** An invitation issued by this node, without its links. */
+export interface IssuedInvitation extends Pick<OwnInvitation, 'id' | 'manifest' | 'created' | 'until'> {
+  readonly access: 'public' | 'private' | 'site'
+}
+
 interface LinkOptions {
   /** Includes private invitations, whose links must never be published. */
   readonly includesPrivate?: boolean
@@ -146,6 +157,8 @@ export interface InvitationService extends Startable {
   ): OwnInvitation
   /** This node's unexpired invitations, newest first. */
   own(which?: LinkOptions): readonly OwnInvitation[]
+  /** Those that were not withdrawn, including expired ones. Unlike `own`, this needs no network address. */
+  issued(): IssuedInvitation[]
   /** Whether any is stored, even one that has ended. */
   hasIssued(): boolean
   /** Whether the ID is one of them. Unlike `own`, this needs no network address. */
@@ -355,6 +368,11 @@ export function createInvitationService(components: InvitationServiceComponents)
         .filter(({ secret }) => secret === undefined || which?.includesPrivate)
         .map((one) => withLinks(one, which))
         .reverse(),
+    issued: () =>
+      state.own.flatMap(({ secret, isWithdrawn, ...one }): IssuedInvitation[] => {
+        const access = secret === undefined ? 'public' : isSiteSecret(secret) ? 'site' : 'private'
+        return isWithdrawn ? [] : [{ ...one, access }]
+      }),
     hasIssued: () => state.own.length > 0,
     isOffered: (id) => offered().some((one) => one.id === id),
     withdraw(prefix, before) {

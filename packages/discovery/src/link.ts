@@ -57,6 +57,10 @@ export function createInvitationSecret(random: Random, isForSite = false): strin
   return prefix + base32upper.baseEncode(random.bytes(SECRET_BYTES)).slice(prefix.length)
 }
 
+export function isSiteSecret(secret: string): boolean {
+  return secret.startsWith(SITE_PREFIX)
+}
+
 /** Whether the requester counts all machines that join with this link as one. @internal */
 export function isSiteLink(link: string): boolean {
   return link.toUpperCase().includes(`ASKEE://JOIN/2/${SITE_PREFIX}`)

@@ -19,6 +19,7 @@ export type NoticeCode =
   | 'decimal-comma'
   | 'downloading'
   | 'empty-cell'
+  | 'expiry'
   | 'first-input-only'
   | 'folder-task'
   | 'followed-link'

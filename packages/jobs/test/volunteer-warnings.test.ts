@@ -48,3 +48,14 @@ it('BEH-7 a job emits each open alarm once, with the computer’s name and the c
     { code: 'open-alarm', message: expect.stringMatching(/posing as "Kitchen".*Why\. .*askee alarms$/) },
   ])
 })
+
+it('DSK-4 a job emits each expiry once', async () => {
+  const events: JobEvent[] = []
+  const expiry = { id: 'a', kind: 'volunteer-consents', at: 0, hasExpired: false, count: 1, message: 'Soon.' }
+  const client = {
+    expiries: async () => [expiry],
+    volunteerWarnings: async () => ({ total: 0, warnings: [] }),
+  }
+  await reportVolunteerWarnings(client, (event) => events.push(event))[Symbol.asyncDispose]()
+  expect(events).toMatchObject([{ code: 'expiry', message: 'Soon.' }])
+})

@@ -84,4 +84,8 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
       ALTER TABLE agreements ADD COLUMN notices INTEGER NOT NULL DEFAULT 0;
     `,
   },
+  {
+    version: 6,
+    sql: 'ALTER TABLE volunteers ADD COLUMN consent_begins REAL NOT NULL DEFAULT 0;',
+  },
 ]

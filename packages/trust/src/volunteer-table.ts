@@ -8,6 +8,8 @@ export interface VolunteerRecord {
   slots: number
   /** The id of the consent token in its last offer. */
   consent: string
+  /** When that consent began, or when this node learned of it. 0 if unknown, and its end if it was revoked. */
+  consentBegins?: Timestamp
   /** When that token expires, or when it was revoked. */
   consentEnds: Timestamp
   /** For how long its slots have held tasks, summed over the slots. */
@@ -28,15 +30,24 @@ export interface VolunteerTable {
 export function openVolunteerTable(database: Database): VolunteerTable {
   const selectAll = database.prepare(`
     SELECT node, slots, consent, consent_ends AS consentEnds, task_time AS taskTime, last_active AS lastActive,
-      last_seen AS lastSeen
+      last_seen AS lastSeen, consent_begins AS consentBegins
     FROM volunteers`)
-  const put = database.prepare('INSERT OR REPLACE INTO volunteers VALUES (?, ?, ?, ?, ?, ?, ?)')
+  const put = database.prepare('INSERT OR REPLACE INTO volunteers VALUES (?, ?, ?, ?, ?, ?, ?, ?)')
   const remove = database.prepare('DELETE FROM volunteers WHERE node = ?')
   const { late } = createDeferredSync(database)
   const write = database.transaction((changed: Iterable<VolunteerRecord>, deleted: Iterable<NodeId>) => {
     for (const node of deleted) remove.run(node)
-    for (const { node, slots, consent, consentEnds, taskTime, lastActive, lastSeen } of changed)
-      put.run(node, slots, consent, consentEnds, taskTime, lastActive, lastSeen)
+    for (const {
+      node,
+      slots,
+      consent,
+      consentEnds,
+      taskTime,
+      lastActive,
+      lastSeen,
+      consentBegins = 0,
+    } of changed)
+      put.run(node, slots, consent, consentEnds, taskTime, lastActive, lastSeen, consentBegins)
   })
   return {
     all: () => selectAll.all() as VolunteerRecord[],

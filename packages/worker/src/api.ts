@@ -48,6 +48,8 @@ export interface Worker extends Startable {
   restrictionBy(requester: NodeId): Standing | undefined
   /** Presents this node's credentials to its requesters now, because they have changed. */
   presentCredentials(): void
+  /** Registers a listener for each answer of a requester to this node's application. */
+  onListed(listener: (requester: NodeId) => void): () => void
   /** Registers a listener for each report of what a requester has credited to this personality's earlier nodes. */
   onInherited(listener: (requester: NodeId, totals: InheritedTotals) => void): () => void
   /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */

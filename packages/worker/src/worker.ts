@@ -288,6 +288,10 @@ class VolunteerWorker implements Worker {
     this.#finder.poll()
   }
 
+  onListed(listener: (requester: NodeId) => void): () => void {
+    return this.#finder.listings.add(listener)
+  }
+
   onInherited(listener: Parameters<Worker['onInherited']>[0]): () => void {
     return this.#finder.inherited.add(listener)
   }

@@ -13,9 +13,13 @@ import type { AlarmList } from '../features/alarms/list.ts'
 import type { SuspectedProjects } from '../features/alarms/suspected-projects.ts'
 import type { AuditService } from '../features/audit/service.ts'
 import type { ComputeService } from '../features/compute/service.ts'
+import type { DismissedExpiries } from '../features/consents/expiry.ts'
+import type { ConsentPeriodReporter } from '../features/consents/period-reporter.ts'
+import type { ExpiryList } from '../features/expiries/list.ts'
 import type { ActivityRecorder } from '../features/governor/activity.ts'
 import type { GovernorService } from '../features/governor/service.ts'
 import type { RecoveryTerms } from '../features/invitations/recovery-terms.ts'
+import type { SignedCodes } from '../features/invitations/signed-codes.ts'
 import type { JobService } from '../features/jobs/service.ts'
 import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
@@ -41,6 +45,10 @@ export interface SharedComponents
   readonly relaySettings: RelaySettings
   readonly alarms: AlarmList
   readonly suspectedProjects: SuspectedProjects
+  readonly expiries: ExpiryList
+  readonly dismissedExpiries: DismissedExpiries
+  readonly periodReporter: ConsentPeriodReporter
+  readonly signedCodes: SignedCodes
   readonly audit: AuditService
   readonly keyUsage: KeyUsageMonitor
   /** Null if behavioral markers are disabled. */

@@ -1,4 +1,4 @@
-import type { NodeStatusView } from '@askee/client'
+import type { ExpiryView, NodeStatusView } from '@askee/client'
 import { HOUR } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { ShellCommand } from '../components/basics.tsx'
@@ -28,6 +28,9 @@ export function StatusAlerts({ status }: { status: NodeStatusView }): JSX.Elemen
           <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
+      {status.expiries?.map((expiry) => (
+        <ExpiryAlert key={expiry.id} expiry={expiry} />
+      ))}
       {status.volunteerWarnings !== undefined && <VolunteerWarnings />}
       <BlockedPeersNotice status={status} />
       {isTurningAway && <ConnectionLimitAlert connections={connections} />}
@@ -37,5 +40,21 @@ export function StatusAlerts({ status }: { status: NodeStatusView }): JSX.Elemen
         </p>
       )}
     </>
+  )
+}
+
+/** This computer's own consents have notices with buttons instead. */
+function ExpiryAlert({ expiry }: { expiry: ExpiryView }): JSX.Element | null {
+  const { kind, at, count, hasExpired, message } = expiry
+  const text = messages.now.expiries
+  if (kind === 'consent') return null
+  if (kind === 'volunteer-consents')
+    return <p role="status">{hasExpired ? text.expiredConsents(count) : text.consents({ count, at })}</p>
+  if (kind === 'invitation') return <p role="status">{text.invitation(at)}</p>
+  return (
+    <div role="status">
+      <p>{text.other(at)}</p>
+      <p lang="en">{message}</p>
+    </div>
   )
 }

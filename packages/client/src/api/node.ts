@@ -7,6 +7,7 @@ import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema, queryInteger } from './common.ts'
 import { damageSchema } from './damage.ts'
+import { expirySchema } from './expiries.ts'
 import { deviceKeySchema } from './keys.ts'
 import { peerPathSchema } from './network.ts'
 import { transfersSchema } from './transfers.ts'
@@ -25,6 +26,8 @@ export const statusSchema = z.object({
   options: z.array(z.string()).optional(),
   /** The open alarms, the most urgent first. Older agents omit it. */
   alarms: z.array(alarmSchema).optional(),
+  /** What expires soon or has just expired, the earliest first. Older agents omit it. */
+  expiries: z.array(expirySchema).optional(),
   node: z.string(),
   owner: z.string(),
   /** The key that encrypts all other secrets on disk. */

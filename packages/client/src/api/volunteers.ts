@@ -32,8 +32,8 @@ export const VOLUNTEER_STATES = [
 ] as const
 export type VolunteerState = (typeof VOLUNTEER_STATES)[number]
 
-/** The sort orders: most hours, most CPUs, most recently seen, or the order of `VOLUNTEER_STATES`. */
-export const VOLUNTEER_SORTS = ['hours', 'cpus', 'seen', 'state'] as const
+/** The sort orders: most hours, most CPUs, most recently seen, the order of `VOLUNTEER_STATES`, or expiring consents first. */
+export const VOLUNTEER_SORTS = ['hours', 'cpus', 'seen', 'state', 'consent'] as const
 export type VolunteerSort = (typeof VOLUNTEER_SORTS)[number]
 
 /** The maximum number of volunteers in one page, which is enough for all that an agent stores. */
@@ -52,8 +52,10 @@ const volunteerSchema = z.object({
   taskTimeMs: z.number(),
   /** When it was last connected. */
   lastSeen: z.number(),
-  /** When the consent in its last accepted offer ends or ended. Null without such an offer. */
+  /** When its consent ends or ended. Null for a browser tab or a release up to 0.6.0 that has not offered work yet. */
   consentEnds: z.number().nullable(),
+  /** Set if that consent expires soon or has just expired. */
+  nearExpiry: z.literal(true).optional(),
   /** The name that the volunteer gave its machine. It is untrusted text, and need not be unique. */
   name: z.string().optional(),
   /** The researcher's label for it. */

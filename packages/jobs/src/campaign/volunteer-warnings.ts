@@ -1,5 +1,5 @@
 import type { AlarmView, ControlClient } from '@askee/client'
-import { type Milliseconds, systemTimers } from '@askee/core'
+import { type Milliseconds, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText, shortNodeId } from '@askee/core/text'
 import { type Emit, warning } from '../events.ts'
 
@@ -7,14 +7,17 @@ const POLL_PERIOD: Milliseconds = 2000
 /** Anybody can issue notices under ever new identities. */
 const MAX_WARNINGS = 3
 const MAX_ALARMS = 5
+const MAX_EXPIRIES = 5
+/** Expiries are days away, and listing them visits every volunteer. */
+const EXPIRY_POLL_PERIOD: Milliseconds = 60_000
 
 /**
- * Until it is disposed, emits the open alarms, and other projects' warnings about this project's volunteers (TRU-6). It polls once
+ * Until it is disposed, emits the open alarms, the expiries, and other projects' warnings about this project's volunteers (TRU-6). It polls once
  * more at the end, because a volunteer may first become known during a short job.
  * @param reported the issuers whose warning the job has emitted
  */
 export function reportVolunteerWarnings(
-  client: Pick<ControlClient, 'volunteerWarnings'> & Partial<Pick<ControlClient, 'alarms'>>,
+  client: Pick<ControlClient, 'volunteerWarnings'> & Partial<Pick<ControlClient, 'alarms' | 'expiries'>>,
   emit: Emit,
   reported = new Set<string>(),
 ): AsyncDisposable {
@@ -25,6 +28,17 @@ export function reportVolunteerWarnings(
       if (reportedAlarms.has(alarm.id) || reportedAlarms.size >= MAX_ALARMS) continue
       reportedAlarms.add(alarm.id)
       emit(warning('open-alarm', describeAlarm(alarm)))
+    }
+  }
+  const reportedExpiries = new Set<string>()
+  let expiriesDueAt = 0
+  const reportExpiries = async (signal: AbortSignal): Promise<void> => {
+    if (systemClock.monotonic() < expiriesDueAt) return
+    expiriesDueAt = systemClock.monotonic() + EXPIRY_POLL_PERIOD
+    for (const { id, message } of (await client.expiries?.(signal)) ?? []) {
+      if (reportedExpiries.has(id) || reportedExpiries.size >= MAX_EXPIRIES) continue
+      reportedExpiries.add(id)
+      emit(warning('expiry', escapeTerminalText(message)))
     }
   }
   const reportWarnings = async (signal: AbortSignal): Promise<void> => {
@@ -40,7 +54,9 @@ export function reportVolunteerWarnings(
     const timeout = new AbortController()
     const cancel = systemTimers.after(POLL_PERIOD, () => timeout.abort())
     // An older agent lacks the routes, and the job itself reports an agent that has stopped.
-    polling = Promise.allSettled([reportAlarms(timeout.signal), reportWarnings(timeout.signal)]).then(() => {
+    polling = Promise.allSettled(
+      [reportAlarms, reportExpiries, reportWarnings].map((report) => report(timeout.signal)),
+    ).then(() => {
       cancel()
       polling = undefined
     })
@@ -52,6 +68,7 @@ export function reportVolunteerWarnings(
     async [Symbol.asyncDispose]() {
       stop()
       await polling
+      expiriesDueAt = 0
       await poll()
     },
   }

@@ -78,7 +78,10 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
     'Make the tasks smaller, ask its owner to allow more, or send an invitation with higher limits',
     INVITE,
   ],
-  'consent-ended': ['with a consent that has ended', 'Its owner can accept an invitation again.'],
+  'consent-ended': [
+    'with a consent that has ended',
+    'Its owner can renew an expired one with "Keep helping" or "askee consent renew". After a revocation or the last renewal, it needs a valid invitation.',
+  ],
   'consent-ending': ['with a consent that ends within a minute', 'Its owner can renew it.'],
   'low-reputation': [
     "below the job's --min-reputation",

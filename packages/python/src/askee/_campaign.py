@@ -22,6 +22,9 @@ from ._program import ProgramOutput, read_output
 _LOG = logging.getLogger("askee")
 _MAX_VOLUNTEER_WARNINGS = 3
 _MAX_ALARMS = 5
+_MAX_EXPIRIES = 5
+#: The expiries that this process has logged. A script with many calls would otherwise repeat them for a week.
+_logged_expiries: set[tuple[str, int]] = set()
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
@@ -221,6 +224,7 @@ class Campaign(Iterator[Result], Queued):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
                     self._warn_about_volunteers()
                     self._warn_about_alarms()
+                    self._warn_about_expiries()
                     return
                 if self._only is not None and line["index"] not in self._only:
                     continue
@@ -277,6 +281,7 @@ class Campaign(Iterator[Result], Queued):
                 return
             self._warn_about_volunteers()
             self._warn_about_alarms()
+            self._warn_about_expiries()
             for one in campaigns:
                 if one["id"] != self.id or one["state"] != "running":
                     continue
@@ -316,6 +321,18 @@ class Campaign(Iterator[Result], Queued):
                     self.progress.clear()
                 computer = alarm["name"] or alarm["node"]
                 _LOG.warning("an alarm about %r is open (%s). Decide with: askee alarms", computer, alarm["kind"])
+
+    def _warn_about_expiries(self) -> None:
+        """Logs each upcoming expiry once."""
+        # An older agent lacks the route.
+        with contextlib.suppress(AskeeError):
+            for expiry in self._agent.ask("GET", "/v1/expiries")[:_MAX_EXPIRIES]:
+                if (key := (expiry["id"], expiry["at"])) in _logged_expiries:
+                    continue
+                _logged_expiries.add(key)
+                if self.progress is not None:
+                    self.progress.clear()
+                _LOG.warning("%s", expiry["message"])
 
     def _repair(self, lost_blocks: list[str]) -> None:
         is_new, self._lost_blocks = lost_blocks != self._lost_blocks, lost_blocks

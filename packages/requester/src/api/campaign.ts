@@ -329,6 +329,8 @@ export interface CampaignSummary
   readonly outcomes?: TaskOutcomes
   /** Absent for a campaign that ended under an earlier version. */
   readonly ended?: Timestamp
+  /** While the campaign runs: when it expires unless it advances, and when that period began. */
+  readonly timeout?: { readonly since: Timestamp; readonly until: Timestamp }
   readonly fetched?: true
   /** Number of results from a single trusted node that are not accepted yet. */
   readonly provisional: number

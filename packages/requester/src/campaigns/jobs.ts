@@ -47,6 +47,7 @@ export class JobQueue {
     return {
       ...summary,
       ...(lostBlocks.length > 0 && { lostBlocks }),
+      ...(summary.state === 'running' && { timeout: findTimeout(campaign) }),
       ...recorded,
       ...(admission && { admission }),
       outcomes: countOutcomes(entry, campaign.state),
@@ -147,4 +148,13 @@ export function inheritFromJob(
 export function assertOneNamePerTask(names: TaskNames | undefined, tasks: number | undefined): void {
   if (names !== undefined && names.length !== tasks)
     throw new AskeeError('compute/spec', `expected ${tasks} task names, received ${names.length}`)
+}
+
+/** The earlier of the deadline and the stall timeout. */
+function findTimeout({ state, submitted }: CampaignReportInput): NonNullable<CampaignSummary['timeout']> {
+  const { config, advancedAt, isHeld } = state
+  const total = { since: submitted, until: config.deadline }
+  if (isHeld || config.stallTimeout === undefined || advancedAt === undefined) return total
+  const stall = { since: advancedAt, until: advancedAt + config.stallTimeout }
+  return stall.until < total.until ? stall : total
 }

@@ -12,12 +12,34 @@ import {
 import { flattenLimits } from '@askee/consent/terms'
 import { AskeeError, type Clock, errorCode, type Milliseconds } from '@askee/core'
 import { DAY } from '@askee/core/units'
+import type { NodeContext } from '@askee/data-directory'
 import { type DomainDiscovery, type InvitationService, refuseInvitation } from '@askee/discovery'
 import { INVITATION_WITHDRAWN } from '@askee/personality/lasting'
+import { z } from 'zod'
 import { toConsentView } from '../../http/views.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
 /** How long an expired consent without renewals is listed. One with renewals is listed until the user decides. */
 const LISTED_AFTER_EXPIRY: Milliseconds = 30 * DAY
+
+/** The newest token of each consent that the user has chosen to let expire. */
+export interface DismissedExpiries {
+  has(token: string | undefined): boolean
+  /** @param current the tokens that are still the newest of their consents. All others are dropped */
+  add(token: string, current: ReadonlySet<string | undefined>): void
+}
+
+export function openDismissedExpiries(context: NodeContext): DismissedExpiries {
+  const file = openDisposableStateFile(context, 'dismissed-expiries', z.array(z.string()))
+  let tokens = file.read() ?? []
+  return {
+    has: (token) => token !== undefined && tokens.includes(token),
+    add(token, current) {
+      tokens = [...new Set([...tokens, token])].filter((one) => current.has(one))
+      file.write(tokens)
+    },
+  }
+}
 
 export interface ExpiryComponents {
   readonly clock: Clock
@@ -27,8 +49,7 @@ export interface ExpiryComponents {
     'open' | 'remember' | 'rememberStun' | 'intermediariesOf' | 'peersOf' | 'inherit'
   >
   readonly domains: Pick<DomainDiscovery, 'invitation'>
-  /** The newest token of each consent that the user has chosen to let expire. */
-  readonly dismissed: { read(): string[] | undefined; write(tokens: string[]): void }
+  readonly dismissedExpiries: DismissedExpiries
   /** @param wasConfirmed whether the text calls the project's domain confirmed; default: as of the last lookup */
   review(id: string, choices: ConsentChoices, wasConfirmed?: boolean): { readonly text: string }
   agree(id: string, textDigest: string): Promise<ConsentEntry>
@@ -47,37 +68,25 @@ export interface ExpiryService {
 }
 
 export function createExpiryService(components: ExpiryComponents): ExpiryService {
-  const { clock, consents, invitations, domains, review, agree, renew } = components
-  let dismissed = components.dismissed.read() ?? []
+  const { clock, consents, invitations, domains, dismissedExpiries, review, agree, renew } = components
 
   const isWaiting = (entry: ConsentEntry): boolean => isWaitingInvitation(toConsentView(entry), clock.now())
-  const refusedManifests = (): Set<string> =>
-    new Set(consents.list().flatMap(({ phase, signed }) => (phase === 'refused' ? [signed] : [])))
-  const isStillOffered = ({ manifest, signed }: ConsentEntry, refused: ReadonlySet<string>): boolean =>
-    manifest.author === manifest.requester && clock.now() < manifest.until && !refused.has(signed)
 
   const list = (): ExpiringConsentView[] => {
     const now = clock.now()
     const entries = consents.list()
-    const refused = refusedManifests()
     const invited = new Set(entries.filter(isWaiting).map(projectOf))
-    return [...Map.groupBy(entries.filter(isGranted), projectOf).values()].flatMap((project) => {
-      const entry = findCurrent(project)
+    return listCurrentConsents(entries).flatMap((entry) => {
       const view = toConsentView(entry)
       const isTrial = isTrialConsent(entry)
       const isListed = entry.live
         ? isEndingSoon(entry, now)
-        : entry.phase !== 'revoked' &&
-          (view.expires <= now || entry.phase === 'expired') &&
+        : (view.expires <= now || entry.phase === 'expired') &&
           (isRenewable(entry) || now < view.expires + LISTED_AFTER_EXPIRY)
-      const hasEnded = entries.some(
-        ({ phase, manifest, changed }) =>
-          phase === 'revoked' && manifest.requester === view.requester && changed >= view.expires,
-      )
-      if (!isListed || (hasEnded && !entry.live) || dismissed.includes(entry.tokens[0] as string)) return []
+      if (!isListed || dismissedExpiries.has(entry.tokens[0])) return []
       const mayContinue =
         isRenewable(entry) ||
-        isStillOffered(entry, refused) ||
+        isStillOffered(entry, entries, now) ||
         invited.has(projectOf(entry)) ||
         view.domain !== null
       const { lifetime } = isTrial ? entry.manifest.terms : entry.terms
@@ -101,7 +110,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   const findInvitation = async (entry: ConsentEntry, signal?: AbortSignal): Promise<ConsentEntry> => {
     const waiting = consents.list().findLast((one) => isWaiting(one) && projectOf(one) === projectOf(entry))
     if (waiting !== undefined) return waiting
-    if (isStillOffered(entry, refusedManifests()))
+    if (isStillOffered(entry, consents.list(), clock.now()))
       return reopen(entry, entry.signed, [], invitations.intermediariesOf(entry.id).stun)
     const { domain, requester } = entry.manifest
     if (domain !== null) {
@@ -168,12 +177,38 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       return invitation
     },
     dismiss(id) {
-      const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))
-      const tokens = [...dismissed, ...consents.show(id).tokens.slice(0, 1)]
-      dismissed = [...new Set(tokens)].filter((token) => newest.has(token))
-      components.dismissed.write(dismissed)
+      const [token] = consents.show(id).tokens
+      if (token !== undefined)
+        dismissedExpiries.add(token, new Set(consents.list().map(({ tokens }) => tokens[0])))
     },
   }
+}
+
+/** The consent that counts for each project, unless the user has ended it or has left the project since its expiry. */
+export function listCurrentConsents(entries: readonly ConsentEntry[]): ConsentEntry[] {
+  const revokedAt = new Map<string, number>()
+  for (const { phase, manifest, changed } of entries)
+    if (phase === 'revoked')
+      revokedAt.set(manifest.requester, Math.max(changed, revokedAt.get(manifest.requester) ?? 0))
+  return [...Map.groupBy(entries.filter(isGranted), projectOf).values()]
+    .map(findCurrent)
+    .filter(
+      ({ live, phase, manifest, claims }) =>
+        live || (phase !== 'revoked' && (revokedAt.get(manifest.requester) ?? 0) < (claims?.expires ?? 0)),
+    )
+}
+
+/** Whether the invitation that led to a consent can be accepted again, unless the project has withdrawn it. */
+export function isStillOffered(
+  { manifest, signed }: ConsentEntry,
+  all: readonly ConsentEntry[],
+  now: number,
+): boolean {
+  return (
+    manifest.author === manifest.requester &&
+    now < manifest.until &&
+    !all.some((one) => one.phase === 'refused' && one.signed === signed)
+  )
 }
 
 function isGranted({ claims }: ConsentEntry): boolean {
@@ -185,7 +220,9 @@ function isRenewable({ phase, terms }: ConsentEntry): boolean {
 }
 
 export function isEndingSoon(entry: ConsentEntry, now: number): boolean {
-  return isTrialConsent(entry) || isDueForRenewal({ ...toConsentView(entry), renewalsLeft: 1 }, now)
+  // Suspending and resuming a consent does not shorten its notice.
+  const changed = entry.claims?.notBefore ?? entry.changed
+  return isTrialConsent(entry) || isDueForRenewal({ ...toConsentView(entry), changed, renewalsLeft: 1 }, now)
 }
 
 export function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {

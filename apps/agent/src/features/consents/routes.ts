@@ -10,11 +10,9 @@ import {
 import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/consent'
 import { AskeeError, errorCode, errorText, isExpiryInDoubt, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
-import { z } from 'zod'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
-import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { countAllowedProcessors } from '../compute/slots.ts'
 import { createExpiryService, isSameProject, isTrialConsent } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
@@ -25,12 +23,14 @@ type Components = Uses<
   | 'audit'
   | 'consentService'
   | 'consents'
+  | 'dismissedExpiries'
   | 'domains'
   | 'executor'
   | 'governorService'
   | 'invitations'
   | 'lookup'
   | 'membership'
+  | 'periodReporter'
   | 'recoveryTerms'
   | 'requesterReputation'
   | 'revocations'
@@ -85,6 +85,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       throw new AskeeError('consent/text', 'The terms have changed. Open the invitation again.')
     const entry = consents.grant(id, textDigest)
     reviewedStun.delete(invitation)
+    components.periodReporter.report()
     const { governorService } = components
     const override = governorService.state().reasons.find(({ source }) => source === 'person')
     if (override?.code !== 'person/run-anyway') return entry
@@ -120,8 +121,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const { phase, claims, id: old } = consents.show(id)
     const hasLapsed =
       phase === 'expired' || (claims !== null && isExpiryInDoubt(components.clock, claims.expires))
-    if (!hasLapsed) return consents.renew(id, choices)
-    const entry = consents.reinstate(id, choices)
+    const entry = hasLapsed ? consents.reinstate(id, choices) : consents.renew(id, choices)
+    components.periodReporter.report()
+    if (!hasLapsed) return entry
     invitations.inherit(entry.id, old)
     invitations.rememberStun(entry.id, invitations.intermediariesOf(old).stun)
     void invitations.meet()
@@ -129,7 +131,6 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
   }
   const expiry = createExpiryService({
     ...components,
-    dismissed: openDisposableStateFile(components, 'dismissed-expiries', z.array(z.string())),
     review,
     agree,
     renew,

@@ -17,7 +17,7 @@ import { toInvitationError } from '../invitations/routes.ts'
 type Participant = DomainLookupResultView['participants'][number]
 
 export function createDomainHandlers(
-  components: Uses<'domainWatch' | 'domains' | 'inbox' | 'invitations'>,
+  components: Uses<'domainWatch' | 'domains' | 'inbox' | 'invitations' | 'signedCodes'>,
 ): RouteHandlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, inbox, clock } = components
 
@@ -34,6 +34,8 @@ export function createDomainHandlers(
       const invitation = invitations
         .own()
         .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
+      // A project's announcement ends with its invitation, and its own server signs one for each visitor.
+      if (invitation === undefined && domain !== components.init.domain) components.signedCodes.record(domain)
       const sign = (link: string | undefined): string =>
         signParticipationLine(identity, {
           domain,

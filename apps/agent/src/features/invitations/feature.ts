@@ -6,6 +6,7 @@ import { openInbox } from './inbox.ts'
 import { openRecoveryTerms } from './recovery-terms.ts'
 import { createInvitationHandlers } from './routes.ts'
 import { withdrawUnlistedInvitations } from './service.ts'
+import { openSignedCodes } from './signed-codes.ts'
 
 /** Creating and reading invitations, and the inbox. */
 export const invitationsFeature = defineFeature({
@@ -13,6 +14,7 @@ export const invitationsFeature = defineFeature({
   create: (context, { mesh, consents, invitations, trust }) => ({
     inbox: openInbox(context, mesh, consents, invitations),
     recoveryTerms: openRecoveryTerms({ ...context, invitations, trust }),
+    signedCodes: openSignedCodes(context),
     domains: createDomainDiscovery(context),
   }),
   // Bootstrap peers are dialed only once the worker listens for their announcements.

@@ -13,7 +13,7 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 
 export function createInboxHandlers(
-  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh'>,
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'signedCodes'>,
 ): RouteHandlers<typeof inboxRoutes> {
   const { inbox, invitations, consents, domains, identity, mesh, clock } = components
   const view = (): InboxView => ({
@@ -39,7 +39,10 @@ export function createInboxHandlers(
 
   return {
     inbox: view,
-    openInbox: () => ({ code: signReadinessCode(identity, inbox.open(), mesh.addresses(), clock.now()) }),
+    openInbox: () => {
+      components.signedCodes.record(null)
+      return { code: signReadinessCode(identity, inbox.open(), mesh.addresses(), clock.now()) }
+    },
     closeInbox: () => {
       inbox.close()
       return view()

@@ -1,6 +1,8 @@
 import type { MarkerService } from '@askee/behavior'
 import {
   ALARM_KINDS,
+  EXPIRY_KINDS,
+  type ExpiryView,
   groupJobs,
   JOB_STATES,
   type nodeRoutes,
@@ -21,6 +23,7 @@ type Components = Uses<
   | 'blocks'
   | 'consents'
   | 'executor'
+  | 'expiries'
   | 'governorService'
   | 'keyUsage'
   | 'markers'
@@ -73,6 +76,7 @@ function metricsOf(components: Components): string[] {
       'Open alarms, by kind.',
       ALARM_KINDS.map((kind) => [{ kind }, alarms.filter((alarm) => alarm.kind === kind).length]),
     ),
+    expiryMetric(components.expiries.list()),
     ...jobMetrics(jobs),
     ...behaviorMetrics(components.markers),
     gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),
@@ -97,6 +101,19 @@ function metricsOf(components: Components): string[] {
     ),
     gauge('askee_storage_limit_bytes', 'Storage limit for blocks and results, in bytes.', init.storageBytes),
   ]
+}
+
+function expiryMetric(expiries: readonly ExpiryView[]): string {
+  const samples = EXPIRY_KINDS.flatMap((kind) =>
+    [false, true].map((hasExpired): Sample => {
+      const matching = expiries.filter((one) => one.kind === kind && one.hasExpired === hasExpired)
+      return [
+        { kind, state: hasExpired ? 'past' : 'upcoming' },
+        matching.reduce((sum, { count }) => sum + count, 0),
+      ]
+    }),
+  )
+  return gauge('askee_expiries', 'Things that expire soon or have just expired, by kind.', samples)
 }
 
 function jobMetrics(jobs: readonly QueuedJob[]): string[] {

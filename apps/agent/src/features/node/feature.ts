@@ -2,6 +2,7 @@ import { nodeRoutes } from '@askee/client'
 import { createEventsHandler } from '../../http/events.ts'
 import { defineFeature } from '../../runtime/feature.ts'
 import { alarmsFeature } from '../alarms/feature.ts'
+import { expiriesFeature } from '../expiries/feature.ts'
 import { keysFeature } from '../keys/feature.ts'
 import { createMetricsHandler } from '../metrics/routes.ts'
 import { practiceFeature } from '../practice/feature.ts'
@@ -15,7 +16,15 @@ const { openApi: _openApi, openWindow: _openWindow, ...routes } = nodeRoutes
 
 /** The node's status, events and metrics, and stopping it. */
 export const nodeFeature = defineFeature({
-  needs: [alarmsFeature, keysFeature, practiceFeature, projectsFeature, recoveryFeature, trustFeature],
+  needs: [
+    alarmsFeature,
+    expiriesFeature,
+    keysFeature,
+    practiceFeature,
+    projectsFeature,
+    recoveryFeature,
+    trustFeature,
+  ],
   routes,
   handlers: (components) => ({
     ...createNodeHandlers(components, components.requestStop),

@@ -26,6 +26,7 @@ export function createNodeHandlers(
     | 'blocks'
     | 'consents'
     | 'executor'
+    | 'expiries'
     | 'governorService'
     | 'keyUsage'
     | 'mesh'
@@ -53,6 +54,7 @@ export function createNodeHandlers(
         upgradedTo: detectPendingUpgrade(),
         options: init.options && [...init.options],
         alarms: components.alarms.list(),
+        expiries: components.expiries.list(),
         node: mesh.self,
         owner: secrets.owner.id,
         deviceKey: toDeviceKeyView(secrets.deviceKey),

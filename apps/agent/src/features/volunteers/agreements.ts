@@ -1,8 +1,22 @@
 import type { Requester } from '@askee/compute'
 import type { RevocationExchange } from '@askee/consent'
-import type { Clock, Mesh, Milliseconds, NodeId, Startable, Timers } from '@askee/core'
+import { MAX_CONSENT_LIFETIME_MS } from '@askee/consent/terms'
+import {
+  type Clock,
+  decode,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+  type Startable,
+  type Timers,
+} from '@askee/core'
 import { DAY, MINUTE } from '@askee/core/units'
 import type { InvitationService } from '@askee/discovery'
+import {
+  CONSENT_PERIOD_LIMITS,
+  CONSENT_PERIOD_PROTOCOL,
+  consentPeriodSchema,
+} from '../consents/period-protocol.ts'
 import type { VolunteerRoster } from './roster.ts'
 
 /** The interval between checks, and so the time in which a volunteer must answer one. */
@@ -12,11 +26,14 @@ const FIRST_CHECK_DELAY: Milliseconds = 10 * MINUTE
 const MAX_CHECK_DELAY: Milliseconds = DAY
 
 export interface AgreementTrackerComponents {
-  readonly roster: Pick<VolunteerRoster, 'recordAgreement' | 'endAgreement' | 'isConsentUnknown'>
+  readonly roster: Pick<
+    VolunteerRoster,
+    'recordAgreement' | 'recordPeriod' | 'endAgreement' | 'isConsentUnknown'
+  >
   readonly requester: Pick<Requester, 'onApplication' | 'requestApplication'>
   readonly revocationExchange: Pick<RevocationExchange, 'onDelivered'>
   readonly invitations: Pick<InvitationService, 'hasIssued'>
-  readonly mesh: Pick<Mesh, 'onPeer'>
+  readonly mesh: Pick<Mesh, 'handle' | 'onPeer'>
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -30,8 +47,8 @@ interface Check {
 
 /**
  * Adds volunteers to the roster as soon as they agree. Agents and tabs of every release since 0.3.0 apply to a project when they
- * connect, but only while they have a live consent for it. The token itself arrives only with an offer for a job. Until then, the
- * end of a consent shows only in a delivered revocation, or in a request for an application that stays unanswered.
+ * connect, but only while they have a live consent for it. The token itself arrives only with an offer for a job. Until then, agents
+ * after 0.6.0 report when it expires. Any other end shows in a delivered revocation, or in an unanswered request for an application.
  */
 export function createAgreementTracker(components: AgreementTrackerComponents): Startable {
   const { roster, requester, revocationExchange, invitations, mesh, clock, timers } = components
@@ -45,6 +62,12 @@ export function createAgreementTracker(components: AgreementTrackerComponents): 
     roster.recordAgreement(node)
     const delay = checks.get(node)?.delay ?? FIRST_CHECK_DELAY
     checks.set(node, { delay, dueAt: clock.monotonic() + delay, isUnanswered: false })
+  }
+
+  function recordPeriod(node: NodeId, body: Uint8Array): void {
+    const period = decode(body, consentPeriodSchema, CONSENT_PERIOD_LIMITS.maxRequestBytes)
+    // The roster stores a record until its consent has ended. The extra day allows for a clock that is ahead.
+    if (period.until <= clock.now() + MAX_CONSENT_LIFETIME_MS + DAY) roster.recordPeriod(node, period)
   }
 
   function recordRevocation(node: NodeId): void {
@@ -80,6 +103,10 @@ export function createAgreementTracker(components: AgreementTrackerComponents): 
         requester.onApplication(recordApplication),
         revocationExchange.onDelivered(recordRevocation),
         mesh.onPeer(trackConnection),
+        mesh.handle(CONSENT_PERIOD_PROTOCOL, CONSENT_PERIOD_LIMITS, async ({ from, body }) => {
+          recordPeriod(from, body)
+          return new Uint8Array()
+        }),
         timers.every(CHECK_PERIOD, runChecks),
       )
     },

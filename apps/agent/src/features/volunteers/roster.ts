@@ -1,3 +1,4 @@
+import { isNearExpiry, type Validity } from '@askee/client/renewal'
 import type { Requester, VolunteerLoad } from '@askee/compute'
 import type { RevocationNotifier } from '@askee/consent'
 import {
@@ -26,6 +27,8 @@ const DEFAULT_CAPACITY = 100_000
 
 /** In place of the consent of a computer that has agreed or was restored, and has not offered work since. */
 const UNKNOWN_CONSENT = ''
+/** In place of such a consent once its volunteer has reported how long it lasts. */
+const REPORTED_CONSENT = 'reported'
 /** In place of such a consent once it has ended. */
 const ENDED_CONSENT = 'ended'
 
@@ -48,6 +51,10 @@ export interface VolunteerRoster extends Startable {
   hasConsent(node: NodeId): boolean
   /** Records that a connected node has a live consent, whose token it has not presented. */
   recordAgreement(node: NodeId): void
+  /** Records the period that a listed node has reported for its consent. */
+  recordPeriod(node: NodeId, period: Validity): void
+  /** The volunteers whose consent expires soon or has just expired, with the time. */
+  expiringConsents(): Map<NodeId, Timestamp>
   /** Whether the node is listed without a token, and is not known to have ended its consent. */
   isConsentUnknown(node: NodeId): boolean
   /** Marks such a node's consent as ended. */
@@ -102,7 +109,7 @@ export function createVolunteerRoster(
   function addNewcomer(offer: Pick<VolunteerRecord, 'node' | 'slots' | 'consent' | 'consentEnds'>): Entry {
     if (entries.size >= capacity) evict()
     const now = clock.now()
-    return add({ ...offer, taskTime: 0, lastActive: now, lastSeen: now })
+    return add({ ...offer, consentBegins: now, taskTime: 0, lastActive: now, lastSeen: now })
   }
 
   function remove({ record }: Entry): void {
@@ -146,13 +153,29 @@ export function createVolunteerRoster(
     if (isConnected) {
       record.slots = slots
       record.lastActive = now
+      // A running campaign still names the token that a renewal has replaced.
+      const isOutdated = record.consent === REPORTED_CONSENT && consentExpires < record.consentEnds
       // The same token must not undo its revocation.
-      if (record.consent !== consent) record.consentEnds = consentExpires
-      record.consent = consent
+      if (record.consent !== consent && !isOutdated) {
+        if (record.consent !== UNKNOWN_CONSENT && consentExpires > record.consentEnds)
+          record.consentBegins = now
+        record.consentEnds = consentExpires
+        record.consent = consent
+      }
     }
     if (tasks === 0) entry.tasks.delete(campaign)
     else entry.tasks.set(campaign, tasks)
     if (isConnected || entry.isConnected) update(entry)
+  }
+
+  /** A consent that is cut short is not announced as expired. */
+  function endConsent(entry: Entry): void {
+    const { record } = entry
+    if (record.consent === UNKNOWN_CONSENT || record.consentEnds > clock.now()) {
+      record.consentEnds = clock.now()
+      record.consentBegins = record.consentEnds
+    }
+    update(entry)
   }
 
   function evict(): void {
@@ -194,7 +217,7 @@ export function createVolunteerRoster(
 
   return {
     count: () => entries.size,
-    isConsentUnknown: (node) => entries.get(node)?.record.consent === UNKNOWN_CONSENT,
+    isConsentUnknown: (node) => lacksToken(entries.get(node)),
 
     hasConsent(node) {
       const record = entries.get(node)?.record
@@ -213,17 +236,38 @@ export function createVolunteerRoster(
         entries.get(node) ?? addNewcomer({ node, slots: 0, consent: UNKNOWN_CONSENT, consentEnds: now })
       // The token of the last offer is more precise while it lasts.
       if (entry.record.consentEnds > now) return
+      if (entry.record.consent !== UNKNOWN_CONSENT) entry.record.consentBegins = now
       entry.record.consent = UNKNOWN_CONSENT
       entry.record.lastActive = now
       update(entry)
     },
 
+    recordPeriod(node, { since, until }) {
+      const entry = entries.get(node)
+      if (entry === undefined) return
+      const { record } = entry
+      if (record.consent === UNKNOWN_CONSENT || record.consentEnds !== until)
+        record.consent = REPORTED_CONSENT
+      record.consentBegins = since
+      record.consentEnds = until
+      update(entry)
+    },
+
+    expiringConsents() {
+      const now = clock.now()
+      const ends = new Map<NodeId, Timestamp>()
+      for (const { record } of entries.values()) {
+        const { node, consent, consentBegins: since = 0, consentEnds: until } = record
+        if (consent !== UNKNOWN_CONSENT && isNearExpiry({ since, until }, now)) ends.set(node, until)
+      }
+      return ends
+    },
+
     endAgreement(node) {
       const entry = entries.get(node)
-      if (entry?.record.consent !== UNKNOWN_CONSENT) return
+      if (entry === undefined || !lacksToken(entry)) return
+      endConsent(entry)
       entry.record.consent = ENDED_CONSENT
-      entry.record.consentEnds = clock.now()
-      update(entry)
     },
 
     list() {
@@ -269,9 +313,7 @@ export function createVolunteerRoster(
         revocations.onRevoked(({ tokens }) => {
           for (const { id, subject } of tokens) {
             const entry = entries.get(subject)
-            if (entry?.record.consent !== id) continue
-            entry.record.consentEnds = Math.min(entry.record.consentEnds, clock.now())
-            update(entry)
+            if (entry?.record.consent === id) endConsent(entry)
           }
         }),
         timers.every(DAY, prune),
@@ -287,6 +329,10 @@ export function createVolunteerRoster(
       entries.clear()
     },
   }
+}
+
+function lacksToken(entry: Entry | undefined): boolean {
+  return entry?.record.consent === UNKNOWN_CONSENT || entry?.record.consent === REPORTED_CONSENT
 }
 
 /** The stored volunteers that have worked and whose consent is live. Those that worked most come last. */

@@ -16,7 +16,7 @@ import type { NodeKeyService } from '../keys/service.ts'
 import type { VolunteerRoster } from './roster.ts'
 
 interface VolunteerComponents {
-  readonly roster: Pick<VolunteerRoster, 'list'>
+  readonly roster: Pick<VolunteerRoster, 'list' | 'expiringConsents'>
   readonly requester: Pick<Requester, 'list' | 'transfers' | 'volunteerActivities'> & {
     readonly admission: Pick<Requester['admission'], 'members'>
   }
@@ -62,6 +62,9 @@ const ORDERS: Readonly<Record<VolunteerSort, (a: VolunteerView, b: VolunteerView
   cpus: (a, b) => b.cpus - a.cpus,
   seen: (a, b) => b.lastSeen - a.lastSeen,
   state: (a, b) => rankOf(a.state) - rankOf(b.state),
+  consent: (a, b) =>
+    Number(b.nearExpiry ?? false) - Number(a.nearExpiry ?? false) ||
+    (a.consentEnds ?? Number.MAX_VALUE) - (b.consentEnds ?? Number.MAX_VALUE),
 }
 
 /** The CPUs of volunteers in these states are not on offer. */
@@ -114,6 +117,7 @@ function listVolunteers(components: VolunteerComponents): VolunteerView[] {
     states.size > 0 ||
     requester.list().some(({ state, stalled }) => state === 'running' && !stalled?.startsWith('disk-'))
   const records = new Map(roster.list().map((record) => [record.node, record]))
+  const expiring = roster.expiringConsents()
   // Nodes that were paused or refused from their first contact have no record.
   const unrecorded = states.keys().filter((node) => mesh.isConnected(node))
   const stateOf = ({ node, standing }: Member, consentEnds: number | null): VolunteerState => {
@@ -146,6 +150,7 @@ function listVolunteers(components: VolunteerComponents): VolunteerView[] {
       taskTimeMs: Math.round(taskTime),
       lastSeen: mesh.isConnected(node) ? now : lastSeen,
       consentEnds,
+      ...(expiring.has(node) && member.site === undefined && { nearExpiry: true }),
       admission: status,
       standing: toStandingView(node, standing),
       ...(name && { name }),

@@ -31,7 +31,10 @@ it('DIS-6 lists a volunteer without any job as it agrees, ends its consent and a
   // A pause keeps the governor from causing an application.
   await volunteer.pause({ until: 'resumed' })
   const consent = await agree(volunteer, code)
-  await expect.poll(listed, POLL).toMatchObject([{ node: friend.node, state: 'no-task', consentEnds: null }])
+  const { expires } = await volunteer.consent(consent)
+  await expect
+    .poll(listed, POLL)
+    .toMatchObject([{ node: friend.node, state: 'no-task', consentEnds: expires }])
   await volunteer.revoke(consent, 'test')
   await expect.poll(listed, POLL).toMatchObject([{ state: 'consent-ended' }])
   await agree(volunteer, (await invite()).link)
@@ -54,7 +57,7 @@ async function createFixture(hasIssued = true) {
     timers: time,
     logger: silentLogger,
     table: { all: () => [], write() {} },
-    mesh: { isConnected: () => true, onPeer: never },
+    mesh: { isConnected: () => true, onPeer: never, handle: never },
     revocations: { onRevoked: never },
     revocationExchange: { onDelivered: revocations.add },
     invitations: { hasIssued: () => hasIssued },

@@ -15,6 +15,7 @@ import { STALL_LABELS } from '../jobs/waiting.ts'
 import { formatVolunteerWarnings } from '../trust/volunteer-warnings.ts'
 import { formatWorkObstacles } from '../volunteer/work-state.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
+import { formatExpiries } from './expiries.ts'
 import { describeBlockedPeers } from './peer-paths.ts'
 
 /** Maximum number of peers, consents, leases or campaigns that are listed. */
@@ -97,6 +98,7 @@ function statusLines(
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
     ...(status.alarms === undefined ? legacyAlarmLines(status) : formatAlarms(status.alarms)),
     ...formatVolunteerWarnings(status.volunteerWarnings),
+    ...formatExpiries(status.expiries),
   ]
 }
 

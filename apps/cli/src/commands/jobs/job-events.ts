@@ -20,11 +20,12 @@ const WITH_COMMANDS: readonly NoticeCode[] = [
   'admission',
   'agent-outdated',
   'agent-stopped',
+  'expiry',
   'open-alarm',
   'reported-volunteer',
 ]
 /** The notices that can arrive while the job's progress line is shown. */
-const DURING_PROGRESS: readonly NoticeCode[] = ['open-alarm', 'reported-volunteer']
+const DURING_PROGRESS: readonly NoticeCode[] = ['expiry', 'open-alarm', 'reported-volunteer']
 
 /**
  * Returns the context of a job that runs in the current folder and prints its events.

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { type ControlClient, type DomainListingView, listFailedLookups } from '@askee/client'
-import { AskeeError, fileErrorReason } from '@askee/core'
+import { formatExpiry, isNearExpiry } from '@askee/client/renewal'
+import { AskeeError, fileErrorReason, systemClock } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printHint } from '../../terminal/hints.ts'
@@ -122,6 +123,12 @@ async function check(
       `${domain} names this computer, but you have since opened or closed your inbox. Publish what this prints: askee announce ${domain}`,
     )
   }
+  const { MAX_SIGNAL_AGE_MS } = await import('@askee/discovery')
+  const validity = { since: own.announced, until: own.announced + MAX_SIGNAL_AGE_MS }
+  if (isNearExpiry(validity, systemClock.now()))
+    printHint(
+      `warning: the published announcement ${formatExpiry(validity.until, systemClock.now())}. Publish what this prints: askee announce ${domain}`,
+    )
   if (options.json === true) return printJson(own)
   printToStdout(
     `${domain} names this computer, and its website confirms it. Found: ${own.sources.map((one) => SOURCES[one]).join(', ')}.`,

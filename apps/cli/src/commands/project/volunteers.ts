@@ -17,6 +17,7 @@ import { escapeTerminalText, printResult } from '../../terminal/output.ts'
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { formatTransfer } from '../../terminal/transfers.ts'
+import { formatExpiries } from '../agent/expiries.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { createIntegerParser } from '../options.ts'
 import { formatVolunteerWarnings } from '../trust/volunteer-warnings.ts'
@@ -46,7 +47,7 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
     "its clock differed from this computer's at its last request: check the date and time on both",
   'suspects-project': "reports that it has stopped, because another computer may be using this project's key",
   'no-offer': 'connected, but has not offered to work on a running job',
-  'consent-ended': 'its consent expired or was revoked',
+  'consent-ended': 'its owner has revoked its consent, or has not renewed it',
   offline: 'not connected',
 }
 
@@ -63,10 +64,11 @@ export function createVolunteersCommand(): Command {
       const { state, sort, offset, limit } = options
       const client = createClient(options)
       const page = await client.volunteers({ search, state, sort, offset, limit })
-      const { volunteerWarnings } = await client.status(undefined, 0)
+      const { volunteerWarnings, expiries = [] } = await client.status(undefined, 0)
       const warnings = formatVolunteerWarnings(volunteerWarnings).map((line) => makeCommandsPasteable(line))
-      printResult(options, { ...page, volunteerWarnings }, () =>
-        [formatVolunteers(page, offset), ...warnings].join('\n'),
+      const ofProject = expiries.filter(({ kind }) => kind === 'volunteer-consents' || kind === 'invitation')
+      printResult(options, { ...page, volunteerWarnings, expiries: ofProject }, () =>
+        [formatVolunteers(page, offset), ...warnings, ...formatExpiries(ofProject)].join('\n'),
       )
     })
   const command = new Command('volunteers')
@@ -122,13 +124,15 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
 }
 
 /** The volunteer's own name comes last and in quotation marks, so that it cannot pass for the researcher's marks. */
-function describeMachine({ label, own, approved, name, siteNodes }: VolunteerView): string {
+function describeMachine(volunteer: VolunteerView): string {
+  const { label, own, approved, name, siteNodes, nearExpiry, consentEnds } = volunteer
   const site = siteNodes !== undefined && `site with ${formatCount(siteNodes, 'node')}`
   const marks = [
     label,
     site,
     own && 'own',
     approved && 'approved',
+    nearExpiry && consentEnds !== null && `consent until ${formatUtcMinute(consentEnds)}`,
     name && `calls itself ${JSON.stringify(name)}`,
   ]
   return escapeTerminalText(marks.filter(Boolean).join(', '))

@@ -14,6 +14,12 @@ export type StatusMessages = MessagesOf<typeof english, {
     upgraded: (version: string | number) => string
     newVersion: (version: string | number) => string
     notInstalled: (why: string | number) => string
+    expiries: {
+      consents: (values: { at: number; count: number }) => string
+      expiredConsents: (count: number) => string
+      invitation: (at: number) => string
+      other: (at: number) => string
+    }
     helping: (names: string | number) => string
     helpingMany: (many: string | number) => string
     paused: (until: number) => string

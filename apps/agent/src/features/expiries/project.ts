@@ -1,0 +1,112 @@
+/** The expiries that concern a researcher. */
+
+import { formatExpiry, isNearExpiry, type Validity } from '@askee/client/renewal'
+import { verifyConsentManifest } from '@askee/consent'
+import type { Timestamp } from '@askee/core'
+import { HOUR } from '@askee/core/units'
+import type { IssuedInvitation } from '@askee/discovery'
+import type { Uses } from '../../http/components.ts'
+import type { Expiry } from './list.ts'
+
+type Components = Uses<'invitations' | 'requester' | 'roster'>
+
+/** An invitation or job that lasts no longer, such as the invitation of a pairing code, is meant for immediate use. */
+const MAX_UNANNOUNCED_LIFETIME = HOUR
+
+export function listProjectExpiries(components: Components, now: Timestamp): Expiry[] {
+  return [
+    ...listVolunteerConsents(components, now),
+    ...listInvitations(components, now),
+    ...listJobs(components, now),
+  ]
+}
+
+function isAnnounced(validity: Validity, now: Timestamp): boolean {
+  return validity.until - validity.since > MAX_UNANNOUNCED_LIFETIME && isNearExpiry(validity, now)
+}
+
+function listVolunteerConsents({ roster, requester }: Components, now: Timestamp): Expiry[] {
+  const ends = roster.expiringConsents()
+  if (ends.size === 0) return []
+  // A site's nodes are short-lived, and each new one agrees again.
+  const times = requester.admission
+    .members(ends.keys())
+    .flatMap(({ node, status, site }) =>
+      status === 'admitted' && site === undefined ? (ends.get(node) ?? []) : [],
+    )
+  return [...Map.groupBy(times, (at) => at <= now)].map(([hasExpired, group]) => {
+    const at = group.reduce((a, b) => (hasExpired ? Math.max(a, b) : Math.min(a, b)))
+    const expiry = formatExpiry(at, now)
+    const [summary, owner] =
+      group.length === 1
+        ? [`The consent of 1 volunteer ${expiry}.`, 'Its owner']
+        : [
+            `The consents of ${group.length} volunteers ${hasExpired ? 'have run out: the last' : 'run out soon: the first'} ${expiry}.`,
+            'Each owner',
+          ]
+    const message = [
+      summary,
+      `${owner} can renew it${hasExpired ? '' : ', also afterwards,'} with "Keep helping" or "askee consent renew".`,
+      'With no renewal left, the owner needs a valid invitation.',
+      'See who: askee volunteers list --sort consent',
+    ].join(' ')
+    return { kind: 'volunteer-consents', at, count: group.length, message }
+  })
+}
+
+function listInvitations({ invitations, requester, init }: Components, now: Timestamp): Expiry[] {
+  const issued = invitations.issued()
+  const near = issued.filter(({ created: since, until }) => isAnnounced({ since, until }, now))
+  if (near.length === 0) return []
+  const limits = new Map(requester.admission.invitations().map((one) => [one.id, one]))
+  // Verifying a manifest is slow, so only those that can be or replace an entry are read.
+  const earliest = Math.min(...near.map(({ until }) => until))
+  const audiences = Map.groupBy(
+    issued.filter(({ until }) => until >= earliest).map(readInvitation),
+    ({ audience }) => audience,
+  )
+  return [...audiences.values()].flatMap((group): Expiry[] => {
+    const { id, until, access, domain, purpose } = group.reduce((a, b) => (b.until >= a.until ? b : a))
+    const limit = limits.get(id)
+    const isUsedUp = limit !== undefined && limit.machines >= (limit.maxMachines ?? Number.POSITIVE_INFINITY)
+    // Most invitations have done their job when they expire. A site and a domain depend on theirs.
+    const isStillNeeded = until > now || access === 'site' || domain !== null
+    if (!near.some((one) => one.id === id) || isUsedUp || !isStillNeeded) return []
+    const option = { public: '', private: limit?.isOwn ? ' --own' : ' --private', site: ' --site NAME' }[
+      access
+    ]
+    const isPublished = domain !== null && domain !== init.domain
+    const message = [
+      `The ${access} invitation ${id.slice(0, 8)} for ${JSON.stringify(purpose)} ${formatExpiry(until, now)}, with its links, codes and page.`,
+      access === 'site'
+        ? "The site's new agents need a valid invitation."
+        : 'Computers that have joined are not affected.',
+      `To admit more, publish a new one: askee invite create --purpose TEXT${option}`,
+      ...(isPublished ? ['--domain DOMAIN, and then: askee announce DOMAIN'] : []),
+    ].join(' ')
+    return [{ kind: 'invitation', subject: id, at: until, message }]
+  })
+}
+
+/** An invitation replaces an earlier one with the same `audience`. */
+function readInvitation({ id, until, manifest, access }: IssuedInvitation) {
+  const { domain, terms } = verifyConsentManifest(manifest).manifest
+  const purpose = terms.purposes.join('; ')
+  return { id, until, access, domain, purpose, audience: JSON.stringify([access, domain, purpose]) }
+}
+
+function listJobs({ requester }: Components, now: Timestamp): Expiry[] {
+  const near = requester
+    .list()
+    .flatMap(({ id, job, timeout }) =>
+      timeout !== undefined && now < timeout.until && isAnnounced(timeout, now)
+        ? { id: job?.id ?? id, until: timeout.until }
+        : [],
+    )
+  return [...Map.groupBy(near, ({ id }) => id)].map(([id, campaigns]) => {
+    const until = campaigns.reduce((first, one) => Math.min(first, one.until), Number.POSITIVE_INFINITY)
+    const job = id.slice(0, 12)
+    const message = `The job ${job} ${formatExpiry(until, now)} unless it finishes first. Progress postpones that, up to its deadline. Its results are kept. See what it waits for: askee jobs why ${job}`
+    return { kind: 'job', subject: id, at: until, message }
+  })
+}
