@@ -200,6 +200,24 @@ export async function recoverAuthority(
   })
 }
 
+/**
+ * Returns the periods in which the root and the newest intermediate are valid. It needs no key.
+ * @throws AskeeError `agent/no-authority`, `certificate/malformed`
+ */
+export async function readAuthorityValidity(
+  directory: string,
+): Promise<Record<'root' | 'intermediate', { readonly since: number; readonly until: number }>> {
+  const certificates = await readAuthorityCertificates(directory)
+  const validityOf = (certificate: Certificate) => {
+    const { validFromDate, validToDate } = new X509Certificate(certificate)
+    return { since: validFromDate.getTime(), until: validToDate.getTime() }
+  }
+  return {
+    root: validityOf(certificates.root),
+    intermediate: validityOf(newestIntermediate(certificates).certificate),
+  }
+}
+
 export interface RenewedIntermediate {
   /** The new certificate's serial number in hexadecimal. */
   readonly serial: string

@@ -246,10 +246,10 @@ function assertAddress(at: string): void {
 export function createJoinCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleetFolder(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
-  writeJson(fleetPaths(directory).code(joinCodeId(secret)), {
-    left: machines,
-    until: systemClock.now() + hours * HOUR,
-  })
+  const [paths, id, now] = [fleetPaths(directory), joinCodeId(secret), systemClock.now()]
+  // A separate file, because a server of version 0.6.0 refuses a code with further fields.
+  writeJson(paths.creation(id), { at: now })
+  writeJson(paths.code(id), { left: machines, until: now + hours * HOUR })
   return encodeJoinCode({ name, at, service, secret })
 }
 
@@ -268,6 +268,11 @@ export function listJoinCodes(directory: string): StoredJoinCode[] {
   return listJsonFiles(fleetPaths(directory).codes)
     .flatMap((id) => readValidCode(directory, id) ?? [])
     .sort((a, b) => a.until - b.until)
+}
+
+/** When a join code was created. Undefined for a code of version 0.6.0 or earlier. */
+export function readJoinCodeCreation(directory: string, id: string): number | undefined {
+  return readJson(fleetPaths(directory).creation(id), z.object({ at: z.number() }))?.at
 }
 
 function readValidCode(directory: string, id: string): StoredJoinCode | undefined {
@@ -395,6 +400,7 @@ function fleetPaths(directory: string) {
     report: (node: string) => path('reports', `${node}.json`),
     removal: (node: string) => path('removed', `${node}.json`),
     codes: path('codes'),
+    creation: (id: string) => path('created', `${id}.json`),
     code: (id: string) => path('codes', `${id}.json`),
   }
 }

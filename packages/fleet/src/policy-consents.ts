@@ -1,6 +1,6 @@
+import { formatExpiry, isNearExpiry, noticePeriodOf } from '@askee/client/renewal'
 import { type ConsentEntry, type ConsentRegistry, diffTerms, verifyConsentManifest } from '@askee/consent'
-import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
-import { HOUR } from '@askee/core/units'
+import { AskeeError, errorText, type NodeId, type Timestamp } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import type { InvitationService } from '@askee/discovery'
 import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
@@ -8,8 +8,8 @@ import { z } from 'zod'
 import type { ProjectAlarm } from './dismissals.ts'
 import type { Membership } from './membership-state.ts'
 
-/** How long before its expiry a renewable consent that the fleet's policy granted is renewed. */
-const RENEW_BEFORE: Milliseconds = 24 * HOUR
+/** A consent is renewed this many notice periods before its expiry, so that only a missing renewal is announced. */
+const RENEWAL_LEAD = 8 / 7
 
 /** The state that this machine keeps after it leaves a fleet. */
 const historySchema = z.strictObject({
@@ -74,13 +74,25 @@ export function openPolicyConsents(
     await parts.revoke(consent, reason)
   }
 
+  const reinstate = ({ id, manifest }: ConsentEntry): ConsentEntry => {
+    parts.assertMayGrant(manifest.requester)
+    consents.sweep()
+    const entry = consents.reinstate(id)
+    saveHistory({ ...history, given: [...history.given, entry.id].slice(-MAX_HISTORY) })
+    invitations.inherit(entry.id, id)
+    invitations.rememberStun(entry.id, invitations.intermediariesOf(id).stun)
+    void invitations.meet()
+    return entry
+  }
+
   /**
    * Grants the consent that an invitation asks for, unless the user has already decided about that invitation. A consent that
    * expired, or that a fleet revoked, is granted again.
    */
   const accept = async (link: string, signal: AbortSignal): Promise<ConsentEntry> => {
     const { manifest, peers, secret, stun } = await invitations.open(link, signal)
-    const { id: invitation } = verifyConsentManifest(manifest).manifest
+    const offer = verifyConsentManifest(manifest).manifest
+    const invitation = offer.id
     const all = consents.list().filter((one) => one.manifest.id === invitation)
     const isLapsed = (phase: string, claims: ConsentEntry['claims']): boolean =>
       (phase === 'granted' || phase === 'renewed') && claims !== null && claims.expires <= clock.now()
@@ -90,6 +102,16 @@ export function openPolicyConsents(
         ({ id, phase, claims }) =>
           phase !== 'expired' && !isLapsed(phase, claims) && !history.ended.includes(id),
       )
+    if (known === undefined && offer.until <= clock.now()) {
+      // A machine that was off when its consent was due still has its renewals.
+      const last = all
+        .filter(({ id }) => history.given.includes(id))
+        .sort((a, b) => (b.claims?.expires ?? 0) - (a.claims?.expires ?? 0))[0]
+      if (last !== undefined && last.terms.maxRenewals > 0 && !history.ended.includes(last.id))
+        return reinstate(last)
+      const problem = `The invitation ${invitation.slice(0, 8)} ${formatExpiry(offer.until, clock.now())}, and this machine has no consent for it.`
+      throw new AskeeError('invitation/expired', `${problem} ${describeReplacement(invitation)}`)
+    }
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     invitations.remember(entry.id, peers, entry.manifest.until, secret)
@@ -113,12 +135,15 @@ export function openPolicyConsents(
     void invitations.meet()
     return granted
   }
-  const renew = ({ id, claims }: ConsentEntry): void => {
-    if (claims === null || claims.expires > clock.now() + RENEW_BEFORE || !history.given.includes(id)) return
+  const renew = (entry: ConsentEntry): ConsentEntry => {
+    const { id, claims } = entry
+    if (claims === null || entry.terms.maxRenewals === 0 || !history.given.includes(id)) return entry
+    const lead = RENEWAL_LEAD * noticePeriodOf({ since: claims.notBefore, until: claims.expires })
     try {
-      consents.renew(id)
+      return clock.now() < claims.expires - lead ? entry : consents.renew(id)
     } catch (error) {
       logger.debug({ consent: id, error: errorText(error) }, 'a consent of the fleet cannot be renewed')
+      return entry
     }
   }
 
@@ -137,7 +162,7 @@ export function openPolicyConsents(
         const active = consents.list().find(({ id, live }) => live && id === given.get(link))
         const entry = active ?? (await accept(link, signal))
         given.set(link, entry.id)
-        if (entry.live) renew(entry)
+        if (entry.live) problems.push(...expiringConsentMessages(renew(entry), clock.now()))
         if (suspects.has(entry.manifest.requester)) problems.push(suspectedProjectMessage(entry))
         else problems.push(...(entry.live ? narrowedConsentMessages(entry) : [inactiveConsentMessage(entry)]))
       } catch (error) {
@@ -175,8 +200,23 @@ export function openPolicyConsents(
   }
 }
 
+/** The text names the day and no consent, so that the operator's list shows it once for machines that joined together. */
+function expiringConsentMessages({ claims, manifest }: ConsentEntry, now: Timestamp): string[] {
+  if (claims === null || !isNearExpiry({ since: claims.notBefore, until: claims.expires }, now)) return []
+  // The policy grants it again.
+  if (claims.expires < manifest.until) return []
+  const day = new Date(claims.expires).toISOString().slice(0, 10)
+  const problem = `Its consent for invitation ${manifest.id.slice(0, 8)} expires on ${day}, and the policy cannot renew it.`
+  return [`${problem} ${describeReplacement(manifest.id)}`]
+}
+
+function describeReplacement(invitation: string): string {
+  return `Get a new invitation, and run: askee fleet policy DIRECTORY --remove-invitation ${invitation.slice(0, 8)} --add-invitation LINK`
+}
+
 function narrowedConsentMessages({ id, manifest, terms }: ConsentEntry): string[] {
-  const changes = diffTerms(manifest.terms, terms).map(
+  // Each renewal lowers the number that are left.
+  const changes = diffTerms({ ...manifest.terms, maxRenewals: terms.maxRenewals }, terms).map(
     ({ field, before, after }) => `${field} ${before} → ${after}`,
   )
   return changes.length === 0

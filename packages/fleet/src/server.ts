@@ -2,6 +2,8 @@ import type { TLSSocket } from 'node:tls'
 import {
   type AuthorityInit,
   openAuthority,
+  readAuthorityValidity,
+  renewIntermediate,
   type UnlockedAuthority,
   verifyIssuedCertificate,
 } from '@askee/authority'
@@ -15,7 +17,7 @@ import {
   systemClock,
   systemTimers,
 } from '@askee/core'
-import { HOUR } from '@askee/core/units'
+import { DAY, HOUR } from '@askee/core/units'
 import { type Identity, readDocumentSigner } from '@askee/keys'
 import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
@@ -25,12 +27,15 @@ import {
   MAX_POLICY_BYTES,
   machineReportSchema,
 } from './documents.ts'
+import { listFleetExpiries } from './expiries.ts'
 import { openFleetFolder, retryWhileLocked, withServerIdentity } from './folder.ts'
 import { findRunningCopy, hasApplied } from './machine-status.ts'
 
 /** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
 const RENEWAL_INTERVAL = 8 * HOUR
 const CERTIFICATE_HOURS = 72
+/** How long before its expiry the intermediate, which is valid for a year, is replaced. */
+const INTERMEDIATE_RENEWAL_LEAD = 30 * DAY
 
 export interface RunningFleetServer {
   readonly port: number
@@ -53,7 +58,7 @@ export async function serveFleet(
   const withAuthority = sharedAuthority(init)
   const tlsOptions = async () => ({
     key: identityToPem(identity),
-    cert: await issueServerCertificate(init, identity),
+    cert: await renewExpiring(init, logger).then(() => issueServerCertificate(init, identity)),
     // Each request checks the client against the root, the revocation lists and the registered machines.
     requestCert: true,
     rejectUnauthorized: false,
@@ -150,6 +155,25 @@ export async function serveFleet(
 
 function refuseSchemas(): never {
   throw new TypeError('routes parse their input with zod')
+}
+
+/** Replaces the intermediate when it is due, and logs the expiries that need the operator. Never rejects. */
+async function renewExpiring(init: AuthorityInit, logger: Logger): Promise<void> {
+  const now = systemClock.now()
+  try {
+    const { intermediate } = await readAuthorityValidity(init.directory)
+    if (intermediate.until - now < INTERMEDIATE_RENEWAL_LEAD) {
+      const { name } = await retryWhileLocked(() => renewIntermediate(init))
+      logger.info({ name }, 'the intermediate certificate was renewed')
+    }
+  } catch (error) {
+    logger.error({ error: errorText(error) }, 'the intermediate certificate could not be renewed')
+  }
+  try {
+    for (const text of await listFleetExpiries(init.directory, now)) logger.warn({}, text)
+  } catch (error) {
+    logger.warn({ error: errorText(error) }, 'the upcoming expiries could not be listed')
+  }
 }
 
 /** Issues the server's TLS certificate, and publishes the fresh revocation lists that verification requires. */

@@ -19,7 +19,7 @@ export function createFleetMachinesCommand(): Command {
     .argument('<directory>', 'directory of the fleet')
     .option(...JSON_OPTION)
     .action(async (directory: string, options: JsonOption) => {
-      const { assessMachine, openFleetFolder } = await import('@askee/agent/fleet')
+      const { assessMachine, listFleetExpiries, openFleetFolder } = await import('@askee/agent/fleet')
       const fleet = openFleetFolder(directory)
       const policy = fleet.policy()?.policy
       const alert = fleet.alert()?.alert
@@ -28,6 +28,8 @@ export function createFleetMachinesCommand(): Command {
         .machines()
         .map((machine) => assessMachine(machine, policy, systemClock.now(), alert))
         .sort((a, b) => compare(nameOf(a), nameOf(b)))
+      for (const text of await listFleetExpiries(directory, systemClock.now()))
+        printNote(`warning: ${escapeTerminalText(text)}`)
       if (options.json === true) return printJson(machines)
       if (machines.length === 0) return printToStdout('No machine has joined yet.')
       printToStdout(formatMachines(machines))

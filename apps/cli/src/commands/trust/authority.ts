@@ -1,6 +1,6 @@
 import type { AuthorityInit } from '@askee/agent/authority'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
-import { shellQuote } from '@askee/core'
+import { shellQuote, systemClock } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
 import { printHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printResult, printToStdout } from '../../terminal/output.ts'
@@ -46,6 +46,11 @@ export function toAuthorityInit(directory: string, options: AuthorityOptions): A
   return { directory, deviceKey: toDeviceKeyChoice(options, '--device-passphrase-file') }
 }
 
+async function warnOfAuthorityExpiries(directory: string): Promise<void> {
+  const { listAuthorityExpiries } = await import('@askee/agent/fleet')
+  for (const text of await listAuthorityExpiries(directory, systemClock.now())) printHint(`warning: ${text}`)
+}
+
 function createAuthorityInitCommand(): Command {
   return createAuthoritySubcommand('init')
     .description('create an authority; with --device-key pkcs11 its keys never leave the token')
@@ -81,6 +86,7 @@ function createIssueCertificateCommand(): Command {
       )
       const { node, capabilities, notAfter } = await verifyIssuedCertificate(directory, pem)
       await writeFileArgument(file, pem)
+      await warnOfAuthorityExpiries(directory)
       if (options.json === true) return printJson({ node, serial, capabilities, notAfter, file })
       printToStdout(
         `certificate ${serial} of ${node} until ${new Date(notAfter).toISOString()}: ${capabilities.join(', ')}`,
@@ -139,6 +145,7 @@ function createRevocationListsCommand(): Command {
       const { openAuthority } = await import('@askee/agent/authority')
       await openAuthority(toAuthorityInit(directory, options), (authority) => authority.publishLists())
       printResult(options, { directory }, `lists written into ${directory}, valid for a day`)
+      await warnOfAuthorityExpiries(directory)
     })
 }
 
