@@ -8,6 +8,7 @@ import { errorText, systemClock, systemRandom } from '@askee/core'
 import {
   changeKeysPassphrase,
   generateReleaseKeyFiles,
+  listReleaseExpiries,
   proposeRelease,
   proposeRoot,
   signAndPublish,
@@ -78,6 +79,7 @@ async function main(): Promise<void> {
   else if (command === 'publish') proposeRelease(workshop, files, values.notes)
   else if (command !== 'sign') return usage()
   const waiting = signAndPublish(workshop)
+  for (const text of listReleaseExpiries(workshop)) process.stderr.write(`warning: ${text}\n`)
   process.stdout.write(
     waiting.length === 0
       ? `${folder} is signed and up to date\n`

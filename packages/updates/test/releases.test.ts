@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { VirtualTime } from '@askee/core/testing'
 import { Metadata, Timestamp } from '@tufjs/models'
 import { Updater } from 'tuf-js'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { listReleaseExpiries, proposeRelease, proposeRoot, signAndPublish } from '../src/maintain/index.ts'
 import { signMetadata } from '../src/maintain/role-key.ts'
 import { parseMetadata } from '../src/metadata.ts'
 import { openReleaseClient } from '../src/releases.ts'
@@ -273,3 +273,22 @@ async function listen(server: Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
+
+it('UPD-1 warns the maintainers of each role that expires before the next timestamp, until they renew it', () => {
+  const repository = new TestRepository()
+  onTestFinished(() => rmSync(repository.home, { recursive: true }))
+  repository.release('1.0.0')
+  repository.now += 330 * DAY_MS
+  expect(listReleaseExpiries(repository)).toEqual([])
+  repository.now += 10 * DAY_MS
+  expect(listReleaseExpiries(repository)).toEqual([
+    expect.stringContaining('-- root'),
+    expect.stringContaining('-- publish'),
+  ])
+  proposeRelease(repository, [], '')
+  signAndPublish(repository)
+  expect(listReleaseExpiries(repository)).toEqual([expect.stringContaining('-- root')])
+  proposeRoot(repository, toRolePublicKeys(repository.keys))
+  signAndPublish(repository)
+  expect(listReleaseExpiries(repository)).toEqual([])
+})

@@ -2,4 +2,4 @@
 
 export * from '../../compat/maintain.ts'
 export { changeKeysPassphrase, generateReleaseKeyFiles, unlockReleaseKeys } from './key-files.ts'
-export { proposeRelease, proposeRoot, signAndPublish } from './publish.ts'
+export { listReleaseExpiries, proposeRelease, proposeRoot, signAndPublish } from './publish.ts'

@@ -119,6 +119,20 @@ export function signAndPublish(context: PublishingContext): RoleName[] {
   return waiting
 }
 
+/**
+ * Describes the roles that expire before a newly signed timestamp does, so that `sign` alone no longer keeps the repository
+ * valid. Each text names the command that renews the role.
+ */
+export function listReleaseExpiries({ folder, now }: Pick<PublishingContext, 'folder' | 'now'>): string[] {
+  const commands = { root: 'root', targets: 'publish' } as const
+  return (['root', 'targets'] as const).flatMap((role) => {
+    const expires = latest(folder, role)?.signed.expires
+    if (expires === undefined || Date.parse(expires) > now + DAYS.timestamp * DAY) return []
+    const tense = Date.parse(expires) <= now ? 'expired' : 'expires'
+    return `The ${role} metadata ${tense} at ${expires}, and from then on askee update refuses the repository. Renew it with the ${role} keys: npm run release -- ${commands[role]} REPOSITORY`
+  })
+}
+
 /** Signs a role's proposal and publishes it if possible. Returns false if it still needs signatures. */
 function signProposal({ folder, keys, now }: PublishingContext, role: 'root' | 'targets'): boolean {
   const proposal = readMetadata(folder, role, `../proposed/${role}.json`)
