@@ -61,17 +61,23 @@ function listInvitations({ invitations, requester, init }: Components, now: Time
   const limits = new Map(requester.admission.invitations().map((one) => [one.id, one]))
   // Verifying a manifest is slow, so only those that can be or replace an entry are read.
   const earliest = Math.min(...near.map(({ until }) => until))
-  const audiences = Map.groupBy(
-    issued.filter(({ until }) => until >= earliest).map(readInvitation),
-    ({ audience }) => audience,
-  )
-  return [...audiences.values()].flatMap((group): Expiry[] => {
-    const { id, until, access, domain, purpose } = group.reduce((a, b) => (b.until >= a.until ? b : a))
+  const candidates = issued.filter(({ until }) => until >= earliest).map(readInvitation)
+  const audiences = Map.groupBy(candidates, ({ audience }) => audience)
+  const nearIds = new Set(near.map(({ id }) => id))
+  return candidates.flatMap(({ id, until, access, domain, purpose, audience }): Expiry[] => {
+    if (!nearIds.has(id)) return []
     const limit = limits.get(id)
+    // Each site needs an invitation of its own. The label of an expired one is no longer known.
+    const isReplaced = audiences
+      .get(audience)
+      ?.some(
+        (one) =>
+          one.until > until && (limit === undefined || limits.get(one.id)?.site?.label === limit.site?.label),
+      )
     const isUsedUp = limit !== undefined && limit.machines >= (limit.maxMachines ?? Number.POSITIVE_INFINITY)
     // Most invitations have done their job when they expire. A site and a domain depend on theirs.
     const isStillNeeded = until > now || access === 'site' || domain !== null
-    if (!near.some((one) => one.id === id) || isUsedUp || !isStillNeeded) return []
+    if (isReplaced || isUsedUp || !isStillNeeded) return []
     const option = { public: '', private: limit?.isOwn ? ' --own' : ' --private', site: ' --site NAME' }[
       access
     ]

@@ -5,6 +5,7 @@ import { DAY, HOUR } from '@askee/core/units'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { runAskeeInReusedProcess } from '../../../../../test/fixtures/askee.ts'
 import { AgentMeshFixture, PORTABLE_AND_SILENT } from '../../../../../test/fixtures/mesh.ts'
+import { NO_OPERATION } from '../../../../cli/src/simulate/design/tasks.ts'
 import { createExpiryList } from '../../../src/features/expiries/list.ts'
 import { systemEnvironment } from '../../../src/runtime/environment.ts'
 
@@ -115,6 +116,32 @@ it("DIS-6 announces a domain's announcement and the inbox's code until they are 
   expect((await idsOf(friend.client)).sort()).toEqual(['announcement-example.org', 'inbox-code'])
   await sign()
   expect(await idsOf(friend.client)).toEqual([])
+})
+
+it("DIS-6 announces a site's invitation although another site has a later one", async () => {
+  const { lab, invite, setDay } = await createFixture()
+  const { id } = await invite({ private: { site: 'north' } })
+  setDay(24)
+  await invite({ private: { site: 'south' } })
+  expect(await idsOf(lab.client)).toEqual([`invitation-${id}`])
+})
+
+it('DSK-4 announces the deadline of a running job', async () => {
+  const { lab, setDay } = await createFixture()
+  const { id } = await lab.client.submit({
+    purpose: 'corals',
+    kind: 'scientific-compute',
+    module: await lab.client.putBlock(NO_OPERATION),
+    inputs: [{ base64: 'AA==' }],
+    resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
+    f: 1,
+    deadlineMs: 7 * DAY,
+    minReputation: 0,
+  })
+  setDay(5)
+  expect(await idsOf(lab.client)).toEqual([])
+  setDay(5.5)
+  expect(await idsOf(lab.client)).toEqual([`job-${id}`])
 })
 
 it('DSK-4 logs an expiry once a day, and again when it has passed', async () => {

@@ -1,6 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises'
-import { type ControlClient, type DomainListingView, listFailedLookups } from '@askee/client'
-import { formatExpiry, isNearExpiry } from '@askee/client/renewal'
+import {
+  type ControlClient,
+  type DomainListingView,
+  formatExpiry,
+  isNearExpiry,
+  listFailedLookups,
+} from '@askee/client'
 import { AskeeError, fileErrorReason, systemClock } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
