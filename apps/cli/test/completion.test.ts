@@ -69,7 +69,8 @@ describe('completion', () => {
     })
   }
 
-  it.skipIf(spawnSync('pwsh', ['-v']).status !== 0)(
+  const [powershell] = SHELLS.powershell
+  it.skipIf(spawnSync(powershell, ['-v']).status !== 0)(
     'CLI-1 PowerShell passes no character to askee that cmd.exe would interpret',
     async () => {
       const line = `askee verify 'R&D' "a|b" '%c%`
@@ -77,7 +78,7 @@ describe('completion', () => {
         ${COMPLETION_SCRIPTS.powershell}
         $null = TabExpansion2 $env:LINE $env:LINE.Length; $passed -join ' '`
       const env = { ...process.env, LINE: line }
-      const { stdout } = await promisify(execFile)('pwsh', ['-NoProfile', '-c', script], { env })
+      const { stdout } = await promisify(execFile)(powershell, ['-NoProfile', '-c', script], { env })
       expect(stdout).toMatch(/^completion powershell [^&|%"]*R_D[^&|%"]*$/)
     },
   )

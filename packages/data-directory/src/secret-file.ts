@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { AskeeError, errorCode, fileErrorReason, shellQuote } from '@askee/core'
 import { decodeFirstLine } from '@askee/keys'
 
@@ -10,12 +10,12 @@ const CONTROL_CHARACTER = /[^\P{Cc}\t]/u
 const KEEP_FILE_ADVICE =
   'Keep it unchanged, because keys that were locked with it open only with it, and write a new file in UTF-8. To switch such keys to the new file: askee keys passphrase --passphrase-file OLD --new-passphrase-file NEW'
 
-/** The files of {@link retainSecretFile}, by path. */
+/** The files of {@link retainSecretFile}, by absolute path. */
 const retained = new Map<string, Buffer>()
 
 /** Keeps a file's content in memory, for a process that is about to lose the right to read it. @throws AskeeError `agent/secret-file` */
 export async function retainSecretFile(path: string): Promise<void> {
-  retained.set(path, await readPrivateFile(path))
+  retained.set(resolve(path), await readPrivateFile(path))
 }
 
 /**
@@ -79,7 +79,7 @@ function legacyWarning(path: string, passphrase: string): string {
 
 /** @throws AskeeError `agent/secret-file` if the file is missing, too large, or readable by other users */
 export async function readPrivateFile(path: string): Promise<Buffer> {
-  const content = retained.get(path)
+  const content = retained.get(resolve(path))
   if (content !== undefined) return Buffer.from(content)
   try {
     const found = await stat(path)

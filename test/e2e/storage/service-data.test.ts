@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ASKEE_BIN_PATH, askee } from '../../fixtures/askee.ts'
 import { canMountDisks } from '../../fixtures/small-disk.ts'
@@ -86,7 +86,8 @@ describe.skipIf(!mayBeService)('root, in the data of a unit with DynamicUser=yes
     const files = ['--passphrase-file', at('passphrase'), '--new-passphrase-file', at('next')]
     expect(await askee(['keys', 'passphrase', ...data, ...files])).toMatchObject({ code: 0 })
     expect(listRootsFiles()).toBe('')
-    const { stdout } = await askee(['leave', '--erase', ...data, '--passphrase-file', at('next'), '--json'])
+    const next = ['--passphrase-file', relative('.', at('next'))]
+    const { stdout } = await askee(['leave', '--erase', ...data, ...next, '--json'])
     expect(JSON.parse(stdout)).toEqual({ consents: 0, told: 0, left: [] })
     expect(readdirSync(at('askee'))).toEqual([])
   })
