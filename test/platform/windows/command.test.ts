@@ -85,6 +85,19 @@ describe('the command line under Wine', () => {
     )
   })
 
+  it('CLI-1 takes a name with & from Python for a name', async ({ skip }) => {
+    skip(!existsSync(WINDOWS_PYTHON_EXECUTABLE), 'no Python for Windows: install micromamba')
+    writeFileSync(join(WORK, 'R&mkdir,injected'), 'no record')
+    writeFileSync(join(WORK, 'verify.py'), 'import askee\nprint(askee.verify("R&mkdir,injected"))')
+    const env = {
+      PYTHONPATH: toWindowsPath(join(WINDOWS_CHECKOUT, 'packages/python/src')),
+      ASKEE_COMMAND: toWindowsPath(join(PREFIX, 'askee.cmd')),
+    }
+    const command = `${toWindowsPath(WINDOWS_PYTHON_EXECUTABLE)} verify.py < NUL > verify.log 2>&1`
+    await startInWine(['cmd', '/c', command], { cwd: WORK, env }).exited
+    expect(readFileSync(join(WORK, 'verify.log'), 'utf8')).toContain('is not a record')
+  })
+
   it('CMP-9 sends standard input and files to a volunteer on Linux, and writes the results', async () => {
     writeFileSync(join(WORK, 'cat.wasm'), (await loadWabt()).parseWat('cat.wat', CAT).toBinary({}).buffer)
     for (const name of ['a.txt', 'bä c.txt']) writeFileSync(join(WORK, 'inputs', name), `${name}\r\n`)
