@@ -45,6 +45,7 @@ import * as sessions from '../packages/keys/src/sessions/sessions.ts'
 import { PIECE_PROTOCOL_LIMITS } from '../packages/network/src/blocks/piece-protocol.ts'
 import { getBlockProtocol } from '../packages/network/src/blocks/protocol.ts'
 import { CONNECTION_PROTOCOL_LIMITS } from '../packages/network/src/connections/protocols.ts'
+import { PORT_LIMITS } from '../packages/network/src/partners/port-protocol.ts'
 import { PATH_LIMITS } from '../packages/network/src/reach/path-diagnosis.ts'
 import * as records from '../packages/network/src/records/codec.ts'
 import * as announcement from '../packages/personality/src/announcement.ts'
@@ -225,6 +226,7 @@ export const REQUESTS: Readonly<Record<string, readonly RequestFormat[]>> = {
     ['connection/release/1', CONNECTION_PROTOCOL_LIMITS, 'one byte', 'one byte'],
     ['connection/full/1', CONNECTION_PROTOCOL_LIMITS, NOTHING, NOTHING],
     ['connection/path/1', PATH_LIMITS, 'one byte', 'one byte'],
+    ['connection/port/1', PORT_LIMITS, 'two bytes', NOTHING],
   ],
 }
 
