@@ -86,6 +86,11 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
   },
   {
     version: 6,
-    sql: 'ALTER TABLE volunteers ADD COLUMN consent_begins REAL NOT NULL DEFAULT 0;',
+    sql: `
+      ALTER TABLE volunteers ADD COLUMN consent_begins REAL NOT NULL DEFAULT 0;
+      -- estimates, so that neither an ended consent nor one for a day is announced at once
+      UPDATE volunteers SET consent_begins = min(last_active, consent_ends) WHERE consent_ends - last_active <= 86400000;
+      UPDATE volunteers SET consent_begins = consent_ends WHERE consent_ends <= last_seen;
+    `,
   },
 ]

@@ -192,3 +192,16 @@ describe('the trust store', () => {
     expect(() => store.find('Carl')).toThrow(expect.objectContaining({ code: 'trust/unknown-node' }))
   })
 })
+
+it('DSK-4 estimates when the short and the ended consents of an earlier release began', () => {
+  const day = 86_400_000
+  const database = openDatabase(':memory:', TRUST_MIGRATIONS.slice(0, 5))
+  const insert = database.prepare("INSERT INTO volunteers VALUES (?, 1, 'token', ?, 0, ?, ?)")
+  insert.run('long', 90 * day, day, day)
+  insert.run('revoked', 5 * day, day, 5 * day)
+  insert.run('short', 2 * day, day, day)
+  database.exec(TRUST_MIGRATIONS[5]?.sql ?? '')
+  const begins = database.prepare('SELECT consent_begins FROM volunteers ORDER BY node').pluck().all()
+  expect(begins).toEqual([0, 5 * day, day])
+  database.close()
+})
