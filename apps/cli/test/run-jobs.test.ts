@@ -294,7 +294,7 @@ describe('a run with parameters', () => {
     expect((await run('--params t.csv -- {k}')).notes).toContain(
       "line 3, column k: the program gets '-O2 with",
     )
-    expect(inputs().map((input) => /'(?:tis|-O2)/.test(input))).toEqual([true, true])
+    expect(inputs().map((input) => /'(?:tis|-O2)/.test(String(input)))).toEqual([true, true])
   })
 
   it('CMP-9 keeps the results of volunteers and their table when it is repeated with --local', async () => {

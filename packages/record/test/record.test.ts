@@ -5,7 +5,13 @@ import { seededRandom } from '@askee/core/testing'
 import { computeImageLayout, decodeProgramOutput } from '@askee/wasi'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { concatenated, inMemory } from '../src/bytes.ts'
-import { describeVerification, saveRecord, type VerifyOptions, verifyRecord } from '../src/index.ts'
+import {
+  describeVerification,
+  saveRecord,
+  type VerifyOptions,
+  verifyRecord,
+  writeRecord,
+} from '../src/index.ts'
 import { split } from '../src/write/content.ts'
 import { listZipEntries } from '../src/zip/reader.ts'
 import { ZipWriter } from '../src/zip/writer.ts'
@@ -20,6 +26,8 @@ import {
   recordOf,
   reseal,
   signJob,
+  storeJob,
+  unpack,
   withLines,
 } from './support.ts'
 
@@ -99,7 +107,9 @@ describe('a record', () => {
       job.module,
       tasks.map(({ input }) => digestOf(input)),
     )
-    const files = await recordOf({ ...job, tasks, signed, receipts: [] }, { version })
+    const files = await unpack(
+      await writeRecord(...storeJob({ ...job, tasks, signed, receipts: [] }), { version }),
+    )
     for (const cell of cells) expect(String(files.get('results.csv'))).toContain(`\n${cell},`)
     const found = await verify(bench.unpackTo(`cells-${version}`, files), { sample: 0 })
     expect(found.verdict).toBe('verified')

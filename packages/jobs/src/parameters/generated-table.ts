@@ -1,6 +1,5 @@
 /** Recognizes the tables of results that Askee writes by their content, so that a copy or a selection of rows counts too. */
-import { orUndefined } from '@askee/core'
-import { formatCsvCell, unprotectCsvCell } from '@askee/core/csv'
+import { formatCsvCell, orUndefined, unprotectCsvCell } from '@askee/core'
 import { parse } from 'csv-parse/sync'
 
 /** Askee's own columns in the table of a run or the window, of a function, and of a record. */

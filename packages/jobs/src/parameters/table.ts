@@ -1,4 +1,4 @@
-import { unprotectCsvCell } from '@askee/core/csv'
+import { unprotectCsvCell } from '@askee/core'
 import { decodeText, escapeTerminalText, formatCount } from '@askee/core/text'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../errors.ts'

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path'
-import { unprotectCsvCell } from '@askee/core/csv'
+import { unprotectCsvCell } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'

@@ -1,7 +1,6 @@
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import { digestOf, orUndefined, renameWithRetrySync } from '@askee/core'
-import { formatCsvCell } from '@askee/core/csv'
+import { digestOf, formatCsvCell, orUndefined, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type Emit, type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'

@@ -1,6 +1,6 @@
 /** Reduces the index to what the page, the table and the metadata show. The writer and the verifier both feed it. */
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
-import { formatCsvCell } from '@askee/core/csv'
+import { formatCsvCell } from '@askee/core'
 import { asBuffer } from '../bytes.ts'
 import type { Layout } from './layout.ts'
 import { visible } from './paths.ts'
