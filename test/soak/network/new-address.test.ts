@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE, measureTaskRoundTrip, SimulatedInternetAgents } from '../../fixtures/internet/agents.ts'
@@ -33,6 +34,8 @@ describe.skipIf(SimulatedInternet.skipReason())('a project and its volunteer in 
     }
     async function restartBoth(change: () => unknown): Promise<void> {
       await Promise.all(HOSTS.map((host) => agents[host].stop()))
+      // In a large network, the peer store may have evicted the partner, and AutoNAT may have asked other peers.
+      for (const host of HOSTS) rmSync(join(campus.dataOf(host), 'peers', 'mesh.sealed'))
       change()
       await Promise.all(HOSTS.map(start))
     }
