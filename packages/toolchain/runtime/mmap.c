@@ -14,6 +14,7 @@
 
 struct mapping {
   char *start;
+  size_t length;
   /** The number of pages that are still mapped. The memory is freed with the last one. */
   size_t pages;
   /** Whether the program expects its changes to reach a file. */
@@ -56,7 +57,7 @@ WEAK void *mmap(void *hint, size_t length, int protection, int flags, int fd, of
     return errno = error, MAP_FAILED;
   }
   memset(start + filled, 0, pages * PAGESIZE - filled);
-  *mapping = (struct mapping){start, pages, is_file && type == MAP_SHARED && protection & PROT_WRITE};
+  *mapping = (struct mapping){start, length, pages, is_file && type == MAP_SHARED && protection & PROT_WRITE};
   for (size_t i = 0; i < pages; i++) mapping_of_page[(uintptr_t)start / PAGESIZE + i] = mapping;
   return start;
 }
@@ -65,6 +66,9 @@ WEAK int munmap(void *address, size_t length) {
   if (length == 0 || !is_page_range(address, length)) return errno = EINVAL, -1;
   struct mapping **page = mapping_of_page + (uintptr_t)address / PAGESIZE;
   for (size_t left = count_pages(length); left > 0; left--, page++) {
+    // A program that assumes smaller pages may still use the rest of the last one.
+    bool is_partial = left == 1 && length % PAGESIZE != 0;
+    if (is_partial && *page && (char *)address + length < (*page)->start + (*page)->length) break;
     if (*page && --(*page)->pages == 0) {
       free((*page)->start);
       free(*page);

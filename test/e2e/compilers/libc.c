@@ -24,12 +24,18 @@ static void check_maps(void) {
   assert(file[69999] == 'x' && file[70000] == 0 && file[2 * page - 1] == 0);
   assert(mlock(file, 70000) == 0 && msync(file, 70000, MS_SYNC) == 0);
   assert(munmap(file + 1, 1) == -1 && errno == EINVAL);
-  assert(munmap(file, page) == 0 && file[page] == 'x' && munmap(file + page, 1) == 0);
+  assert(munmap(file, page) == 0 && file[page] == 'x' && munmap(file + page, 70000 - page) == 0);
   assert(mmap(NULL, 1, PROT_READ, MAP_PRIVATE, 99, 0) == MAP_FAILED && errno == EBADF);
   assert(mmap(NULL, SIZE_MAX, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) == MAP_FAILED && errno == ENOMEM);
 
   char *written = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, open("new", O_RDWR | O_CREAT, 0666), 0);
   assert(msync(written, 1, MS_SYNC) == -1 && errno == ENOTSUP);
+
+  // A program that assumes pages of 4 KiB still has the rest of its map.
+  char *small = mmap(NULL, 8192, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  small[4096] = 'y';
+  assert(munmap(small, 4096) == 0);
+  assert(mmap(NULL, 8192, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != small && small[4096] == 'y');
 
   // Unmapped memory is used again, and is zero again.
   size_t before = __builtin_wasm_memory_size(0);
