@@ -1,6 +1,7 @@
 import { errorText, type NodeId } from '@askee/core'
 import type { PeerInfo } from '@libp2p/interface'
 import type { ConnectedPeers } from './connections/connected-peers.ts'
+import { dialPeer } from './dial-peer.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
 import type { PeerManager } from './peer-manager.ts'
@@ -30,7 +31,7 @@ export function createNeighborDialer(
     dialling.add(node)
     void libp2p.peerStore
       .merge(id, { multiaddrs })
-      .then(() => libp2p.dial(id))
+      .then(() => dialPeer(libp2p, id))
       .catch((error: unknown) =>
         logger.debug({ error: errorText(error) }, 'a multicast peer does not answer'),
       )

@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import { BoundedMap, errorText, type Milliseconds, orUndefined, shuffled } from '@askee/core'
-import type { Connection, PeerId } from '@libp2p/interface'
+import { type Connection, isPeerId, type PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
@@ -20,6 +20,7 @@ import {
 } from './defaults.ts'
 import { withDialDeadline } from './dial-deadline.ts'
 import { explainDialFailure } from './dial-failures.ts'
+import { dialPeer } from './dial-peer.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
@@ -319,9 +320,11 @@ export class PeerManager {
     const { libp2p, firstPeers, clock, random } = this.#components
     const reported = await this.#reportedAddress(target)
     try {
-      const connection = await withDialDeadline(this.#components, (options) => libp2p.dial(target, options), {
-        signal: this.#stopping.signal,
-      })
+      const connection = await withDialDeadline(
+        this.#components,
+        (options) => (isPeerId(target) ? dialPeer(libp2p, target, options) : libp2p.dial(target, options)),
+        { signal: this.#stopping.signal },
+      )
       this.#backoffs.delete(name)
       if (reported !== undefined) firstPeers.succeeded(reported, connection.remotePeer.toString())
       if (isMultiaddr(target) && this.#isBootstrap(target)) this.pin(connection.remotePeer)

@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type NodeId, silentLogger, systemRandom } from '@askee/core'
@@ -161,5 +163,33 @@ describe('the partner dialer', () => {
     await before.stop()
     await after.start()
     await eventually(() => volunteer.isConnected(identity.id) && after.isConnected(volunteer.self))
+  })
+
+  it("NET-4 does not keep a request from a partner's other addresses", async () => {
+    const [identity, memory] = [createIdentity(systemRandom), await createStorage()]
+    const oldHost = createServer().listen(0, '127.0.0.1')
+    onTestFinished(() => void oldHost.close())
+    await once(oldHost, 'listening')
+    const outdated = multiaddr(`/ip4/127.0.0.1/tcp/${(oldHost.address() as AddressInfo).port}`)
+    const project = createLoopbackNode({ minimumPeers: 0 })
+    const init = { minimumPeers: 0, keepingPeriod: 100, memory }
+    const isPartner = (peer: NodeId): boolean => peer === project.self
+    const before = createLoopbackNode(init, { identity })
+    const after = createLoopbackNode({ ...init, isPartner }, { identity })
+    onTestFinished(async () => void (await Promise.all([project, before, after].map((node) => node.stop()))))
+    await Promise.all([project.start(), before.start()])
+    await project.dial(before.addresses()[0] as string)
+    await eventually(() => before.closestKnown(new Uint8Array(1), 1).length > 0)
+    await before.stop()
+    const store = new PartnerAddressStore(memory, { ...createParts(), isPartner })
+    store.record({ remotePeer: peerIdFromString(project.self), remoteAddr: outdated }, [outdated], true)
+    await store.close()
+
+    const dialed = once(oldHost, 'connection')
+    await after.start()
+    const [socket] = (await dialed) as [Socket]
+    onTestFinished(() => void socket.destroy())
+    const request = after.request(project.self, '/askee/unknown/1', new Uint8Array(0))
+    await expect(request).rejects.toMatchObject({ code: 'mesh/unsupported-protocol' })
   })
 })

@@ -15,6 +15,7 @@ import {
 } from '../defaults.ts'
 import { type DialProgressOptions, startDialDeadline } from '../dial-deadline.ts'
 import { explainDialFailure } from '../dial-failures.ts'
+import { dialPeer } from '../dial-peer.ts'
 import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
 import { joinLengthPrefixes } from '../patches/webrtc-messages.ts'
@@ -283,7 +284,7 @@ export class RequestService {
     if (clock.monotonic() < (this.#busyUntil.get(peer.toString()) ?? 0))
       throw new Error('it is receiving too many new connections')
     try {
-      return await libp2p.dial(peer, options)
+      return await dialPeer(libp2p, peer, options)
     } catch (error) {
       const until = clock.monotonic() + BUSY_PEER_BACKOFF_MS + random.below(BUSY_PEER_BACKOFF_MS)
       if (explainDialFailure(error).cause === 'busy') this.#busyUntil.set(peer.toString(), until)
