@@ -66,8 +66,8 @@ export async function maintainAsOwner(data: string, options: object = {}): Promi
  */
 export async function tryToMaintainAsOwner(data: string, options: object = {}): Promise<void> {
   const obstacle = tryToActAsOwner(data, await prepareMaintenance(data, options))
-  if (obstacle === undefined) return
-  const link = (orUndefined(() => readdirSync(data, { recursive: true, withFileTypes: true })) ?? [])
+  if (obstacle === undefined || !existsSync(data)) return
+  const link = readdirSync(data, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isSymbolicLink())
     .map(({ parentPath, name }) => join(parentPath, name))
     .find((path) => lstatSync(path).uid !== 0)
