@@ -49,10 +49,19 @@ function ExpiryAlert({ expiry }: { expiry: ExpiryView }): JSX.Element | null {
   const text = messages.now.expiries
   if (kind === 'consent') return null
   if (kind === 'volunteer-consents')
-    return <p role="status">{hasExpired ? text.expiredConsents(count) : text.consents({ count, at })}</p>
-  if (kind === 'invitation') return <p role="status">{text.invitation(at)}</p>
+    return (
+      <p class="notice" role="status">
+        {hasExpired ? text.expiredConsents(count) : text.consents({ count, at })}
+      </p>
+    )
+  if (kind === 'invitation')
+    return (
+      <p class="notice" role="status">
+        {text.invitation(at)}
+      </p>
+    )
   return (
-    <div role="status">
+    <div class="notice" role="status">
       <p>{text.other(at)}</p>
       <p lang="en">{message}</p>
     </div>
