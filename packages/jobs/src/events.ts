@@ -149,6 +149,10 @@ export interface JobContext {
   readonly takesFiles?: boolean
   /** Whether Python runs exactly as in Askee 0.5.0, because the work was begun with that release or an earlier one. */
   readonly usesEarlierRuntime?: boolean
+  /** The packages that a local run of the default Python runtime is not expected to import. Default: those that it cannot. */
+  readonly omittedPackages?: readonly string[] | undefined
+  /** The initial memory of that runtime. */
+  readonly initialMemoryMb?: number | undefined
   /** Ends the download of a runtime. */
   readonly signal?: AbortSignal
 }

@@ -3,6 +3,7 @@ import { AskeeError } from '@askee/core'
 import {
   canStackOverwriteData,
   linkLibrary,
+  withMemorySize,
   withMergedDataSegments,
   withoutCustomSections,
   withRelocatedStack,
@@ -45,7 +46,7 @@ export async function linkAdapter(
   memoryBytes: number,
   input: InputFormat,
   build: AdapterBuild,
-  initialBytes: number = PYTHON_INITIAL_BYTES,
+  initialBytes?: number,
 ): Promise<{ module: Uint8Array; warnings: readonly string[] }> {
   const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
   const stackFits = STACK_PAGES <= maxPages / STACK_DIVISOR
@@ -66,10 +67,20 @@ export async function linkAdapter(
     ended: 'ended',
     memory,
     maxPages,
-    initialPages: isPython ? Math.floor(Math.min(initialBytes, memoryBytes / 2) / PAGE_BYTES) : 0,
+    ...(isPython && { initialPages: countInitialPages(memoryBytes, initialBytes) }),
     guard: 'max_pages',
   })
   return { module, warnings: moved === undefined && canStackOverwriteData(program) ? [STACK_WARNING] : [] }
+}
+
+/** Sets the memory of the default Python runtime, which was linked with `initialBytes` 0. */
+export function withPythonMemory(linked: Uint8Array, memoryBytes: number, initialBytes?: number): Uint8Array {
+  const maxPages = Math.floor(memoryBytes / PAGE_BYTES)
+  return withMemorySize(linked, countInitialPages(memoryBytes, initialBytes), maxPages)
+}
+
+function countInitialPages(memoryBytes: number, initialBytes: number = PYTHON_INITIAL_BYTES): number {
+  return Math.floor(Math.min(initialBytes, memoryBytes / 2) / PAGE_BYTES)
 }
 
 async function loadAdapter(build: AdapterBuild): Promise<Uint8Array> {

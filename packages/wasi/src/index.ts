@@ -15,5 +15,5 @@ export {
   type ProgramOutputIndex,
   sliceOutput,
 } from './output-index.ts'
-export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'
+export { type PreparedTask, type PrepareOptions, prepareTask, resizePythonTask } from './prepare.ts'
 export { extractReport, type TaskReport } from './report.ts'

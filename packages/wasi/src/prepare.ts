@@ -12,7 +12,7 @@ import {
   withMemoryMaximum,
   withoutLauncher,
 } from '@askee/wasm'
-import { type InputFormat, linkAdapter, WASI_IMPORT_MODULE_NAME } from './adapter.ts'
+import { type InputFormat, linkAdapter, WASI_IMPORT_MODULE_NAME, withPythonMemory } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
 
 export interface PrepareOptions {
@@ -94,6 +94,23 @@ export async function prepareTask(
     return { module, source: digestOf(bytes), admission, kind, networkFunctions, mayHaveFindings, warnings }
   } catch (error) {
     throw explained(error, reasons)
+  }
+}
+
+/**
+ * Returns what {@link prepareTask} gives for the default Python runtime with another memory size, without linking it again.
+ * @param task its result for `initialMemoryBytes: 0`
+ * @throws AskeeError `wasm/*` if the limit is too low
+ */
+export function resizePythonTask(
+  task: PreparedTask,
+  { memoryBytes, initialMemoryBytes }: Pick<PrepareOptions, 'memoryBytes' | 'initialMemoryBytes'>,
+): PreparedTask {
+  try {
+    const module = withPythonMemory(task.module, memoryBytes, initialMemoryBytes)
+    return { ...task, module, admission: checkInterface(module, memoryBytes) }
+  } catch (error) {
+    throw explained(error, [])
   }
 }
 

@@ -2,7 +2,7 @@ import { utf8 } from '@askee/core'
 import { instrument, withSnapshotEntry } from '@askee/wasm'
 import { get, i32, ModuleBuilder, runInV8, type } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
-import { decodeProgramOutput, encodeProgramInput, prepareTask } from '../src/index.ts'
+import { decodeProgramOutput, encodeProgramInput, prepareTask, resizePythonTask } from '../src/index.ts'
 
 const PAGE = 65_536
 const STACK_TOP = 256 * PAGE
@@ -76,6 +76,15 @@ describe('the Python runtime', () => {
     expect(await run('.askee/snapshot', snapshot(100), 32_768)).toMatchObject({ exitCode: 42, pages: 2048 })
     const options = { memoryBytes: 32_768 * PAGE, initialMemoryBytes: 4096 * PAGE }
     expect((await prepareTask(interpreter(), options)).admission.memory?.min).toBe(4096)
+  })
+
+  it('WSM-8 gets another memory size without a second link', async () => {
+    const unsized = await prepareTask(interpreter(), { memoryBytes: 32_768 * PAGE, initialMemoryBytes: 0 })
+    for (const pages of [300, 1000, 8192, 65_536]) {
+      const size = { memoryBytes: pages * PAGE, initialMemoryBytes: 4096 * PAGE }
+      expect(resizePythonTask(unsized, size)).toEqual(await prepareTask(interpreter(), size))
+    }
+    expect(() => resizePythonTask(unsized, { memoryBytes: PAGE })).toThrow('--memory-mb')
   })
 
   it('WSM-8 grows beyond its spare memory, up to its limit', async () => {

@@ -44,6 +44,8 @@ export interface PlannedJob {
   readonly shared: SharedImageReader | undefined
   /** Returns that image as it is sent: with the Python runtime's licenses, and without the packages that the script cannot import. */
   readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** The packages of the default Python runtime that the tasks are not expected to import. */
+  readonly omitted?: readonly string[]
   /** The image that the tasks' keys cover, if it is not `shared`. It has a script's generation in place of the stand-ins. */
   readonly keyedShared?: SharedImageReader | undefined
   /** The files of the installed Python packages that are sent. */
@@ -139,7 +141,8 @@ export async function planJob(
     options,
     context,
   }
-  const job = { ...whole, trimShared: createTrimmer(whole, started, aliases) }
+  const omitted = listOmittedPackages(whole, started)
+  const job = { ...whole, omitted, trimShared: createTrimmer(whole, started, omitted, aliases) }
   if (options.results === undefined && options.return === undefined) return job
   const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
   const destinations = new ResultDestinations(
@@ -198,11 +201,12 @@ async function createKeyedImage(
 function createTrimmer(
   job: PlannedJob,
   program: ProgramToRun,
+  omitted: readonly string[],
   aliases: readonly MountedFile[],
 ): PlannedJob['trimShared'] {
   const source = program.library[0]?.source
   if (source === undefined) return undefined
-  const [omitted, licenses] = [listOmittedPackages(job, program), findRuntimeLicenses(program.library)]
+  const licenses = findRuntimeLicenses(program.library)
   if (omitted.length + licenses.length === 0) return undefined
   return async () => {
     const trimmed = omitted.length > 0 ? { source, bytes: await omitPackages(source, omitted) } : undefined
@@ -213,6 +217,7 @@ function createTrimmer(
 function listOmittedPackages(job: PlannedJob, { module, code, packages }: ProgramToRun): readonly string[] {
   const hidesFailure = job.options.okExit?.includes(OMITTED_PACKAGE_EXIT_CODE)
   if (!isDefaultRuntime(module) || hidesFailure) return []
+  if (job.context.omittedPackages !== undefined) return job.context.omittedPackages
   const modules = [...code, ...packages.filter(({ path }) => path.endsWith('.py'))]
   const scanned = new Set(modules.map((file) => file.source))
   const sent = listSentFiles({ ...job, context: { ...job.context, emit: () => {} } })

@@ -1,10 +1,19 @@
+import { digestOf } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
+import { GIB } from '@askee/core/units'
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import type { instrument } from '@askee/wasm'
 import { type Emit, warning } from '../events.ts'
+import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
+import { usesSmallRuntime } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
 import { convertModuleWithCache, digestOfModule, moduleDigests } from './converted.ts'
 import { readModule } from './read.ts'
+
+interface ModuleOptions extends PrepareOptions {
+  /** The packages of the default Python runtime that the tasks are not expected to import. */
+  readonly omitted?: readonly string[] | undefined
+}
 
 /**
  * Reads a module that the user names, and prepares it with {@link prepareModule}.
@@ -12,7 +21,7 @@ import { readModule } from './read.ts'
  */
 export async function readAndPrepareModule(
   path: string,
-  options: PrepareOptions,
+  options: ModuleOptions,
   emit: Emit,
 ): Promise<PreparedTask> {
   return prepareModule(path, await readModule(path), options, emit)
@@ -25,20 +34,41 @@ export async function readAndPrepareModule(
 export async function prepareModule(
   path: string,
   module: Uint8Array,
-  options: PrepareOptions,
+  { omitted = [], ...options }: ModuleOptions,
   emit: Emit,
 ): Promise<PreparedTask> {
+  if (isDefaultRuntime(path)) return preparePython(path, module, options, usesSmallRuntime(omitted), emit)
   const { prepareTask } = await import('@askee/wasi')
-  const isPinned = isDefaultRuntime(path)
   const convert = async () => {
-    const task = await prepareTask(module, { ...options, isKnownAdmissible: isPinned })
+    const task = await prepareTask(module, options)
     return { task, digest: digestOfModule(task.module) }
   }
-  const identity = isPinned ? path : undefined
-  const { task, digest } = await convertModuleWithCache(module, options, 'as a task', convert, emit, identity)
+  const { task, digest } = await convertModuleWithCache(module, options, 'as a task', convert, emit)
   moduleDigests.set(task.module, digest)
   for (const text of task.warnings) emit(warning('module', `${escapeTerminalText(path)}: ${text}`))
   return task
+}
+
+/** Links each form of the default Python runtime only once, for all memory sizes. */
+async function preparePython(
+  path: string,
+  module: Uint8Array,
+  options: PrepareOptions,
+  isSmall: boolean,
+  emit: Emit,
+): Promise<PreparedTask> {
+  const { prepareTask, resizePythonTask } = await import('@askee/wasi')
+  const unsized = { ...options, memoryBytes: 2 * GIB, initialMemoryBytes: 0, isKnownAdmissible: true }
+  const link = async (): Promise<PreparedTask> => {
+    if (!isSmall) return prepareTask(module, unsized)
+    const { withoutLargePackages } = await import('@askee/wasm')
+    const task = await prepareTask(withoutLargePackages(module, OMITTED_PACKAGE_EXIT_CODE), unsized)
+    // Task keys cover `source`, and both forms give the same results.
+    return { ...task, source: digestOf(module) }
+  }
+  // Callers list their options in any order.
+  const key = [isSmall, Object.entries(unsized).sort()]
+  return resizePythonTask(await convertModuleWithCache(module, key, 'as a task', link, emit, path), options)
 }
 
 /** Adds the sandbox's metering to a task's module, for a run on this machine. */

@@ -35,6 +35,16 @@ const GROUPS: Readonly<Record<string, { readonly importers: string; readonly hin
   },
 }
 
+/** The packages whose compiled code the runtime's small form lacks. */
+export const LARGE_COMPILED_PACKAGES: readonly string[] = [
+  'matplotlib',
+  'pandas',
+  'PIL',
+  'scipy',
+  'sklearn',
+  'statsmodels',
+]
+
 const IMPORTS_BY_NAME = 'import_module __import__ exec'
 const MAY_RUN_OTHER_CODE = [
   `${IMPORTS_BY_NAME} eval importlib pkgutil runpy zipimport __builtins__ __loader__ meta_path FunctionType`,
@@ -58,6 +68,8 @@ interface OmittablePackages {
   /** A case-insensitive pattern for the names of files that may import anything. */
   readonly codeFile: string
   readonly exitCode: number
+  /** Whether `askee run --local` accepts the options `--omit` and `--initial-memory-mb` too. */
+  readonly appliesLocally: true
 }
 
 const split = (words = ''): string[] => words.split(' ').filter(Boolean)
@@ -80,7 +92,13 @@ export function describeOmittablePackages(): OmittablePackages {
     likely: tabulate((_, group) => [group, GROUPS[group]?.hints, IMPORTS_BY_NAME].flatMap(split)),
     codeFile: CODE_FILE.source,
     exitCode: OMITTED_PACKAGE_EXIT_CODE,
+    appliesLocally: true,
   }
+}
+
+/** Whether a job without these packages gets the runtime's small form. */
+export function usesSmallRuntime(omitted: readonly string[]): boolean {
+  return LARGE_COMPILED_PACKAGES.every((name) => omitted.includes(name))
 }
 
 /**

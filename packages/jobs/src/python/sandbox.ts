@@ -7,6 +7,7 @@ import { CommonFiles } from '../inputs/common-files.ts'
 import { instrumentForThisMachine, readAndPrepareModule } from '../program/prepare.ts'
 import { decodeOutcome } from '../results/outputs.ts'
 import { executeOnce } from '../run/executor.ts'
+import { LARGE_COMPILED_PACKAGES } from './packages.ts'
 import type { InterpreterRuntime } from './runtime.ts'
 import { createProgramError, describeAsTask, MAX_ANSWER_BYTES } from './shipping.ts'
 
@@ -31,7 +32,8 @@ export async function prepareSandboxedAnalysis(
     DEFAULT_INVITATION_LIMITS,
   )
   const form = { input: 'described', stack: 'deep', shared: shared !== undefined } as const
-  const task = await readAndPrepareModule(runtime.module, { ...form, memoryBytes: wanted.memoryBytes }, emit)
+  const options = { ...form, memoryBytes: wanted.memoryBytes, omitted: LARGE_COMPILED_PACKAGES }
+  const task = await readAndPrepareModule(runtime.module, options, emit)
   const limits = limitToDeclaredMemory(task.admission, wanted)
   const metering = { maxMemoryBytes: limits.memoryBytes, checkpoints: false }
   const { bytes: module } = await instrumentForThisMachine(task.module, metering, emit)

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { ControlClient } from '@askee/client'
 import { errorCode, toFileError } from '@askee/core'
+import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { resolveLimits } from '../campaign/defaults.ts'
 import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
@@ -13,6 +14,7 @@ import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
 import { RUNTIME_GENERATION } from '../python/generation.ts'
+import { usesSmallRuntime } from '../python/packages.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 
@@ -25,9 +27,12 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   await using nativeCheck = new NativeCheck(job)
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
-  const { shared, keyedShared, isObserved } = job
+  const { shared, keyedShared, isObserved, omitted = [] } = job
+  const prepareWhole = usesSmallRuntime(omitted)
+    ? async () => (await prepare({ ...job, omitted: [] }, job.options, prepared.limits)).task
+    : undefined
   const exitCode = await runLocally(
-    { ...prepared, nativeCheck, shared, keyedShared, isObserved, signal },
+    { ...prepared, prepareWhole, nativeCheck, shared, keyedShared, isObserved, signal },
     job.invocation,
     job.definitions,
     job.context,
@@ -112,7 +117,7 @@ async function resolveTerms(
 
 /** Converts the program into an instrumented task module, and determines the limits with which its tasks run. */
 async function prepare(
-  { source, shared, context: { emit } }: PlannedJob,
+  { source, shared, omitted, context: { emit, initialMemoryMb } }: PlannedJob,
   options: RunOptions,
   wanted: ExecutionLimits,
 ): Promise<Pick<MeshRunPlan, 'task' | 'limits' | 'options'>> {
@@ -120,8 +125,9 @@ async function prepare(
   const isShared = shared !== undefined
   const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
+  const python = { omitted, ...(initialMemoryMb && { initialMemoryBytes: initialMemoryMb * MIB }) }
   const { task: prepared, limits } = await prepareWithinLimits(
-    (memoryBytes) => prepareModule(program, module, { ...form, memoryBytes }, emit),
+    (memoryBytes) => prepareModule(program, module, { ...form, ...python, memoryBytes }, emit),
     { limits: wanted, options },
   )
   // A checker sees only the standard input and output.

@@ -9,6 +9,7 @@ import {
   type Executor,
   extractCheckpointOutput,
 } from '@askee/sandbox'
+import type { PreparedTask } from '@askee/wasi'
 import { adviseOnMemory, adviseOnTime, listTrapAdvice } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { usageError } from '../errors.ts'
@@ -24,6 +25,7 @@ import {
 } from '../planning/tasks.ts'
 import { LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
 import { instrumentForThisMachine } from '../program/prepare.ts'
+import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
 import { adviseOnFormats } from '../python/limits.ts'
 import { adviseOnUnsupported, hasTraceback } from '../python/unsupported.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
@@ -59,6 +61,8 @@ interface LocalPlan
     MeshRunPlan,
     'task' | 'limits' | 'shared' | 'keyedShared' | 'options' | 'nativeCheck' | 'isObserved'
   > {
+  /** Present if `task` is the small form of the Python runtime. */
+  readonly prepareWhole: (() => Promise<PreparedTask>) | undefined
   readonly signal: AbortSignal | undefined
 }
 
@@ -90,7 +94,7 @@ export async function runLocally(
   const first = wanted === undefined ? 0 : findTask(tasks, wanted)
   const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)
-  const module = await instrumented(plan, emit)
+  const executeTask = await createTaskRunner(plan, emit)
   const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
     findVerifiedEntry(task, record, outputDir ?? ''),
   )
@@ -117,7 +121,7 @@ export async function runLocally(
       const input = encode(job, job.input.read())
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
-      const result = await execute(executor, plan, module, input, emit)
+      const result = await executeTask(executor, input)
       const failure =
         named === undefined || outputDir === undefined
           ? describeFailure(result.ending)
@@ -248,6 +252,24 @@ function report(
 
 function formatTimeout(limits: LocalPlan['limits']): Phrase {
   return phrase`it did not finish in time. ${adviseOnTime({ limits })}`
+}
+
+/** Returns a function that runs one task. Once a task needs the whole Python runtime, it and all later tasks get that. */
+async function createTaskRunner(
+  plan: LocalPlan,
+  emit: Emit,
+): Promise<(executor: Executor, input: Uint8Array) => Promise<LocalResult>> {
+  let module = await instrumented(plan, emit)
+  let { prepareWhole } = plan
+  return async (executor, input) => {
+    const result = await execute(executor, plan, module, input, emit)
+    if (prepareWhole === undefined || result.ending.output.exitCode !== OMITTED_PACKAGE_EXIT_CODE)
+      return result
+    emit(note('preparing', 'The task runs again, with the compiled code of all Python packages.'))
+    module = await instrumented({ ...plan, task: await prepareWhole() }, emit)
+    prepareWhole = undefined
+    return execute(executor, plan, module, input, emit)
+  }
 }
 
 async function instrumented(

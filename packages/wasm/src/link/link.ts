@@ -20,7 +20,7 @@ import {
 } from '../module/model.ts'
 import { I32 } from '../opcodes/types.ts'
 import { writeRemappedBodies } from './bodies.ts'
-import { withSparePages } from './spare-pages.ts'
+import { encodeIntegerGlobal, nameMemoryGuard, withMemorySize, withSparePages } from './spare-pages.ts'
 
 /** How a library is linked into a program. Names refer to functions unless stated otherwise. */
 export interface LinkPlan {
@@ -40,7 +40,10 @@ export interface LinkPlan {
   readonly memory: { readonly size: string; readonly grow: string }
   /** Pages of 64 KiB that program and library may have together. */
   readonly maxPages: number
-  /** Raises the initial memory to this size. Program and library see the added pages only as they grow their memory. */
+  /**
+   * Raises the initial memory to this size. Program and library see the added pages only as they grow their memory. With 0,
+   * `withMemorySize` can do that later.
+   */
   readonly initialPages?: number
   /**
    * The name of the library's exported i32 global that is initialized to `maxPages`. If this name is given, the linked module
@@ -58,10 +61,13 @@ export interface LinkPlan {
  * @throws AskeeError `wasm/*` if the program is malformed, lacks `plan.start`, or imports something that the library lacks
  */
 export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: LinkPlan): Uint8Array {
+  const { initialPages, maxPages } = plan
+  if (initialPages)
+    return withMemorySize(linkLibrary(program, library, { ...plan, initialPages: 0 }), initialPages, maxPages)
   const { own, flag } = lowerProgram(program, plan)
   const stubs = own.imports.filter(({ module, name }) => plan.stubs?.includes(`${module}.${name}`))
-  const sparePages = Math.max(0, (plan.initialPages ?? 0) - (own.memory?.min ?? 0))
-  const linked = withSparePages(withStubs(decodeModule(library), own, stubs), sparePages)
+  const stubbed = withStubs(decodeModule(library), own, stubs)
+  const linked = initialPages === undefined ? stubbed : withSparePages(stubbed)
   const kept = own.imports.filter((one) => one.module !== plan.provides && !stubs.includes(one))
   const added = linked.imports.filter(({ module }) => module !== 'program')
   const indexOf = mapFunctionIndices(own, linked, kept, added, plan)
@@ -94,15 +100,11 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   out.section(SECTION_ID.function, functions.view())
   if (own.raw.has(SECTION_ID.table)) concatenate(SECTION_ID.table, [own])
   if (own.memory !== null && !own.memory.imported) {
-    const memory = new ByteWriter()
-      .u32(1)
-      .u8(1)
-      .u32(own.memory.min + sparePages)
-      .u32(plan.maxPages)
+    const memory = new ByteWriter().u32(1).u8(1).u32(own.memory.min).u32(maxPages)
     out.section(SECTION_ID.memory, memory.view())
   }
   // Append an i32 constant global that replaces `plan.guard`.
-  const limit = new ByteWriter().u8(I32).u8(0).u8(OP.i32Const).s64(BigInt(plan.maxPages)).u8(OP.end).view()
+  const limit = encodeIntegerGlobal(maxPages, false)
   concatenate(SECTION_ID.global, [own, linked], plan.guard === undefined ? [] : [limit])
   out.section(SECTION_ID.export, encodeExports(own, libraryFunction(plan.run), plan))
   if (own.start !== null)
@@ -223,7 +225,7 @@ function exported(module: Module, name: string, kind: number = KIND.function): n
 function encodeExports(own: Module, run: number, plan: LinkPlan): Uint8Array {
   const memory = own.exports.some(({ name }) => name === 'memory')
   const names = ['run', DEEP_STACK_EXPORT]
-  if (plan.guard !== undefined) names.push(`memory_guard_${plan.maxPages}`)
+  if (plan.guard !== undefined) names.push(nameMemoryGuard(plan.maxPages))
   const content = new ByteWriter().u32(names.length + (memory ? 1 : 0))
   if (memory) content.name('memory').u8(KIND.memory).u32(0)
   for (const name of names) content.name(name).u8(KIND.function).u32(run)

@@ -12,7 +12,7 @@ import { surveyModule } from './survey.ts'
 type Code = readonly number[]
 
 /** The runtime's function that runs Python source text before `run`. It is not exported. */
-const EVALUATE = 'run_private'
+export const EVALUATE = 'run_private'
 const WASI_CALLS = ['path_open', 'fd_read', 'fd_write', 'fd_close'] as const
 type Callees = Readonly<Record<'run' | 'evaluate' | (typeof WASI_CALLS)[number], number>>
 

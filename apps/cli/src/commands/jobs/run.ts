@@ -8,6 +8,7 @@ import {
   DEFAULT_COMPARE_TIME,
   DEFAULT_RUN_OPTIONS,
   listSentFiles,
+  MAX_MEMORY_MB,
   type ParameterSweep,
   type ParsedRunOptions,
   type PlannedJob,
@@ -24,7 +25,7 @@ import { structureHelp } from '../../help.ts'
 import { printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient } from '../client.ts'
 import { parseTaskTime } from '../limits.ts'
-import { collectOptionValues, createExecutorOption } from '../options.ts'
+import { collectOptionValues, createExecutorOption, createIntegerParser } from '../options.ts'
 import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
@@ -34,6 +35,8 @@ import { reportWhileWaiting } from './waiting.ts'
 interface RunCommandOptions extends ParsedRunOptions, ClientOptions {
   readonly dryRun?: boolean
   readonly details?: boolean
+  readonly omit?: readonly string[]
+  readonly initialMemoryMb?: number
 }
 
 export function runProgramCommand(): Command {
@@ -131,6 +134,14 @@ export function runProgramCommand(): Command {
     .option('--resend', "send the output folder's unfinished tasks although another agent has them")
     .option('--dry-run', 'list the commands of the tasks and the files that would be sent, and run none')
     .addOption(createExecutorOption())
+    .addOption(
+      new Option('--omit <package...>', 'internal: packages that are unlikely to be used').hideHelp(),
+    )
+    .addOption(
+      new Option('--initial-memory-mb <MiB>', 'internal: the memory that a task starts with')
+        .argParser(createIntegerParser(1, MAX_MEMORY_MB))
+        .hideHelp(),
+    )
     .hook('preAction', tuneForLargeInputs)
     .action(run)
   return structureHelp(addCampaignOptions(running, 'invitation'), JOB_OPTION_GROUPS, {
@@ -177,6 +188,8 @@ async function run(
     json: _json,
     details: _details,
     dryRun,
+    omit: omittedPackages,
+    initialMemoryMb,
     ...given
   } = options
   const assurance = command.getOptionValueSource('assurance') === 'default' ? undefined : given.assurance
@@ -187,7 +200,7 @@ async function run(
     (awaited) => reportWhileWaiting(createClient(options), { ...awaited, again, onPoll: notice.onPoll }),
     notice.onEvent,
   )
-  const job = await planJob(program, args, parsed, context)
+  const job = await planJob(program, args, parsed, { ...context, omittedPackages, initialMemoryMb })
   if (dryRun === true) {
     printTaskCommands(job)
     if (options.local !== true) await adviseOnDryRun(job, options)

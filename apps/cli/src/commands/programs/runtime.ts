@@ -138,6 +138,7 @@ async function store(
     runtime.module,
     {
       ...form,
+      omitted: omit,
       memoryBytes: options.memoryMb * MIB,
       ...(initialMemoryMb && { initialMemoryBytes: initialMemoryMb * MIB }),
     },

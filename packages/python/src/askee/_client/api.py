@@ -183,6 +183,8 @@ class OmittablePackages(TypedDict):
     codeFile: str
     #: The exit code of a task that has imported an omitted package.
     exitCode: int
+    #: Whether a local run accepts the options that omit packages. Commands up to 0.6.0 lack this field.
+    appliesLocally: bool
 
 
 #: What the runtime cannot do. Only `Limits` reads this table.
@@ -203,6 +205,7 @@ class RuntimeDescription(_RuntimeDescriptionRequired, total=False):
     sampling: Sampling
     omittable: OmittablePackages
     limits: LimitsTable
+    build: str
 
 
 class StoredProgram(TypedDict):

@@ -21,7 +21,7 @@ import tempfile
 import threading
 import time
 import zlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -79,7 +79,12 @@ _is_usable: dict[Path, bool] = {}
 
 
 def snapshot_files(
-    runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files, may_skip: bool = False
+    runtime: Runtime,
+    imports: Iterable[str],
+    names: Iterable[str],
+    files: Files,
+    may_skip: bool = False,
+    options: Sequence[str] = (),
 ) -> Files:
     """
     Returns the file that makes tasks start from a snapshot, or no files if they must start without one.
@@ -91,6 +96,8 @@ def snapshot_files(
     :param files: its other files
     :param may_skip: whether only a single task needs the snapshot. Making a snapshot costs more than one
         task's imports, so it is put off until a second job needs the same snapshot
+    :param options: options of `askee run` that select the job's own module, so that no second one is
+        prepared. The snapshot works with every module
     """
     if runtime.snapshots is None:
         return {}
@@ -112,7 +119,7 @@ def snapshot_files(
                 return {}
             if not _is_cached(path):
                 _announce(modules)
-                _store(path, _make(runtime, source))
+                _store(path, _make(runtime, source, options))
             _postpone_eviction(path)
         except (OSError, AskeeError) as error:
             _LOG.warning(
@@ -224,14 +231,14 @@ def _announce(modules: Iterable[str]) -> None:
     )
 
 
-def _make(runtime: Runtime, source: bytes) -> bytes:
+def _make(runtime: Runtime, source: bytes, options: Sequence[str]) -> bytes:
     """
     Returns a snapshot of what the source imports.
 
     If a task has the file `.askee-preload`, the runtime runs that instead of the task's script, and saves
     its memory before and after that in two more files.
     """
-    files, messages = runtime.run_locally({".askee-preload": source}, b"", [])
+    files, messages = runtime.run_locally({".askee-preload": source}, b"", options)
     if ".askee-after" not in files:
         raise AskeeError("askee/runtime", messages.strip()[-1000:])
     return encode_snapshot(files[".askee-before"], files[".askee-after"])

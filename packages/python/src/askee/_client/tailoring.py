@@ -8,7 +8,8 @@ are two ways to choose them, both from a table that the `askee` command provides
   the whole library.
 - `unreachable_packages` omits only what is safe, for a job that may have to finish without this process.
 
-`store_options` turns the choice into options of the command that uploads the runtime.
+`store_options` turns the choice into options of the command that uploads the runtime. A local run takes
+the same options, and repeats a task by itself if it needs more.
 """
 
 from __future__ import annotations

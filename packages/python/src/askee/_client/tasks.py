@@ -80,8 +80,10 @@ class Tasks:
         return unreachable_packages(table, modules.imports | self.names, modules.files, files)
 
     def run_locally(self, batch: Batch) -> LocalRun:
+        omitted = self.omittable_packages()
+        files = self._sandbox_files(batch.parcel.values, [batch], omitted)
         options = [*self.job.options.for_command(), f"--ok-exit={CALL_RAISED}"]
-        files = self._sandbox_files(batch.parcel.values, [batch])
+        options += self._local_options(omitted, files)
         return self.runtime.run_locally(files, batch.parcel.pickled, options)
 
     def submit(
@@ -93,7 +95,7 @@ class Tasks:
         :param omitted: the packages to leave out of the library
         :param group: how a later run of the script recognizes the calls. None if the job cannot be continued
         """
-        shared = self._sandbox_files(shared_values(self.shipment, batches), batches)
+        shared = self._sandbox_files(shared_values(self.shipment, batches), batches, omitted)
         imports = self.shipment.modules.imports
         options = store_options(omitted, imports, shared) if self.runtime.omittable else []
         contents = _Contents(batches, omitted, shared, options)
@@ -173,13 +175,21 @@ class Tasks:
         runtime = digest_runtime(self.runtime, with_paths=False)
         return digest_of(runtime, contents.omitted, digest_files(files))
 
-    def _sandbox_files(self, values: Iterable[str], batches: Sequence[Batch]) -> Files:
+    def _local_options(self, omitted: list[str], files: Files) -> list[str]:
+        """Returns the options with which a local run uses the same module as volunteers."""
+        table = self.runtime.omittable
+        if table is None or not table.get("appliesLocally"):
+            return []
+        return store_options(omitted, self.shipment.modules.imports, files)
+
+    def _sandbox_files(self, values: Iterable[str], batches: Sequence[Batch], omitted: list[str]) -> Files:
         """Returns `shared_files`, with the aliases of paths and a snapshot if they apply."""
         files = {**self.shared_files(values), **self._aliases_file(batches)}
         if not self.job.options.snapshot:
             return files
         imports = self.shipment.modules.imports
-        snapshot = snapshot_files(self.runtime, imports, self.names, files, self.may_skip_snapshot)
+        options = self._local_options(omitted, files)
+        snapshot = snapshot_files(self.runtime, imports, self.names, files, self.may_skip_snapshot, options)
         return {**files, **snapshot}
 
     def _aliases_file(self, batches: Sequence[Batch]) -> Files:
