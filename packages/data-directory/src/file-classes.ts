@@ -67,6 +67,7 @@ export const STATE_FILES = {
   'dismissed-warnings': replaceable('dismissed warnings about volunteers'),
   'held-fragments': replaceable('the recovery fragments of other computers'),
   'key-use': replaceable('statistics of key use'),
+  'metered-modules': replaceable('the list of programs that are prepared for checking results'),
   'signed-codes': replaceable("when announcements and the inbox's code were signed"),
   'suspicion-reports': replaceable("volunteers' reports that the project's key may be stolen"),
   partners: replaceable('the partners’ usual behavior'),

@@ -1,5 +1,5 @@
 import type { RevocationNotifier, TaskKind, TokenVerifier } from '@askee/consent'
-import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
+import type { BlockStore, Clock, Digest, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Router } from '@askee/routing'
@@ -73,6 +73,14 @@ export interface RequesterComponents {
   ) => void
   /** Runs checkers and the referee's tasks; started on first use. If absent, campaigns can have no checker and no referee. */
   readonly checkExecutor?: Executor
+  /** Finds the large modules that were metered before. If absent, the referee meters them again after each restart. */
+  readonly meteredModules?: {
+    /** Returns the blocks in which the referee has stored its modules, oldest first. */
+    readIndex(): readonly { readonly key: string; readonly block: Digest }[]
+    writeIndex(entries: { key: string; block: Digest }[]): void
+    /** Returns the module if a local run, such as that for a Python snapshot, has metered it. */
+    findLocal(module: Digest, memoryBytes: number): Promise<Uint8Array | undefined>
+  }
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover
   /** Set while some campaign is running and not held. */

@@ -1,11 +1,10 @@
-import { createHash } from 'node:crypto'
-import { globSync, statSync } from 'node:fs'
+import { existsSync, globSync, statSync } from 'node:fs'
 import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { assertDiskSpace, type Digest, digestOf, isDiskFull, systemClock } from '@askee/core'
+import { assertDiskSpace, type Digest, digestOf, isDiskFull, systemClock, utf8 } from '@askee/core'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 import { type Emit, note } from '../events.ts'
 
@@ -14,6 +13,8 @@ export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 4
+
+let loadedCode: Digest | undefined
 
 /** Hashing a large module takes most of a second, so each is hashed only once. */
 export const moduleDigests = new WeakMap<Uint8Array, Digest>()
@@ -40,11 +41,8 @@ export async function convertModuleWithCache<T>(
   identity?: string,
 ): Promise<T> {
   if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
-  const key = createHash('sha256').update(
-    JSON.stringify([identity ?? digestOfModule(module), options, purpose, codeStamp()]),
-  )
+  const name = entryName(identity ?? digestOfModule(module), options, purpose)
   let fresh: T | undefined
-  const name = PREFIX + key.digest('hex').slice(0, 32)
   const load = async (): Promise<T | undefined> => {
     const folder = await ensureCachedFolder(
       name,
@@ -76,6 +74,22 @@ export async function convertModuleWithCache<T>(
   }
 }
 
+/** Returns the module that a run on this machine has metered, if it is cached. It adds nothing to the cache. */
+export async function findMeteredModule(
+  module: Digest,
+  maxMemoryBytes: number,
+): Promise<Uint8Array | undefined> {
+  const name = entryName(module, { maxMemoryBytes, checkpoints: false }, 'for this machine')
+  const folder = join(toolchainCachePath(), name)
+  return existsSync(folder) ? (await readEntry<{ bytes: Uint8Array }>(folder))?.bytes : undefined
+}
+
+function entryName(identity: string, options: object, purpose: string): string {
+  // A process that outlives an update must not read the entries of the new code.
+  loadedCode ??= digestOfCode()
+  return PREFIX + digestOf(utf8(JSON.stringify([identity, options, purpose, loadedCode]))).slice(0, 32)
+}
+
 function checksumOf(bytes: Uint8Array): Buffer {
   return Buffer.from(Uint32Array.of(crc32(bytes)).buffer)
 }
@@ -93,15 +107,22 @@ async function readEntry<T>(folder: string): Promise<T | undefined> {
  * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. In a checkout the
  * value is derived from the source files. In an installed package it is derived from the bundles, whose names contain digests, because `import.meta.url`
  * names no file there.
+ * @param sources patterns of the source files that count besides those of the conversions
  */
-function codeStamp(): unknown {
+export function digestOfCode(...sources: string[]): Digest {
   const here = fileURLToPath(import.meta.url)
   const root = join(here, '../../../../..')
   const code = globSync(
-    ['packages/jobs/src/program/converted.ts', 'packages/{wasm,wasi}/{src,compiled}/**/*.*', 'program/*.mjs'],
+    [
+      'packages/jobs/src/program/converted.ts',
+      'packages/{wasm,wasi}/{src,compiled}/**/*.*',
+      'program/*.mjs',
+      ...sources,
+    ],
     { cwd: root },
   )
-  return [root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
+  const times = code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])
+  return digestOf(utf8(JSON.stringify([root, times])))
 }
 
 /** Removes the least recently used cache entries beyond the limit. */

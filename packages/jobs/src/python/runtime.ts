@@ -8,6 +8,7 @@ import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { listFolder, tryStat } from '../inputs/files.ts'
 import { type MountedFile, walkFiles } from '../inputs/task-paths.ts'
+import { digestOfCode } from '../program/converted.ts'
 import { listZipEntries } from './archive.ts'
 import { EARLIER_COMMAND } from './earlier.ts'
 import { deriveRuntime } from './edits.ts'
@@ -54,6 +55,8 @@ export interface RuntimeContents {
   /** The version of each installed package, by distribution name. */
   readonly packages: Readonly<Record<string, string>>
   readonly limits: PythonLimits
+  /** Changes with the code that prepares the runtime for upload. The Python package reuses an upload only while it is equal. */
+  readonly build: string
 }
 
 /**
@@ -133,6 +136,7 @@ function moduleAt(path: string): string {
 
 export async function listRuntimeContents({ library, module }: InterpreterRuntime): Promise<RuntimeContents> {
   const limits = pythonLimits(isDefaultRuntime(module))
+  const build = digestOfCode('packages/jobs/src/{inputs,program,python}/**/*.*')
   const archives = new Set(
     library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
   )
@@ -140,7 +144,7 @@ export async function listRuntimeContents({ library, module }: InterpreterRuntim
     ...(await Promise.all([...archives].map(listZipEntries))).flat().map(({ name }) => name),
     ...library.flatMap(({ path }) => /\/python3[^/]*\/(?:site-packages\/)?(.*)/.exec(path)?.[1] ?? []),
   ]
-  if (paths.length === 0) return { modules: null, packages: {}, limits }
+  if (paths.length === 0) return { modules: null, packages: {}, limits, build }
   const tops = [...new Set(paths.map((path) => path.split('/')[0] ?? ''))]
   const modules = tops.flatMap((name) => /^(\w+)(?:\.pyc?)?$/.exec(name)?.[1] ?? [])
   const packages = tops.flatMap((name) => {
@@ -151,5 +155,6 @@ export async function listRuntimeContents({ library, module }: InterpreterRuntim
     modules: [...new Set([...modules, ...BUILT_IN])].sort(),
     packages: Object.fromEntries(packages),
     limits,
+    build,
   }
 }

@@ -6,13 +6,13 @@ import { isStreamed, readWholeInput } from '@askee/compute-protocol/stored-input
 import { digestOfOutput } from '@askee/compute-protocol/task-output'
 import { type CampaignId, errorText, getOrInsert, type Milliseconds } from '@askee/core'
 import { type ExecutionOutcome, type Executor, toInputFields } from '@askee/sandbox'
-import { instrumentInThread } from '@askee/wasm'
 import { type Campaign, openCampaignSharedData, openInput } from '../campaigns/campaign.ts'
 import type { RequesterContext } from '../context.ts'
 import type { CoordinatorEffect } from '../coordinator/state/events.ts'
 import type { EngineName } from '../coordinator/state/types.ts'
 import type { PreparedModule } from './checking.ts'
 import { type AttachProcess, CpuShare } from './cpu-share.ts'
+import { meterModule } from './metered-modules.ts'
 
 /** How many campaigns' modules are instrumented at once. */
 const MAX_PREPARATIONS = 2
@@ -157,9 +157,8 @@ export class Referee {
       if (module === undefined) throw new Error('the module is no longer stored')
       // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
       const memoryBytes = Math.max(manifest.resources.memoryBytes, readMemoryGuardLimit(module) ?? 0)
-      const options = { abi: 'askee', maxMemoryBytes: memoryBytes } as const
-      const { bytes } = await instrumentInThread(module, options, abort.signal)
-      return { bytes, memoryBytes }
+      const original = { bytes: module, digest: manifest.module, memoryBytes }
+      return { bytes: await meterModule(this.#ctx, original, abort.signal), memoryBytes }
     }
     const keep = (module: PreparedModule): PreparedModule => {
       abort.signal.throwIfAborted()

@@ -26,6 +26,7 @@ from .._guest.stand_ins import ADDED_MODULES
 from .._shipping.files import Files, lay_out, state_of
 from .api import LimitsTable, OmittablePackages, RuntimeDescription, Sampling, StoredProgram
 from .command import checked_output, run_askee
+from .uploads import read_record, record_path, write_record
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
 CODE_FOLDER = ".askee"
@@ -74,6 +75,8 @@ class Runtime:
     omittable: OmittablePackages | None = None
     #: What it cannot do, for warnings about the researcher's code.
     limits: LimitsTable | None = None
+    #: Identifies the command's code that prepares uploads; None if the command is too old to report it.
+    build: str | None = None
 
     def has(self, module: str) -> bool:
         """Whether a task can import this top-level module."""
@@ -90,7 +93,7 @@ class Runtime:
 
         :param control: the agent's socket
         :param memory_mb: the memory limit of a task
-        :param refresh: whether to upload them even if this process has done so before
+        :param refresh: whether to upload them even if that was done before
         :param options: further options of `askee runtime --store`
         """
         command = ["runtime", "--json", *self.options, *options, "--store"]
@@ -99,10 +102,31 @@ class Runtime:
         key = repr([command, file_states])
         with _lock:
             if refresh or key not in _stored:
-                with staged(files) as (folder, names):
-                    ended = run_askee([*command, "--files", *names], folder, relays=True)
-                    _stored[key] = json.loads(checked_output(ended))
+                _stored[key] = self._upload(command, files, refresh)
             return _stored[key]
+
+    def _upload(self, command: Sequence[str], files: Files, refresh: bool) -> StoredProgram:
+        """Runs `command`, unless an earlier process has recorded its result."""
+        record = self._find_record(command, files)
+        if record and not refresh and (recorded := read_record(record)):
+            return recorded
+        with staged(files) as (folder, names):
+            ended = run_askee([*command, "--files", *names], folder, relays=True)
+        stored: StoredProgram = json.loads(checked_output(ended))
+        # A file that changed meanwhile may have been uploaded in either version.
+        if record and record == self._find_record(command, files):
+            write_record(record, stored)
+        return stored
+
+    def _find_record(self, command: Sequence[str], files: Files) -> Path | None:
+        # Only the default runtime has snapshots. Another one can change between two runs.
+        if self.snapshots is None or self.build is None:
+            return None
+        try:
+            return record_path(self.snapshots, [self.build, command], {**files, **GUEST_FILES})
+        except OSError:
+            # The command reports a file that cannot be read.
+            return None
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> LocalRun:
         """
@@ -150,6 +174,7 @@ def _load_runtime(path: str | None) -> Runtime:
         sampling=description.get("sampling"),
         omittable=description.get("omittable"),
         limits=description.get("limits"),
+        build=description.get("build"),
     )
 
 

@@ -11,6 +11,7 @@ on this computer still works. `absolute_aliases` and `aliases_beside_modules` ch
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import os
 import re
@@ -113,6 +114,22 @@ def state_of(source: bytes | Path) -> FileState:
         return hashlib.sha256(source).hexdigest()
     stat = source.stat()
     return str(source), stat.st_size, stat.st_mtime_ns
+
+
+def digest_content(source: bytes | Path) -> str:
+    if isinstance(source, Path):
+        return _digest_file(source, state_of(source))
+    return hashlib.sha256(source).hexdigest()
+
+
+@functools.lru_cache(maxsize=2**16)
+def _digest_file(path: Path, _state: FileState) -> str:
+    """The unused state is part of the cache's key, so that a changed file is read again."""
+    digest = hashlib.sha256()
+    with path.open("rb") as file:
+        while piece := file.read(2**20):
+            digest.update(piece)
+    return digest.hexdigest()
 
 
 class UserFiles(dict[str, Path]):

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import NamedTuple, cast
 
 from ..._guest.state import CACHED_FUNCTION
-from ..._shipping.files import Files, FileState, state_of
+from ..._shipping.files import Files, digest_content
 from ..._shipping.pickler import CallPickler
 from ..._shipping.shipment import Call, Shipment
 from ..._shipping.source import Source
@@ -50,26 +50,10 @@ def digest_files(files: Files, remakes_estimators: bool = False) -> str:
         runtime's. Version 0.6.0 sent one more file for such a call. That file's path and digest are still
         added, so that jobs of 0.6.0 can be continued
     """
-    digests = {path: _digest_content(source) for path, source in files.items()}
+    digests = {path: digest_content(source) for path, source in files.items()}
     if remakes_estimators:
         digests.update(identify_remade_estimators())
     return digest_of(sorted(digests.items()))
-
-
-def _digest_content(source: bytes | Path) -> str:
-    if isinstance(source, Path):
-        return _digest_file(source, state_of(source))
-    return hashlib.sha256(source).hexdigest()
-
-
-@functools.lru_cache(maxsize=2**16)
-def _digest_file(path: Path, _state: FileState) -> str:
-    """The unused state is part of the cache's key, so that a changed file is read again."""
-    digest = hashlib.sha256()
-    with path.open("rb") as file:
-        while piece := file.read(2**20):
-            digest.update(piece)
-    return digest.hexdigest()
 
 
 def digest_runtime(runtime: Runtime, with_paths: bool = True) -> str:
