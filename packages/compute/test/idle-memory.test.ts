@@ -1,7 +1,7 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { MODULE_LINGER } from '../../worker/src/timing.ts'
 import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
-import { honestTask } from './support/function-executor.ts'
+import { createFunctionExecutor, honestTask } from './support/function-executor.ts'
 
 it('M-13 keeps a module in memory between jobs, until the volunteer has been idle for five minutes', async () => {
   const cluster = new Cluster()
@@ -19,4 +19,17 @@ it('M-13 keeps a module in memory between jobs, until the volunteer has been idl
     counts.push(copies.size)
   }
   expect(counts).toEqual([1, 1, 1, 2])
+})
+
+it('M-35 ends the runners that wait for a task when the user returns', async () => {
+  const cluster = new Cluster()
+  onTestFinished(() => cluster.stop())
+  const endSeries = vi.fn()
+  const executor = { ...createFunctionExecutor(honestTask), endSeries }
+  const { worker } = await cluster.volunteer(honestTask, { executor })
+  await cluster.time.sleep(5000)
+  expect(endSeries).not.toHaveBeenCalled()
+  worker.admit('frozen')
+  await cluster.time.sleep(2000)
+  expect(endSeries).toHaveBeenCalledWith()
 })

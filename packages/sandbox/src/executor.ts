@@ -230,8 +230,11 @@ export interface Executor extends Startable {
   check?(): Promise<void>
   /** Starts, in the background, the engine that a task with this time limit is likely to need. */
   prepare?(wallTime: Milliseconds): void
-  /** Ends the idle processes of this series. Absent if the executor does not reuse processes. */
-  endSeries?(series: string): void
+  /**
+   * Ends the idle processes of this series. Without a series, it ends those of all series that hold no paused task.
+   * Absent if the executor does not reuse processes.
+   */
+  endSeries?(series?: string): void
   /** Deletes a module's cached compiled code. Absent if the executor has no cache. */
   forget?(module: Digest): Promise<void>
   /** Disk space used by a module's cached compiled code, in bytes. Absent if the executor has no cache. */

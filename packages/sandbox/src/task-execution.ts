@@ -61,6 +61,8 @@ export interface TaskExecutionComponents {
   readonly freezer?: Pick<Freezer, 'hold'>
   /** Takes the large outputs of requests with `reserveOutput`. Without it, all outputs are returned in memory. */
   readonly outputSpool?: OutputSpool
+  /** Polled while the runner of a large module is idle. If it returns true, that runner ends. Default: never. */
+  readonly isMemoryShort?: () => boolean
 }
 
 export interface TaskExecutionInit extends PreparedTask {

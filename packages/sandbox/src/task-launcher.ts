@@ -34,7 +34,7 @@ export function createTaskLauncher<P extends SpareProcess>(
   const { timers } = components
   const { spares = 1, mostSpares = 0, spareIdle = 30_000 } = options
   const pool = new SparePool(timers, { launch, spares, mostSpares, spareIdle })
-  const warm = createWarmRunnerPool(timers)
+  const warm = createWarmRunnerPool(timers, components.isMemoryShort)
   let isClosed = false
 
   /** Starts new spares after a delay, because spawning blocks the event loop and would hold up the current task. */
@@ -74,7 +74,7 @@ export function createTaskLauncher<P extends SpareProcess>(
         return createFailedExecution({ code: 'fault/start', message: errorText(error) })
       }
     },
-    endSeries: warm.end,
+    endSeries: (series) => (series === undefined ? warm.endUnused() : warm.end(series)),
     async close() {
       warm.end()
       isClosed = true

@@ -1,4 +1,5 @@
 import type { Milliseconds, Timers } from '@askee/core'
+import { LARGE_MODULE_BYTES } from '@askee/wasm'
 import { type CheckpointId, checkpointId } from './checkpoint.ts'
 import type { Checkpoint, ExecutionLimits, SpooledCheckpoint } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
@@ -8,8 +9,10 @@ import type { ProcessUsage, ReusableProcess, TaskProcess } from './task-process.
 const IDLE: Milliseconds = 1000
 /** How long a runner that stopped at a checkpoint is kept for its task to resume. The agent stores the checkpoint meanwhile. */
 const PAUSED_IDLE: Milliseconds = 30_000
-/** An idle runner is kept longer if its module is at least this large, because recompiling the module takes seconds. */
-const LARGE_MODULE_BYTES = 64 * 1024 * 1024
+/** How long the runner of a large module waits for another task, because recompiling the module takes seconds. */
+const LARGE_MODULE_IDLE: Milliseconds = 300_000
+/** Interval at which such a runner checks whether memory is short. */
+const MEMORY_CHECK_PERIOD: Milliseconds = 2000
 /** When a new runner must be started, at most this many idle runners are kept. A V8 runner uses about 50 MB. */
 const MAX_IDLE_WHILE_STARTING = 2
 
@@ -39,6 +42,8 @@ interface WarmRunnerPool {
   next(key: RunnerReuseKey, resumeFrom?: Checkpoint | SpooledCheckpoint): TaskProcess | undefined
   /** Ends the idle runners of this series, or all idle runners. */
   end(series?: string): void
+  /** Ends the idle runners, except those that hold a paused task. */
+  endUnused(): void
 }
 
 /**
@@ -48,7 +53,7 @@ interface WarmRunnerPool {
  * A runner whose task stopped at the fuel count `stopAt` is kept too. Resuming the task in that runner reuses the compiled code,
  * which would take seconds to rebuild for a large program.
  */
-export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
+export function createWarmRunnerPool(timers: Timers, isMemoryShort = (): boolean => false): WarmRunnerPool {
   let waiting: Waiting[] = []
 
   function drop(runner: Waiting): void {
@@ -61,10 +66,28 @@ export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
     void runner.process.kill()
   }
 
+  /** Returns a function that cancels the end. */
+  function scheduleEnd(
+    key: RunnerReuseKey,
+    pausedAt: CheckpointId | undefined,
+    onEnd: () => void,
+  ): () => void {
+    if (pausedAt !== undefined) return timers.after(PAUSED_IDLE, onEnd)
+    if (!isCostly(key, pausedAt)) return timers.after(IDLE, onEnd)
+    const cancelTimeout = timers.after(LARGE_MODULE_IDLE, onEnd)
+    const cancelChecks = timers.every(MEMORY_CHECK_PERIOD, () => {
+      if (isMemoryShort()) onEnd()
+    })
+    return () => {
+      cancelTimeout()
+      cancelChecks()
+    }
+  }
+
   function lease(process: ReusableProcess, key: RunnerReuseKey, start: Start): TaskProcess {
     return leaseProcess(process, start, (usage, pausedAt) => {
       const endRunner = () => end(runner)
-      const cancelEnd = timers.after(isCostly(key, pausedAt) ? PAUSED_IDLE : IDLE, endRunner)
+      const cancelEnd = scheduleEnd(key, pausedAt, endRunner)
       const runner = { key, process, pausedAt, cancelEnd, isReady: false }
       void usage.then(() => {
         runner.isReady = !process.isGone
@@ -92,6 +115,7 @@ export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
       return lease(found.process, key, found.pausedAt === undefined ? 'later' : 'continued')
     },
     end: (series) => waiting.filter(({ key }) => series === undefined || key.series === series).forEach(end),
+    endUnused: () => waiting.filter(({ pausedAt }) => pausedAt === undefined).forEach(end),
   }
 }
 

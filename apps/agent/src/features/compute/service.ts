@@ -33,9 +33,10 @@ import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import { type CredentialSources, type MachineCredentials, openMachineCredentials } from './credentials.ts'
+import { openMeteredModules } from './metered-modules.ts'
 import { WorkProblems } from './problems.ts'
 import { createResultQuota } from './result-quota.ts'
-import { usableMemoryBytes } from './slots.ts'
+import { isMemoryShort, usableMemoryBytes } from './slots.ts'
 
 /** This node's requester and worker, and the services that revoke consents. */
 export interface ComputeService {
@@ -118,6 +119,7 @@ export function createComputeService(
       },
       sleepInhibitor: createSleepInhibitor({ timers, logger }, 'A job is running'),
       checkExecutor,
+      meteredModules: openMeteredModules(base),
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,
     },
@@ -230,13 +232,14 @@ export function createExecutors(
       ? createFreezer({ timers, logger }, { program: init.inputWatcher, scriptedInput: scriptedActivity })
       : null
   const outputSpool = createOutputSpool(paths.directory, random)
+  const components = { clock, timers, logger, outputSpool, isMemoryShort }
   const executor = chooseExecutor(
-    { clock, timers, logger, outputSpool, ...(freezer && { freezer }) },
+    { ...components, ...(freezer && { freezer }) },
     { policy: init.executor, cache: { directory: paths.compiled, key: secrets.compiledKey } },
   )
   return {
     executor: decorators.executor?.(executor) ?? executor,
-    checkExecutor: chooseExecutor({ clock, timers, logger, outputSpool }, { policy: init.executor }),
+    checkExecutor: chooseExecutor(components, { policy: init.executor }),
     freezer,
   }
 }

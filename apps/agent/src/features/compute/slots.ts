@@ -1,6 +1,11 @@
-import { totalmem } from 'node:os'
+import { freemem, totalmem } from 'node:os'
 import { calculateSlotLimits } from '@askee/compute'
+import { PRESSURE_THRESHOLDS } from '@askee/governor'
+import { readMemoryPressure } from '@askee/profile'
 import type { AgentInit } from '../../runtime/init.ts'
+
+/** Memory is short if less than this share of it is available. */
+const MIN_AVAILABLE_MEMORY_SHARE = 0.1
 
 /**
  * The most CPUs that the tasks of one consent keep busy.
@@ -22,4 +27,12 @@ export function countAllowedProcessors(
 export function usableMemoryBytes(): number {
   // `constrainedMemory` returns 0 if no limit is known.
   return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
+}
+
+/** Whether the machine has little available memory, or its processes stall on memory. */
+export function isMemoryShort(): boolean {
+  // macOS keeps its memory full by design. There, only the volunteer's rule on memory ends idle runners.
+  if (process.platform === 'darwin') return false
+  const isStalling = (readMemoryPressure() ?? 0) >= PRESSURE_THRESHOLDS.memory
+  return isStalling || freemem() < MIN_AVAILABLE_MEMORY_SHARE * totalmem()
 }
