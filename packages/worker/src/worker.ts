@@ -112,7 +112,8 @@ class VolunteerWorker implements Worker {
     const swarm = new ImageSwarm(context)
     const diskBudget = new DiskWriteBudget(context.clock, context.init.checkpointBytesPerDay)
     const lostWork = new LostWorkReporter(context)
-    const caches = { modules: new ModuleCache(context), images: new SharedImageCache({ ...context, swarm }) }
+    const images = new SharedImageCache({ ...context, swarm })
+    const caches = { modules: new ModuleCache(context, images), images }
     this.#context = {
       ...context,
       ...caches,

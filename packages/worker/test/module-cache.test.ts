@@ -1,7 +1,7 @@
 import { type Digest, digestOf, silentLogger } from '@askee/core'
 import { LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import { ModuleBuilder } from '@askee/wasm/testing'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { ModuleCache } from '../src/data/module-cache.ts'
 import { openLedger } from '../src/ledger.ts'
 
@@ -57,20 +57,23 @@ it('CMP-21 adds checkpoints to a large module only for the tasks that need them,
 }, 120_000)
 
 /** Creates a cache that is too small for its one module, and whose passes return at once, except that it awaits `convert`. */
-function createQuickCache(convert = async (): Promise<void> => {}): ModuleCache {
+function createQuickCache(convert = async (): Promise<void> => {}, images?: object): ModuleCache {
   const task = buildLargeTask()
   const instrument = async (bytes: Uint8Array, { checkpoints }: { checkpoints: boolean }) => {
     if (checkpoints) await convert()
     return { bytes, admission: { entry: 'run' } }
   }
-  return new ModuleCache({
-    gated: { fetch: async () => task, keep: async () => () => {} },
-    executor: { describe: () => ({ name: 'native' }) },
-    init: { modules: 4, moduleBytes: 1 },
-    ledger: () => null,
-    supports: () => false,
-    instrument,
-  } as never)
+  return new ModuleCache(
+    {
+      gated: { fetch: async () => task, keep: async () => () => {} },
+      executor: { describe: () => ({ name: 'native' }) },
+      init: { modules: 4, moduleBytes: 1 },
+      ledger: () => null,
+      supports: () => false,
+      instrument,
+    } as never,
+    images as never,
+  )
 }
 
 const { signal } = new AbortController()
@@ -106,4 +109,19 @@ it('CMP-21 serves a provisional module that exceeds the cache while its conversi
   cache.recordTask(permit, true)
   const blocked = new Promise((resolve) => setImmediate(resolve, false))
   expect(await Promise.race([cache.get(permit, signal).then((one) => one.isProvisional), blocked])).toBe(true)
+})
+
+it('M-35 downloads the shared data while a large module is instrumented, until that fails', async () => {
+  const [started, pass] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const use = vi.fn(async (_permit: unknown, _signal: AbortSignal) => {})
+  const convert = (): Promise<void> => {
+    started.resolve()
+    return pass.promise
+  }
+  const loading = createQuickCache(convert, { use }).get(permitFor('a'), signal, true)
+  await started.promise
+  expect(use.mock.lastCall?.[1].aborted).toBe(false)
+  pass.reject(new Error('inadmissible'))
+  await expect(loading).rejects.toThrow('inadmissible')
+  expect(use.mock.lastCall?.[1].aborted).toBe(true)
 })

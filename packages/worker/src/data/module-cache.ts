@@ -8,6 +8,7 @@ import { MODULE_LINGER } from '../timing.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { LruCache } from './lru-cache.ts'
 import { ProgramDownload } from './program-download.ts'
+import type { SharedImageCache } from './shared-images.ts'
 import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modules.ts'
 
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
@@ -36,6 +37,7 @@ export class ModuleCache {
   /** Passes programs on to other volunteers. */
   readonly swarm: ImageSwarm
   readonly #context: WorkerContext
+  readonly #images: Pick<SharedImageCache, 'use'> | undefined
   readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
@@ -44,9 +46,11 @@ export class ModuleCache {
   readonly #streaks = new BoundedMap<string, LongStreak>(256)
   #idleTime: Milliseconds = 0
 
-  constructor(context: WorkerContext) {
+  /** @param images downloads a campaign's shared data while its large module is instrumented */
+  constructor(context: WorkerContext, images?: Pick<SharedImageCache, 'use'>) {
     const { modules: capacity, moduleBytes: maxWeight } = context.init
     this.#context = context
+    this.#images = images
     this.swarm = new ImageSwarm(context, 'program')
     this.#stored = new InstrumentedModuleStore(context)
     this.#cache = new LruCache({ capacity, maxWeight }, ({ bytes }) => bytes.byteLength)
@@ -123,7 +127,10 @@ export class ModuleCache {
       fetched = new Uint8Array()
       return running
     }
-    const { bytes, admission, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
+    const isSlow = fetched.byteLength >= LARGE_MODULE_BYTES
+    const instrumented = this.#passes.use(1, pass, signal)
+    if (isSlow) this.#downloadSharedDataDuring(instrumented, permit)
+    const { bytes, admission, withoutCheckpoints: reason } = await instrumented
     if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
     const common = {
       bytes,
@@ -139,6 +146,13 @@ export class ModuleCache {
     const large = { ...common, digest: digestOf(utf8(name)) }
     await this.#stored.save(permit, name, large)
     return large
+  }
+
+  /** The line is free during a pass. The task joins this download afterwards, or repeats it and reports its failure. */
+  #downloadSharedDataDuring(pass: Promise<unknown>, permit: Permit): void {
+    const ended = new AbortController()
+    const settled = pass.finally(() => ended.abort()).catch(() => undefined)
+    this.#images?.use(permit, ended.signal, () => settled).catch(() => undefined)
   }
 }
 
