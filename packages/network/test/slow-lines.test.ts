@@ -12,7 +12,7 @@ import {
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { BlockFetcher } from '../src/blocks/fetching.ts'
 import {
   decodePieceRequest,
@@ -24,8 +24,28 @@ import {
 import { encodeBlockRequest } from '../src/blocks/protocol.ts'
 import { BlockServer } from '../src/blocks/serving.ts'
 
+// Virtual time does not wait for Node's thread pool.
+vi.mock('node:zlib', async (original) => {
+  const zlib = await original<typeof import('node:zlib')>()
+  const withoutThreads =
+    (run: typeof zlib.zstdCompressSync) =>
+    (bytes: Uint8Array, options: object, done: (error: null, result: Buffer) => void) =>
+      done(null, run(bytes, options))
+  return {
+    ...zlib,
+    zstdCompress: withoutThreads(zlib.zstdCompressSync),
+    zstdDecompress: withoutThreads(zlib.zstdDecompressSync),
+  }
+})
+
 /** A provider behind an uplink with one queue, on virtual time. */
-async function createProvider({ mbps = 1, roundTrip = 50, bytes = 3 * MIB, isLegacy = false } = {}) {
+async function createProvider({
+  mbps = 1,
+  roundTrip = 50,
+  bytes = 3 * MIB,
+  isLegacy = false,
+  createContent = (size: number): Uint8Array => systemRandom.bytes(size),
+} = {}) {
   const time = new VirtualTime()
   const start = time.monotonic()
   const penalties: string[] = []
@@ -36,11 +56,13 @@ async function createProvider({ mbps = 1, roundTrip = 50, bytes = 3 * MIB, isLeg
     offences: { penalize: (_: NodeId, __: number, why: string) => void penalties.push(why) },
   }
   const blocks = createMemoryBlockStore()
-  const digest = await blocks.put(systemRandom.bytes(bytes))
+  const digest = await blocks.put(createContent(bytes))
   const state = {
     isPaused: false,
     isCut: false,
     isLying: false,
+    /** As 0.6.0 does. */
+    ignoresSliceFlag: false,
     extraDelay: 0,
     sent: 0,
     requests: 0,
@@ -73,7 +95,9 @@ async function createProvider({ mbps = 1, roundTrip = 50, bytes = 3 * MIB, isLeg
       if (isLegacy && protocol === PIECE_PROTOCOL) throw new AskeeError('mesh/unsupported-protocol', 'older')
       const response = await (handlers.get(protocol) as RequestHandler)({
         from: name as NodeId,
-        body,
+        body: state.ignoresSliceFlag
+          ? encodePieceRequest({ ...decodePieceRequest(body), maySlice: false })
+          : body,
         signal,
       })
       const now = time.monotonic()
@@ -225,6 +249,47 @@ describe('a block on a slow line', () => {
   )
 })
 
+describe('a compressible block on a slow line', () => {
+  /** Its repetitions are too far apart to occur within one piece. */
+  const createContent = (size: number): Uint8Array => Buffer.alloc(size, systemRandom.bytes(MIB / 4))
+  const line = { mbps: 2, bytes: 6 * MIB + 12_345, createContent }
+  const options = { compressed: true }
+
+  it('M-35 is compressed across its pieces, and keeps the queue short', async () => {
+    const { time, state, connect, bytes, plainTime } = await createProvider(line)
+    expect(await time.run(connect()(options))).toBeLessThan(0.35 * plainTime)
+    expect(state.sent).toBeLessThan(0.27 * bytes)
+    const late = state.queued.slice(0.75 * state.queued.length).sort((a, b) => a - b)
+    expect(late[late.length >> 1]).toBeLessThan(100)
+  })
+
+  it.for([
+    ['never sends slices', true, true],
+    ['stops sending slices within a frame', false, true],
+    ['starts sending slices within a frame', true, false],
+  ] as const)('M-35 arrives from a provider that %s', async ([, before, after]) => {
+    const { time, state, connect, penalties } = await createProvider(line)
+    state.ignoresSliceFlag = before
+    const done = connect()(options)
+    await time.until(() => state.sent > MIB / 8)
+    state.ignoresSliceFlag = after
+    await time.run(done)
+    expect(penalties).toEqual([])
+  })
+
+  it('M-35 continues with the interrupted frame', async () => {
+    const { time, state, connect, bytes } = await createProvider(line)
+    const fetch = connect()
+    const interrupted = expect(fetch(options)).rejects.toThrow()
+    await time.until(() => state.sent > 1.1 * MIB)
+    state.isCut = true
+    await time.run(interrupted)
+    state.isCut = false
+    await time.run(fetch(options))
+    expect(state.sent).toBeLessThan(0.32 * bytes)
+  })
+})
+
 describe('the piece protocol', () => {
   it('NET-5 decodes what it encodes', () => {
     const digest = digestOf(new Uint8Array())
@@ -232,6 +297,7 @@ describe('the piece protocol', () => {
       offset: fc.nat(),
       length: fc.nat(MIB),
       mayCompress: fc.boolean(),
+      maySlice: fc.boolean(),
       isThrottled: fc.boolean(),
     })
     fc.assert(
@@ -246,6 +312,7 @@ describe('the piece protocol', () => {
       total: fc.nat(),
       sentAt: fc.nat(),
       isCompressed: fc.boolean(),
+      isSlice: fc.boolean(),
       isThrottled: fc.boolean(),
       data,
     })

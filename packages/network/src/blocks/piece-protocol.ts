@@ -21,10 +21,17 @@ export const PIECE_PROTOCOL: ProtocolName = '/askee/block/3'
 export const MAX_PIECES_IN_FLIGHT = 64
 /** A piece that waited for longer than this counts as throttled. */
 export const THROTTLED_WAIT: Milliseconds = 5
+/** A frame that is sent in slices contains this much of its block, starting at a multiple of this size. */
+export const FRAME_CONTENT_BYTES = BLOCK_CHUNK_BYTES
+/**
+ * While pieces shrink by more than this factor, one in as many is requested uncompressed. Otherwise the window would grow without
+ * measuring the line, and flood it when the data stops shrinking.
+ */
+export const MAX_COMPRESSION_RATIO = 8
 
 const REQUEST_BYTES = 41
 const HEADER_BYTES = 9
-const FLAGS = { compressed: 1, throttled: 2 }
+const FLAGS = { compressed: 1, throttled: 2, slice: 4 }
 
 export const PIECE_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: REQUEST_BYTES,
@@ -39,6 +46,8 @@ export interface PieceRequest {
   readonly offset: number
   readonly length: number
   readonly mayCompress: boolean
+  /** Whether the response may be a slice of a larger frame. Agents up to 0.6.0 ignore it. */
+  readonly maySlice: boolean
   /** Whether the request had to wait for the receiver's bandwidth limit. */
   readonly isThrottled: boolean
 }
@@ -49,6 +58,8 @@ export interface PieceResponse {
   readonly sentAt: Milliseconds
   /** Whether `data` is a Zstandard frame. */
   readonly isCompressed: boolean
+  /** Whether `data` is a slice of the Zstandard frame around the requested range. */
+  readonly isSlice: boolean
   /** Whether the piece had to wait for the provider's bandwidth limit. */
   readonly isThrottled: boolean
   readonly data: Uint8Array
@@ -59,12 +70,14 @@ export function encodePieceRequest({
   offset,
   length,
   mayCompress,
+  maySlice,
   isThrottled,
 }: PieceRequest): Uint8Array {
   const body = new Uint8Array(REQUEST_BYTES)
   body.set(encodeBlockRequest(digest, offset))
   viewOf(body).setUint32(36, length)
-  body[40] = (mayCompress ? FLAGS.compressed : 0) | (isThrottled ? FLAGS.throttled : 0)
+  body[40] =
+    (mayCompress ? FLAGS.compressed : 0) | (maySlice ? FLAGS.slice : 0) | (isThrottled ? FLAGS.throttled : 0)
   return body
 }
 
@@ -80,14 +93,16 @@ export function decodePieceRequest(body: Uint8Array): PieceRequest {
       `expected a length up to ${BLOCK_CHUNK_BYTES}, received ${length}`,
     )
   const mayCompress = (view.getUint8(40) & FLAGS.compressed) !== 0
+  const maySlice = (view.getUint8(40) & FLAGS.slice) !== 0
   const isThrottled = (view.getUint8(40) & FLAGS.throttled) !== 0
-  return { ...decodeBlockRequest(body.subarray(0, 36)), length, mayCompress, isThrottled }
+  return { ...decodeBlockRequest(body.subarray(0, 36)), length, mayCompress, maySlice, isThrottled }
 }
 
 export function encodePieceResponse({
   total,
   sentAt,
   isCompressed,
+  isSlice,
   isThrottled,
   data,
 }: PieceResponse): Uint8Array {
@@ -95,7 +110,8 @@ export function encodePieceResponse({
   const view = viewOf(body)
   view.setUint32(0, total)
   view.setUint32(4, sentAt)
-  view.setUint8(8, (isCompressed ? FLAGS.compressed : 0) | (isThrottled ? FLAGS.throttled : 0))
+  const encoding = (isCompressed ? FLAGS.compressed : 0) | (isSlice ? FLAGS.slice : 0)
+  view.setUint8(8, encoding | (isThrottled ? FLAGS.throttled : 0))
   body.set(data, HEADER_BYTES)
   return body
 }
@@ -108,6 +124,7 @@ export function decodePieceResponse(body: Uint8Array): PieceResponse | undefined
     total: view.getUint32(0),
     sentAt: view.getUint32(4),
     isCompressed: (view.getUint8(8) & FLAGS.compressed) !== 0,
+    isSlice: (view.getUint8(8) & FLAGS.slice) !== 0,
     isThrottled: (view.getUint8(8) & FLAGS.throttled) !== 0,
     data: body.subarray(HEADER_BYTES),
   }

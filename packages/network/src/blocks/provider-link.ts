@@ -112,6 +112,7 @@ export class ProviderLink {
           data: response.chunk,
           sentAt,
           isCompressed: mayCompress,
+          isSlice: false,
           isThrottled: false,
         }
       )

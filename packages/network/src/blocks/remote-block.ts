@@ -9,7 +9,12 @@ import {
 import { KIB, MIB } from '@askee/core/units'
 import { BLOCK_RETRY_PERIOD_MS, INITIAL_BLOCK_BACKOFF_MS, MAX_BLOCK_BACKOFF_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
-import { type PieceResponse, THROTTLED_WAIT } from './piece-protocol.ts'
+import {
+  FRAME_CONTENT_BYTES,
+  MAX_COMPRESSION_RATIO,
+  type PieceResponse,
+  THROTTLED_WAIT,
+} from './piece-protocol.ts'
 import { decompressChunk } from './protocol.ts'
 import type { ProviderLink } from './provider-link.ts'
 
@@ -22,7 +27,8 @@ export interface RemoteBlockComponents extends MeshParts<'clock' | 'timers'> {
 }
 
 type Options = GetBlockOptions & { readonly maxBytes: number }
-type Piece = Pick<PieceResponse, 'total' | 'data' | 'isThrottled'>
+/** `length` is how much of the block the piece stands for. Unless the piece is a slice, `data` is that content. */
+type Piece = Pick<PieceResponse, 'total' | 'data' | 'isSlice' | 'isThrottled'> & { readonly length: number }
 
 /** Larger pieces mean a line of over 100 Mbit/s, on which compression takes more time than it saves. */
 const MAX_COMPRESSED_PIECE_BYTES = 256 * KIB
@@ -30,11 +36,6 @@ const MAX_COMPRESSED_PIECE_BYTES = 256 * KIB
 const MIN_COMPRESSED_PIECE_BYTES = 8 * KIB
 /** After a piece that did not shrink, this much of the block is requested uncompressed. */
 const COMPRESSION_BACKOFF_BYTES = MIB / 4
-/**
- * While pieces shrink by more than this factor, one in as many is requested uncompressed. Otherwise the window would grow without
- * measuring the line, and flood it when the data stops shrinking.
- */
-const MAX_COMPRESSION_RATIO = 8
 /** The errors after which a download continues, and what they mean for it. */
 const LIMITS: Readonly<Record<string, BlockProgress['limit']>> = {
   'mesh/rate-limited': 'queued',
@@ -51,6 +52,9 @@ export class RemoteBlock {
   readonly #options: Options
   /** The requests for the next pieces, in order. */
   readonly #pending: { readonly piece: Promise<Piece>; readonly abort: AbortController }[] = []
+  /** The offsets of the frames that are requested in slices. All pieces of a frame must be requested alike. */
+  readonly #slicedFrames = new Set<number>()
+  #maySlice = true
   #first: Piece | undefined
   #requestedUntil = 0
   #compressFrom = 0
@@ -74,12 +78,28 @@ export class RemoteBlock {
   /** Yields the content from `start` on. Call `open` first. */
   async *read(start: number): AsyncGenerator<Uint8Array> {
     const first = this.#first as Piece
+    this.#slicedFrames.clear()
+    if (start === 0 && first.isSlice) this.#slicedFrames.add(0)
+    /** The pieces from `yielded` to `offset`, which are the beginning of a frame. */
+    const pieces: Piece[] = []
     try {
-      for (let offset = start; offset < first.total; ) {
-        const { data, isThrottled } = offset === 0 ? first : await this.#next(offset)
-        offset += data.byteLength
-        this.#report(data.byteLength, offset, isThrottled ? 'consent' : 'line')
-        yield data
+      for (let offset = start, yielded = start; offset < first.total; ) {
+        const hasFirst = offset === 0 && (this.#maySlice || !first.isSlice)
+        const piece = hasFirst ? first : await this.#next(offset)
+        offset += piece.length
+        this.#report(piece.length, offset, piece.isThrottled ? 'consent' : 'line')
+        pieces.push(piece)
+        if (piece.isSlice && offset < first.total && offset % FRAME_CONTENT_BYTES !== 0) continue
+        const content = await joinPieces(pieces.splice(0), offset - yielded)
+        if (content === undefined) {
+          // A provider that was updated meanwhile may have sent parts of different frames.
+          this.#maySlice = false
+          this.#cancel()
+          offset = yielded
+        } else {
+          yielded = offset
+          yield content
+        }
       }
     } finally {
       this.#cancel()
@@ -159,12 +179,16 @@ export class RemoteBlock {
     const isProbe =
       ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#ratio > MAX_COMPRESSION_RATIO && !link.isLegacy
     const mayCompress = !isProbe && (compressed ?? isWorthwhile)
+    const isFrameStart = offset % FRAME_CONTENT_BYTES === 0
+    if (isFrameStart && offset >= this.#compressFrom && (compressed ?? isWorthwhile))
+      this.#slicedFrames.add(offset)
+    const maySlice = this.#maySlice && this.#slicedFrames.has(offset - (offset % FRAME_CONTENT_BYTES))
     const { clock } = this.#components
     const readyAt = clock.monotonic()
     const onReceived = await pace?.(length, signal)
     const hasWaited = clock.monotonic() - readyAt > THROTTLED_WAIT
     const response = await link
-      .request({ digest, offset, length, mayCompress, isThrottled: hasWaited }, signal, isRetry)
+      .request({ digest, offset, length, mayCompress, maySlice, isThrottled: hasWaited }, signal, isRetry)
       .catch((error: unknown) => {
         // The size of an interrupted response is unknown, so the whole piece is charged.
         onReceived?.(signal.aborted || errorCode(error) === 'mesh/timeout' ? length : 0)
@@ -172,14 +196,19 @@ export class RemoteBlock {
       })
     onReceived?.(response?.data.byteLength ?? 0)
     if (response === undefined || (response.isCompressed && !mayCompress)) throw invalidPiece()
-    const { total, isCompressed, isThrottled } = response
+    const { total, isCompressed, isSlice, isThrottled } = response
     if (total > maxBytes) throw blockTooLarge(digest, maxBytes, total)
-    if (mayCompress) this.#ratio = length / Math.max(1, response.data.byteLength)
+    if (total !== (this.#first?.total ?? total)) throw invalidPiece()
+    if (mayCompress || isSlice) this.#ratio = length / Math.max(1, response.data.byteLength)
+    const expected = Math.min(length, total - offset)
+    if (isSlice) {
+      if (!maySlice || response.data.byteLength > expected) throw invalidPiece()
+      return { total, data: response.data, length: expected, isSlice, isThrottled }
+    }
     if (mayCompress && !isCompressed) this.#compressFrom = offset + COMPRESSION_BACKOFF_BYTES
     const data = isCompressed ? await decompressChunk(response.data, Math.max(1, length)) : response.data
-    if (data?.byteLength !== Math.min(length, total - offset) || total !== (this.#first?.total ?? total))
-      throw invalidPiece()
-    return { total, data, isThrottled }
+    if (data?.byteLength !== expected) throw invalidPiece()
+    return { total, data, length: expected, isSlice, isThrottled }
   }
 
   #report(added: number, bytes: number, limit: BlockProgress['limit']): void {
@@ -189,6 +218,13 @@ export class RemoteBlock {
   #cancel(): void {
     for (const { abort } of this.#pending.splice(0).reverse()) abort.abort(ENDED)
   }
+}
+
+/** Returns the content of one ordinary piece, or of all slices of a frame. Returns undefined if the pieces are neither. */
+async function joinPieces(pieces: readonly Piece[], length: number): Promise<Uint8Array | undefined> {
+  if (!pieces.every(({ isSlice }) => isSlice)) return pieces.length === 1 ? pieces[0]?.data : undefined
+  const content = await decompressChunk(Buffer.concat(pieces.map(({ data }) => data)), length)
+  return content?.byteLength === length ? content : undefined
 }
 
 function invalidPiece(): AskeeError {

@@ -21,6 +21,7 @@ import { PeerRateLimiter } from '../limits.ts'
 import type { MeshParts } from '../parts.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 import { InboundRequestQuota } from '../requests/inbound-quota.ts'
+import { FrameSlicer } from './frame-slicer.ts'
 import {
   decodePieceRequest,
   encodePieceResponse,
@@ -60,6 +61,7 @@ export class BlockServer {
   /** Limits the memory of the pieces that wait to be sent. */
   readonly #pending = new InboundRequestQuota()
   readonly #reader: PieceReader
+  readonly #slicer: FrameSlicer
   readonly #slots: UploadSlots
   readonly #legacyUploads = new BoundedMap<string, { servedAt: Milliseconds; isSlow?: boolean }>(
     MAX_LEGACY_UPLOADS,
@@ -75,6 +77,7 @@ export class BlockServer {
       components.clock,
     )
     this.#reader = new PieceReader(components)
+    this.#slicer = new FrameSlicer(components)
     this.#slots = new UploadSlots(components)
     this.#epoch = components.clock.monotonic()
   }
@@ -99,6 +102,7 @@ export class BlockServer {
     return () => {
       for (const close of closers) close()
       this.#reader.clear()
+      this.#slicer.clear()
       this.#slots.stop()
     }
   }
@@ -124,6 +128,7 @@ export class BlockServer {
       ...decodeBlockRequest(body),
       length: BLOCK_CHUNK_BYTES,
       mayCompress,
+      maySlice: false,
       isThrottled: false,
     }
     const key = `${from}/${request.digest}`
@@ -159,22 +164,31 @@ export class BlockServer {
       if (piece === undefined) throw notHere()
       return piece
     }
+    const charge = (bytes: number): void => {
+      if (!this.#served.take(from, bytes)) throw slowDown()
+    }
     // Whole chunks leave in bursts, which say nothing about the uplink.
     const needsSlot = !isLegacy && total >= MIN_QUEUED_BLOCK_BYTES
     try {
       if (needsSlot) await this.#slots.acquire(from)
-      const plain = mayCompress ? await read() : undefined
+      const slice =
+        needsSlot && request.maySlice
+          ? await this.#slicer.slice({ digest, offset, length }, total, charge)
+          : undefined
+      const plain = mayCompress && slice === undefined ? await read() : undefined
       const frame = plain && (await compressChunk(plain))
       const isCompressed = frame !== undefined && (isLegacy || frame.byteLength < length)
+      const encoded = isCompressed ? frame : slice
       const readyAt = clock.monotonic()
-      await this.#init.paceServing?.(from, digest, isCompressed ? frame.byteLength : length, signal)
+      await this.#init.paceServing?.(from, digest, encoded?.byteLength ?? length, signal)
       const isThrottled = clock.monotonic() - readyAt > THROTTLED_WAIT
-      const data = isCompressed ? frame : (plain ?? (await read()))
+      const data = encoded ?? plain ?? (await read())
       // Access may have been revoked during the wait.
       if (this.#init.mayFetch?.(from, digest) === false) throw notHere()
       if (needsSlot) this.#slots.record(from, data.byteLength, offset + length === total)
       report(length, isThrottled || request.isThrottled ? 'consent' : 'line')
-      return { total, sentAt: clock.monotonic() - this.#epoch, isCompressed, isThrottled, data }
+      const sentAt = clock.monotonic() - this.#epoch
+      return { total, sentAt, isCompressed, isSlice: slice !== undefined, isThrottled, data }
     } catch (error) {
       if (errorCode(error) === 'mesh/paused') report(0, 'paused')
       else if (errorCode(error) === 'mesh/rate-limited') report(0, 'queued')
