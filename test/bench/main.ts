@@ -46,6 +46,7 @@ import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measurePeers } from './peers.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
 import { measurePythonTasks } from './python.ts'
+import { measurePythonPreparation } from './python-preparation.ts'
 import { measureRealJobs } from './real-jobs.ts'
 import { measureSharedCrowd } from './shared-crowd.ts'
 import { measureSimulator } from './simulator.ts'
@@ -137,6 +138,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
+  'M-35': [measurePythonPreparation],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],

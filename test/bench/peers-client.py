@@ -18,6 +18,12 @@ def fit(seed):
     return float(RandomForestClassifier(20, random_state=seed).fit(x[:300], y[:300]).score(x[300:], y[300:]))
 
 
+def norm(seed):
+    import numpy as np
+
+    return float(np.linalg.norm(np.random.default_rng(seed).normal(size=(50, 50))))
+
+
 def sphere(x):
     return float((x[0] - 1) ** 2 + (x[1] + 2) ** 2)
 
@@ -49,10 +55,10 @@ def run_programs(client, program, first, count, inputs=""):
         pathlib.Path("out", f"{number}.out").write_bytes(output)
 
 
-def call_repeatedly(executor):
+def call_repeatedly(executor, function):
     """Makes as many calls as each line of the input says, one after another."""
     for line in sys.stdin:
-        print(sum(executor.submit(increment, x).result() for x in range(int(line))), flush=True)
+        print(sum(executor.submit(function, x).result() for x in range(int(line))), flush=True)
 
 
 def optimize(executor):
@@ -79,8 +85,14 @@ def main(system, work, *args):
         print(executor.submit(fit, 0).result())
     elif work == "spin":
         executor.submit(spin).result()
+    elif work == "norms" and system == "askee":
+        print(sum(askee.map(norm, range(4), f=0, resume=False).values()))
+    elif work == "norms":
+        print(sum(executor.map(norm, range(4))))
+    elif work == "optimize":
+        optimize(executor)
     else:
-        {"calls": call_repeatedly, "optimize": optimize}[work](executor)
+        call_repeatedly(executor, {"calls": increment, "fits": fit}[work])
     executor.shutdown()
 
 
