@@ -12,7 +12,7 @@ import { type Emit, note } from '../events.ts'
 export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
-const MAX_ENTRIES = 4
+const MAX_ENTRIES = 6
 
 let loadedCode: Digest | undefined
 
