@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, errorText, toFileError } from '@askee/core'
-import { type Command, CommanderError } from 'commander'
+import { CommanderError } from 'commander'
 import { isJsonOutputRequested } from './arguments.ts'
 import { runCompiler } from './commands/programs/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
+import { loadProgram } from './load-program.ts'
 import { makeCommandsPasteable } from './terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -30,20 +31,6 @@ async function main(argv: string[]): Promise<void> {
     else if (!stdoutFailureSignal.aborted || thrown !== stdoutFailureSignal.reason)
       reportError(toFileError(thrown) ?? thrown, argv)
   }
-}
-
-/**
- * Imports the commands lazily: a build starts the compiler once for each file, and an agent would hold the code of all other
- * commands for as long as it runs.
- */
-async function loadProgram(command: string | undefined): Promise<Command> {
-  if (command !== 'agent' && command !== 'lend') return (await import('./program.ts')).createProgram()
-  const { createRootCommand } = await import('./root-command.ts')
-  const create =
-    command === 'lend'
-      ? (await import('./commands/lend/lend.ts')).createLendCommand
-      : (await import('./commands/agent/agent.ts')).createAgentCommand
-  return createRootCommand((program) => program.addCommand(create()))
 }
 
 /**
