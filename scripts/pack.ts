@@ -2,19 +2,33 @@
  * Builds the `askee` package as a tarball for `npm install -g`, and prints the tarball's path. The first argument sets that
  * path; the default is a file in `dist`.
  *
+ * npm cannot select files within a tarball, so the package has SQLite for every platform. With `--platform linux-x64`, it has only
+ * that platform's, and npm refuses to install it on another.
+ *
  * `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). If the variable is not set, `askee
  * update` asks the user for a root of trust.
  */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { parseArgs } from 'node:util'
 import { renameWithRetrySync } from '@askee/core'
 import { create } from 'tar'
-import { ROOT } from './bundling.ts'
+import { ROOT, SQLITE_PACKAGE } from './bundling.ts'
+import { compressSqliteSource, keepSqliteFor, SQLITE_PLATFORMS } from './sqlite.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
+const { values, positionals } = parseArgs({
+  options: { platform: { type: 'string' } },
+  allowPositionals: true,
+})
+if (values.platform !== undefined && !SQLITE_PLATFORMS.includes(values.platform))
+  throw new Error(`--platform: expected one of ${SQLITE_PLATFORMS.join(', ')}, received ${values.platform}`)
 const { STAGING_FOLDER } = await import('./package.ts')
 
 const FOLDER = join(STAGING_FOLDER, 'package')
+const sqlite = join(FOLDER, 'lib/node_modules', SQLITE_PACKAGE)
+compressSqliteSource(sqlite)
+const restriction = values.platform && keepSqliteFor(sqlite, values.platform)
 const { version, license, type, engines } = manifestOf('.')
 const published = {
   name: 'askee',
@@ -26,6 +40,7 @@ const published = {
   // Files stay importable, as they were without `exports`.
   exports: { '.': './lib/apps/cli/bin/api.js', './*': './*' },
   engines,
+  ...restriction,
   optionalDependencies: PLATFORM_DEPENDENCIES,
 }
 writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
@@ -38,7 +53,7 @@ for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
 const name = `askee-${version}.tgz`
-const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
+const [path = join(ROOT, 'dist', name)] = positionals
 /** It is beside the tarball, which may be on another disk than the checkout. */
 const draft = `${path}.${process.pid}.tmp`
 const files = readdirSync(FOLDER, { recursive: true, withFileTypes: true })

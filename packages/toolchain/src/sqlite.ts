@@ -1,7 +1,9 @@
 /** Compiles the SQLite driver from the sources in its npm package, for systems that are too old for its prebuilt library. */
-import { chmod, copyFile, readFile, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { chmod, copyFile, readFile, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import { renameWithRetry } from '@askee/core'
 import { ensureCachedFolder } from './cache.ts'
 import { reportProgress, type ToolchainOutput } from './output.ts'
@@ -46,12 +48,20 @@ async function compile(driver: string, folder: string, output: ToolchainOutput):
   const settings = await readFile(join(driver, 'deps/defines.gypi'), 'utf8')
   const defines = [...settings.matchAll(/'([A-Z][^']*)'/g)].map(([, define]) => `-D${define}`)
   const [sqlite, object] = [join(driver, 'deps/sqlite3'), join(folder, 'sqlite3.o')]
-  await run('cc', ...defines, '-std=c99', '-D_GNU_SOURCE', '-c', join(sqlite, 'sqlite3.c'), '-o', object)
+  const source = join(folder, 'sqlite3.c')
+  await writeFile(source, await readSqliteSource(sqlite))
+  await run('cc', ...defines, '-std=c99', '-D_GNU_SOURCE', `-I${sqlite}`, '-c', source, '-o', object)
   const includes = [
     sqlite,
     dirname(createRequire(join(driver, 'package.json')).resolve('node-addon-api')),
     join(process.execPath, '../../include/node'),
   ].map((path) => `-I${path}`)
   await run('c++', ...ADDON_FLAGS, ...includes, join(driver, 'src/better_sqlite3.cpp'), object, '-o', LIBRARY)
-  for (const path of [scratch, object]) await rm(path, { recursive: true, force: true })
+  for (const path of [scratch, source, object]) await rm(path, { recursive: true, force: true })
+}
+
+/** Askee's package has the source compressed, and a checkout has it plain. */
+async function readSqliteSource(folder: string): Promise<Uint8Array> {
+  const path = join(folder, 'sqlite3.c')
+  return existsSync(path) ? readFile(path) : gunzipSync(await readFile(`${path}.gz`))
 }

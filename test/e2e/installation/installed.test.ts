@@ -73,7 +73,7 @@ describe.skipIf(process.platform === 'win32').each(SOURCES.slice(0, chooseCaseCo
       const lib = join(folder, 'lib/node_modules/askee/lib')
       expect(await readFile(join(lib, 'THIRD-PARTY-LICENSES'), 'utf8')).toContain('usrsctp')
       const sources = await readdir(join(lib, 'node_modules/better-sqlite3-multiple-ciphers/deps/sqlite3'))
-      expect(sources).toContain('sqlite3.c')
+      expect(sources).toContain('sqlite3.c.gz')
     })
 
     it('DSK-3 the installed package has the files of the browser tab', async () => {
