@@ -25,6 +25,7 @@ import { measureDishonesty } from './dishonesty.ts'
 import { describeSetup, formatMarkdownTable, writeFigures } from './documentation.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
+import { measureHistory } from './history.ts'
 import { measureIdleTraffic } from './idle-traffic.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
@@ -139,6 +140,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
   'M-35': [measurePythonPreparation],
+  'M-36': [measureHistory],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
