@@ -39,9 +39,17 @@ function emptyValue(schema: z.ZodType): unknown {
   return [undefined, null, 0, '', false, [], {}].find((value) => schema.safeParse(value).success)
 }
 
+interface CampaignKeys {
+  readonly id: string
+  readonly state: string
+  readonly idempotencyKey: string | undefined
+}
+
 /** A mock agent that serves the campaign routes on a socket. It computes nothing: `answer` gives each task's result. */
 export class MockAgent {
   readonly requests: CampaignSubmission[] = []
+  /** How often a client has listed all campaigns. */
+  fullListings = 0
   node = 'first'
   admission = 'anyone'
   /** How many volunteers the project has had. */
@@ -115,7 +123,8 @@ export class MockAgent {
   async #handle(request: IncomingMessage): Promise<unknown> {
     const body = await buffer(request)
     if (this.shouldCut()) return void request.socket.destroy()
-    const [, , route, id, action] = (request.url ?? '').split(/[/?]/)
+    const { pathname, searchParams } = new URL(request.url ?? '', 'http://agent')
+    const [, , route, id, action] = pathname.split('/')
     if (route === 'status') return this.#status()
     if (route === 'runs') return this.#run(id, body)
     if (route === 'blocks' && request.method === 'GET')
@@ -139,7 +148,17 @@ export class MockAgent {
     if (action === 'names') return { names: this.requests[Number(id?.[0])]?.taskNames }
     if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
-    return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+    return id === undefined ? this.#list(searchParams) : this.#results(Number(id[0]))
+  }
+
+  #list(query: URLSearchParams): unknown[] {
+    const all = this.requests.map((_, i) => this.#summary(i))
+    if (query.size === 0) this.fullListings++
+    if (query.size === 0 || this.isOlder) return all
+    const names = query.get('jobsOf')?.split(',')
+    return all.filter(({ id, state, idempotencyKey = id }) =>
+      names ? names.includes(id) || names.includes(idempotencyKey) : state === 'running',
+    )
   }
 
   #volunteers(): unknown {
@@ -187,6 +206,9 @@ export class MockAgent {
       ...(emptyValue(statusSchema) as object),
       node: this.node,
       features,
+      hasUsedAdmission: this.isOlder
+        ? undefined
+        : this.requests.some(({ job, admission }) => job?.format && !admission),
       uploadBytesPerSecond: this.uploadBytesPerSecond,
       storage: { bytes: 0, maxBytes: 2 ** 30 },
     }
@@ -228,7 +250,7 @@ export class MockAgent {
     return this.requests.push(request) - 1
   }
 
-  #summary(index: number): unknown {
+  #summary(index: number): CampaignKeys & Record<string, unknown> {
     const isRunning = this.#stalled.has(index) || this.reopened.length > 0
     const state = index === this.cancelledIndex ? 'cancelled' : isRunning ? 'running' : 'finished'
     const { inputs, idempotencyKey, admission, job } = this.requests[index] as CampaignSubmission

@@ -3,6 +3,7 @@ import type { CampaignId, Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { type Database, migrateDatabase } from '@askee/store'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { JobCatalog } from '../../requester/src/campaigns/catalog.ts'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import type { CampaignRequest, Requester } from '../src/index.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -92,7 +93,9 @@ it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
   const { requester, id, start } = await finishCampaign()
   await requester.stop()
   await requester.mesh.stop()
-  const columns = ['labels', 'ended', 'fetched'].map((name) => `ALTER TABLE campaigns DROP COLUMN ${name};`)
+  const columns = ['labels', 'ended', 'fetched', 'summary'].map(
+    (name) => `ALTER TABLE campaigns DROP COLUMN ${name};`,
+  )
   withJournal((database) =>
     database.exec(
       `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; DROP TABLE admission; DROP TABLE attributions; PRAGMA user_version = 7`,
@@ -102,6 +105,60 @@ it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
   const upgraded = await start()
   await cluster.time.until(() => summaryOf(upgraded, id)?.outcomes?.failed === 2)
   expect(summaryOf(upgraded, id)?.outcomes?.succeeded).toBe(1)
+})
+
+async function stopWhenTidy(requester: Awaited<ReturnType<Cluster['requester']>>): Promise<void> {
+  const countUntidy = (database: Database) =>
+    database.prepare('SELECT count(*) FROM campaigns WHERE NOT tidy').pluck().get()
+  await cluster.time.until(() => withJournal(countUntidy) === 0)
+  await requester.stop()
+  await requester.mesh.stop()
+}
+
+it('CMP-18 a start reads only the summary of an ended campaign', async () => {
+  const { requester, id, start } = await finishCampaign()
+  await requester.annotate(id, { fetched: true, job: { name: 'survey', okExit: [2] } })
+  const listed = requester.list()
+  await stopWhenTidy(requester)
+  withJournal((database) =>
+    database.exec("UPDATE records SET value = 'unreadable'; UPDATE campaigns SET manifest = x'00'"),
+  )
+  expect((await start()).list()).toEqual(listed)
+})
+
+it('CMP-18 derives a summary again if the agent stopped right after a change to its campaign', async () => {
+  const { requester, id, start } = await finishCampaign()
+  await stopWhenTidy(requester)
+  withJournal((database) => new JobCatalog(database).annotate(id, { job: { okExit: [1, 2] } }))
+  expect(summaryOf(await start(), id)?.outcomes).toMatchObject({ succeeded: 3, failed: 0 })
+  expect(
+    withJournal((database) => database.prepare('SELECT count(summary) FROM campaigns').pluck().get()),
+  ).toBe(1)
+})
+
+it('CMP-18 lists only the running campaigns, or the jobs of given ids and keys', async () => {
+  const { requester, id } = await finishCampaign()
+  const other = await requester.submit(request({ a: 0 }))
+  const later = await requester.submit(request({ d: 0 }, { job: { id } }))
+  await cluster.time.until(() => requester.list().every(({ ended }) => ended !== undefined))
+  const held = await requester.submit(request({ e: 0 }, { job: { id }, held: true }))
+  const idsOf = (only: 'running' | string[]) => requester.list(only).map((one) => one.id)
+  expect(idsOf('running')).toEqual([held])
+  for (const name of [id, later, held, 'key']) expect(idsOf([name])).toEqual([held, later, id])
+  expect([idsOf([other, 'unknown']), idsOf([])]).toEqual([[other], []])
+  await requester.delete([id], true)
+  expect([idsOf([held]), idsOf(['key'])]).toEqual([[held, later], []])
+})
+
+it('CMP-18 knows whether a job has used the admission mode of the project, until that job is deleted', async () => {
+  const { requester } = await finishCampaign()
+  expect(requester.totals()).toEqual({ campaigns: 1, hasUsedAdmission: false })
+  const id = await requester.submit(request({ a: 0 }, { job: { format: 'task' } }))
+  expect(requester.totals()).toEqual({ campaigns: 2, hasUsedAdmission: true })
+  await cluster.time.until(() => summaryOf(requester, id)?.ended !== undefined)
+  expect(requester.totals()).toEqual({ campaigns: 2, hasUsedAdmission: true })
+  await requester.delete([id], true)
+  expect(requester.totals()).toEqual({ campaigns: 1, hasUsedAdmission: false })
 })
 
 it('OPS-4 deletes only what has ended and was fetched, and frees its files and its key', async () => {

@@ -21,7 +21,9 @@ import type {
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
+  CampaignSelection,
   CampaignSummary,
+  CampaignTotals,
   JobWaits,
   Requester,
   RequesterHistory,
@@ -38,7 +40,7 @@ import { copyCampaign } from './campaigns/copy.ts'
 import { deleteCampaigns, listOwnBlocks } from './campaigns/deletion.ts'
 import { prepareCampaign } from './campaigns/draft.ts'
 import { openEvidence } from './campaigns/evidence.ts'
-import { assertOneNamePerTask, inheritFromJob } from './campaigns/jobs.ts'
+import { assertOneNamePerTask } from './campaigns/jobs.ts'
 import {
   buildAccusation,
   buildCampaignOverview,
@@ -47,8 +49,8 @@ import {
   type CampaignReportInput,
 } from './campaigns/report.ts'
 import { restoreCampaign } from './campaigns/restore.ts'
+import { storeCampaign } from './campaigns/store.ts'
 import { explainJob } from './campaigns/waits.ts'
-import { initialCoordinatorState, serializeStateRecords } from './coordinator/records.ts'
 import type { CoordinatorEffect } from './coordinator/state/events.ts'
 import type { StateRecordKey } from './coordinator/state/types.ts'
 import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
@@ -127,7 +129,12 @@ class JournalingRequester implements Requester {
     const { admissions, checkpoints, agreedCheckpoints } = this.#services
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
-    for (const stored of journal.load()) await this.#resume(stored)
+    for (const stored of journal.load()) {
+      if ('summary' in stored) {
+        this.#campaigns.end(stored.summary)
+        for (const node of stored.nodes) this.#registered.add(node)
+      } else await this.#resume(stored)
+    }
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     this.#reserveStorage()
@@ -183,33 +190,20 @@ class JournalingRequester implements Requester {
   }
 
   async #create({ idempotencyKey, taskNames, ...request }: CampaignRequest): Promise<CampaignId> {
-    const { journal, queue } = this.#started()
+    const services = this.#started()
+    const { journal, queue } = services
     assertOneNamePerTask(taskNames, request.inputs.length)
     this.admission.assertUsable(request.admission)
     // An empty journal is cheap to convert to the format that can shrink.
     if (this.#components.quota && journal.usedBytes() === 0) await this.#runCooperatively(journal.purge([]))
     const draft = await prepareCampaign(this.#components, request, this.#init, this.#validations)
-    const { signed, submitted, inputs, blobs, chunks, unpin } = draft
+    const { signed, submitted, inputs, chunks, unpin } = draft
     const { id } = signed
-    let replaced: CampaignId[] = []
+    let replaced: readonly CampaignId[]
     try {
-      const earlier = queue.campaignsOf(request.job?.id)
-      const { held, ...inherited } = inheritFromJob(request, earlier)
-      const state = {
-        ...initialCoordinatorState({ ...draft.config, ...inherited }),
-        ...(held && { isHeld: true as const }),
-      }
-      const joinJob = (): void => {
-        const records = serializeStateRecords(state, ['campaign'])
-        if (held)
-          journal.append([{ campaign: id, records, outputs: [], files: [], documents: [], judgements: [] }])
-        if (taskNames === undefined) return
-        journal.catalog.annotate(id, { taskNames })
-        const names = new Set(taskNames)
-        replaced = earlier.map((one) => one.id).filter((one) => journal.catalog.replaceTasks(one, names))
-      }
-      const written = { id, manifest: signed.bytes, submitted, idempotencyKey }
-      await this.#runCooperatively(journal.create(written, state.config, blobs, joinJob))
+      const stored = await storeCampaign(services, draft, { ...request, idempotencyKey, taskNames })
+      const { state } = stored
+      replaced = stored.replaced
       const about = { signed, inputs, submitted, state, routes: this.#routes.open(signed.manifest.kind) }
       this.#open({ ...createCampaign(about, this.#init.silence), chunks, unpin })
     } catch (error) {
@@ -220,8 +214,12 @@ class JournalingRequester implements Requester {
     return id
   }
 
-  list(): readonly CampaignSummary[] {
-    return this.#services?.queue.list() ?? []
+  list(only?: CampaignSelection): readonly CampaignSummary[] {
+    return this.#services?.queue.list(only) ?? []
+  }
+
+  totals(): CampaignTotals {
+    return this.#services?.queue.totals() ?? { campaigns: 0, hasUsedAdmission: false }
   }
 
   async annotate(id: CampaignId, change: CampaignAnnotation): Promise<void> {

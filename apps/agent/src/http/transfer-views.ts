@@ -19,7 +19,8 @@ export function withTransfers<T extends Campaign>(
 
 export function listCampaignsWithTransfers(
   requester: Pick<Requester, 'list' | 'transfers'>,
+  only?: Parameters<Requester['list']>[0],
 ): (CampaignSummary & TransfersField)[] {
   const transfers = requester.transfers()
-  return requester.list().map((campaign) => withTransfers(campaign, transfers))
+  return requester.list(only).map((campaign) => withTransfers(campaign, transfers))
 }

@@ -131,14 +131,16 @@ function usageView(
 }
 
 /** Lists the running campaigns and counts the others. */
-export function summarizeCampaigns(all: ReturnType<Requester['list']>): NodeStatusView['campaigns'] {
-  const running = all.filter(({ state }) => state === 'running')
+export function summarizeCampaigns(
+  running: ReturnType<Requester['list']>,
+  total: number,
+): NodeStatusView['campaigns'] {
   return {
     running: running.map(({ volunteers, ...campaign }) => ({
       ...campaign,
       volunteers: { ...volunteers, engines: { ...volunteers.engines } },
     })),
-    over: all.length - running.length,
+    over: total - running.length,
   }
 }
 

@@ -30,7 +30,9 @@ export class JobCampaigns {
 
   /** Returns why the job cannot advance, if the agent reports a reason, and the notices that are new. */
   async poll(): Promise<{ stalled: string | undefined; notices: JobNotice[] }> {
-    const campaigns = (await this.client.campaigns().catch(() => [])).filter(({ id }) => this.#ids.has(id))
+    const campaigns = (await this.client.campaigns([...this.#ids]).catch(() => [])).filter(({ id }) =>
+      this.#ids.has(id),
+    )
     const elapsed = performance.now() - (this.#waitingSince ?? performance.now())
     const waits = await this.#waits.poll(campaigns, elapsed).catch(() => [])
     const messages = waits.map(({ phrase }) => withFlags(phrase))

@@ -4,6 +4,11 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
 import { admissionModeSchema } from './admission.ts'
+import {
+  type CampaignSelection,
+  campaignSelectionSchema,
+  listSelectedCampaigns,
+} from './campaign-selection.ts'
 import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
 import {
   campaignChangeSchema,
@@ -378,7 +383,9 @@ export const campaignRoutes = {
   }),
   campaigns: get('/v1/campaigns', {
     summary: 'Campaigns of this node, without their tasks',
+    query: campaignSelectionSchema,
     response: campaignListSchema,
+    client: (send) => (only?: CampaignSelection) => listSelectedCampaigns((query) => send({ query }), only),
   }),
   campaign: get('/v1/campaigns/:id', {
     summary: 'One campaign with its tasks',

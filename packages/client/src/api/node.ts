@@ -166,6 +166,8 @@ export const statusSchema = z.object({
   }),
   /** The campaigns that this node submitted. */
   campaigns: z.object({ running: campaignListSchema, over: z.number().int() }),
+  /** Whether any job was submitted under the project's admission mode. Absent up to 0.6.0. */
+  hasUsedAdmission: z.boolean().optional(),
   audit: auditHealthSchema,
 })
 export type NodeStatusView = z.output<typeof statusSchema>

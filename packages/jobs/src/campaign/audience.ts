@@ -21,7 +21,7 @@ export async function listAudienceNotes(
 ): Promise<JobNotice[]> {
   if (!hasAgentFeature(status, 'admission')) return []
   const notes: JobNotice[] = []
-  if (options.admit === undefined && (await isFirstJob(client)))
+  if (options.admit === undefined && (await isFirstJob(client, status)))
     notes.push(note('admission', describeAdmission((await client.admission()).mode)))
   for (const advice of [await noteShortage(client, options), await adviseAdaptive(client, options, tasks)])
     if (advice !== undefined) notes.push(advice)
@@ -53,6 +53,7 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
 }
 
 /** Jobs with a mode of their own do not count, nor do those of versions without admission, which recorded no format. */
-async function isFirstJob(client: ControlClient): Promise<boolean> {
+async function isFirstJob(client: ControlClient, { hasUsedAdmission }: NodeStatusView): Promise<boolean> {
+  if (hasUsedAdmission !== undefined) return !hasUsedAdmission
   return (await client.campaigns()).every(({ job, admission }) => !job?.format || admission)
 }

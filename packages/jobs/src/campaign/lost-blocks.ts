@@ -20,7 +20,7 @@ export function resendLostBlocks(
   let tried = new Set<string>()
   let isPolling = false
   const poll = async (): Promise<void> => {
-    const listed = (await client.campaigns()).filter(({ id }) => campaigns.includes(id))
+    const listed = (await client.campaigns('running')).filter(({ id }) => campaigns.includes(id))
     const all = new Set(listed.flatMap(({ lostBlocks = [] }) => lostBlocks))
     const lost = all.difference(tried)
     tried = all

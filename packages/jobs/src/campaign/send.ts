@@ -315,7 +315,7 @@ export async function warnAboutOtherCampaigns(
   own: ReadonlySet<string>,
 ): Promise<void> {
   // A command that failed here would be repeated, although its campaign exists.
-  const all = await client.campaigns().catch(() => [])
+  const all = await client.campaigns('running').catch(() => [])
   const running = all.filter(({ state, held }) => state === 'running' && !held)
   const ownPriority = running.find(({ id }) => own.has(id))?.priority ?? 0
   const campaigns = running

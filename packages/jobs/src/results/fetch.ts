@@ -220,7 +220,7 @@ export async function confirmFetched(
     ([, { campaign }]) => campaign,
   )
   try {
-    for (const job of groupJobs(listed ?? (await client.campaigns()))) {
+    for (const job of groupJobs(listed ?? (await client.campaigns([...written.keys()])))) {
       if (!job.campaigns.some(({ id }) => written.has(id))) continue
       const isDone = job.succeeded + job.failed === job.tasks
       for (const { id, state, fetched, outcomes, accepted } of job.campaigns) {

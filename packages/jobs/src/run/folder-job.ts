@@ -111,7 +111,11 @@ export class FolderJob {
   async followCancellation(sent: readonly string[]): Promise<boolean> {
     const [newest, ...earlier] = sent.toReversed()
     if (newest === undefined || earlier.length === 0) return false
-    const listed = await retryAcrossAgentRestarts(this.#client, () => this.#client.campaigns(), this.#emit)
+    const listed = await retryAcrossAgentRestarts(
+      this.#client,
+      () => this.#client.campaigns(earlier),
+      this.#emit,
+    )
     const stopped = listed.find(({ id, state }) => state === 'cancelled' && earlier.includes(id))
     if (stopped === undefined) return false
     await this.#client.cancelled(newest, stopped.cancelled ?? 'cancelled').catch(ignoreEnded)

@@ -199,7 +199,8 @@ class Campaign(Iterator[Result], Queued):
 
     def _is_computing(self) -> bool:
         """Whether a volunteer has reported progress on an unfinished task, and the campaign is not held."""
-        found: Any = next((one for one in self._agent.ask("GET", "/v1/campaigns") if one["id"] == self.id), {})
+        running = self._agent.ask("GET", "/v1/campaigns?state=running")
+        found: Any = next((one for one in running if one["id"] == self.id), {})
         return found.get("state") == "running" and "progress" in found and not found.get("held")
 
     def _schedule(self, change: dict[str, int]) -> None:
@@ -276,7 +277,7 @@ class Campaign(Iterator[Result], Queued):
                 continue
             due = now + min(max(_MIN_REPORT_SECONDS, (now - started) / 4), _MAX_REPORT_SECONDS)
             try:
-                campaigns = self._agent.ask("GET", "/v1/campaigns")
+                campaigns = self._agent.ask("GET", "/v1/campaigns?state=running")
             except AskeeError:
                 return
             self._warn_about_volunteers()

@@ -237,7 +237,7 @@ export function openBackupService(
     const reachable = checked.filter(({ problem }) => problem === null)
     // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
     const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
-    const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
+    const period = requester.list('running').length > 0 ? busy : DAY
     const isDue = ({ last }: BackupTargetState): boolean =>
       hasElapsed(last?.at, period) || (last?.at ?? 0) <= admissionChangedAt
     const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))

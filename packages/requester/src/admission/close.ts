@@ -25,7 +25,7 @@ export function closeAdmission(
         const isOwn = record.isOwn === false ? false : undefined
         store.write(['member', node, { ...record, decision, isOwn }])
       }
-      database.exec(`UPDATE campaigns SET config = json_set(config, '$.admission', 'approved')
+      database.exec(`UPDATE campaigns SET summary = NULL, config = json_set(config, '$.admission', 'approved')
         WHERE config ->> 'admission' IS NOT NULL`)
     })()
     return true

@@ -17,6 +17,15 @@ import type { CampaignEvidence } from './evidence.ts'
 import type { RequesterHistory } from './history.ts'
 import type { JobWaits } from './waits.ts'
 
+/** The running campaigns, or all campaigns of the jobs that have one of these campaign ids or idempotency keys. */
+export type CampaignSelection = 'running' | readonly string[]
+
+export interface CampaignTotals {
+  readonly campaigns: number
+  /** Whether any job was submitted under the project's admission mode, instead of a mode of its own. */
+  readonly hasUsedAdmission: boolean
+}
+
 /** A volunteer's offer and current load in one campaign. */
 export interface VolunteerLoad {
   readonly campaign: CampaignId
@@ -55,8 +64,9 @@ export interface Requester extends Startable {
    * if the module and inputs do not fit into the block store, `compute/unknown-input`
    */
   submit(request: CampaignRequest): Promise<CampaignId>
-  /** All campaigns, newest first. */
-  list(): readonly CampaignSummary[]
+  /** All campaigns, newest first. The cost of a selection does not depend on the number of other ended campaigns. */
+  list(only?: CampaignSelection): readonly CampaignSummary[]
+  totals(): CampaignTotals
   /**
    * Resolves a campaign id, or a unique prefix of at least four characters.
    * @throws AskeeError `compute/unknown-campaign`, or `compute/ambiguous-campaign` with the candidates

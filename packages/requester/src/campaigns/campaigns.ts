@@ -1,4 +1,4 @@
-import type { CampaignId } from '@askee/core'
+import { type CampaignId, getOrInsert } from '@askee/core'
 import type { CampaignSummary } from '../api.ts'
 import type { Journal, JournaledKey } from '../journal/journal.ts'
 import type { Campaign } from './campaign.ts'
@@ -8,53 +8,73 @@ import { readManifest } from './restore.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignLookupFields {
-  summary: CampaignSummary
+  readonly summary: CampaignSummary
 }
 
 /** All campaigns of this node, in the order in which they were submitted. */
 export class CampaignRegistry {
   readonly #all = new Map<CampaignId, Campaign | EndedCampaign>()
-  /** The campaign of each idempotency key, including those that are still being created. */
-  readonly #byKey = new Map<string, Promise<CampaignId>>()
+  /** The campaigns that are still running or have undelivered settlements. */
+  readonly #current = new Map<CampaignId, Campaign>()
+  /** The position of each campaign in `#all`, for sorting a selection. */
+  readonly #positions = new Map<CampaignId, number>()
+  #nextPosition = 0
+  /** For each job, the ended campaigns that name it in `job.id`. */
+  readonly #endedParts = new Map<string, Set<CampaignId>>()
+  /** The number of ended campaigns for which {@link usesProjectAdmission} is true. */
+  #endedWithProjectAdmission = 0
+  /** The campaigns that are still being created, by idempotency key. */
+  readonly #creating = new Map<string, Promise<CampaignId>>()
   readonly #keys = new Map<CampaignId, string>()
+  readonly #idsByKey = new Map<string, CampaignId>()
+
+  get size(): number {
+    return this.#all.size
+  }
+
+  get hasEndedWithProjectAdmission(): boolean {
+    return this.#endedWithProjectAdmission > 0
+  }
 
   restoreKeys(keys: Iterable<JournaledKey>): void {
-    for (const { id, key } of keys) {
-      this.#byKey.set(key, Promise.resolve(id))
-      this.#keys.set(id, key)
-    }
+    for (const { id, key } of keys) this.#setKey(id, key)
   }
 
   /** Calls `create`, unless a call with the same idempotency key has succeeded or is under way. A failure frees the key. */
   createOnce(key: string | undefined, create: () => Promise<CampaignId>): Promise<CampaignId> {
     if (key === undefined) return create()
-    const earlier = this.#byKey.get(key)
+    const existing = this.#idsByKey.get(key)
+    const earlier = existing === undefined ? this.#creating.get(key) : Promise.resolve(existing)
     if (earlier !== undefined) return earlier
     const created = create()
-    this.#byKey.set(key, created)
-    created.then(
-      (id) => this.#keys.set(id, key),
-      // After a restart, the key may belong to a later call.
-      () => this.#byKey.get(key) === created && this.#byKey.delete(key),
-    )
+    this.#creating.set(key, created)
+    // After a restart, the key may belong to a later call.
+    const release = () => this.#creating.get(key) === created && this.#creating.delete(key)
+    created.then((id) => {
+      this.#setKey(id, key)
+      release()
+    }, release)
     return created
   }
 
   add(campaign: Campaign): void {
-    this.#all.set(campaign.signed.id, campaign)
+    this.#put(campaign)
+    this.#current.set(campaign.signed.id, campaign)
   }
 
   /** Replaces a fully settled campaign with its summary to free memory. */
-  end(campaign: CampaignReportInput, summary: CampaignSummary): void {
-    const { id, manifest } = campaign.signed
-    const signed = { id, manifest: { purpose: manifest.purpose } }
-    this.#all.set(id, { signed, summary })
+  end(summary: CampaignSummary): void {
+    const { id, purpose, job } = summary
+    this.#unindex(id)
+    this.#put({ signed: { id, manifest: { purpose } }, summary })
+    if (job?.id !== undefined) getOrInsert(this.#endedParts, job.id, () => new Set()).add(id)
+    if (usesProjectAdmission(summary)) this.#endedWithProjectAdmission++
   }
 
   delete(id: CampaignId): void {
-    this.#all.delete(id)
-    this.#byKey.delete(this.#keys.get(id) ?? '')
-    this.#keys.delete(id)
+    this.#unindex(id)
+    this.#idsByKey.delete(this.#keys.get(id) ?? '')
+    for (const map of [this.#all, this.#positions, this.#keys]) map.delete(id)
   }
 
   /** The campaign's summary, if it has ended and is fully settled. */
@@ -64,19 +84,18 @@ export class CampaignRegistry {
   }
 
   clear(): void {
-    this.#all.clear()
-    this.#byKey.clear()
-    this.#keys.clear()
+    for (const map of [this.#all, this.#current, this.#positions, this.#endedParts]) map.clear()
+    for (const map of [this.#creating, this.#keys, this.#idsByKey]) map.clear()
+    this.#endedWithProjectAdmission = 0
   }
 
   /** The campaign, if it is still running or has undelivered settlements. O(1). */
   current(id: CampaignId): Campaign | undefined {
-    const campaign = this.#all.get(id)
-    return campaign === undefined || isEnded(campaign) ? undefined : campaign
+    return this.#current.get(id)
   }
 
   currents(): Campaign[] {
-    return [...this.#all.values()].filter((campaign): campaign is Campaign => !isEnded(campaign))
+    return [...this.#current.values()]
   }
 
   running(): Campaign[] {
@@ -104,18 +123,57 @@ export class CampaignRegistry {
     return { state: stored.state, submitted: stored.submitted, signed: readManifest(stored) }
   }
 
-  /** Summaries of all campaigns, newest first. */
-  list(summarize: (campaign: Campaign) => CampaignSummary): CampaignSummary[] {
-    return [...this.#all.values()].reverse().map((campaign) => {
+  /** The campaign with exactly this id or idempotency key. */
+  resolve(name: string): CampaignId | undefined {
+    return this.#all.has(name as CampaignId) ? (name as CampaignId) : this.#idsByKey.get(name)
+  }
+
+  /** The ended campaigns that name the job in `job.id`. */
+  endedPartsOf(job: string): Iterable<CampaignId> {
+    return this.#endedParts.get(job) ?? []
+  }
+
+  /** Summaries of the given campaigns, or of all, newest first. */
+  list(summarize: (campaign: Campaign) => CampaignSummary, ids?: Iterable<CampaignId>): CampaignSummary[] {
+    const positionOf = (id: CampaignId): number => this.#positions.get(id) ?? 0
+    const sorted = ids ? [...ids].sort((a, b) => positionOf(a) - positionOf(b)) : [...this.#all.keys()]
+    return sorted.reverse().flatMap((id) => {
+      const campaign = this.#all.get(id)
+      if (campaign === undefined) return []
       const summary = isEnded(campaign) ? campaign.summary : summarize(campaign)
-      const idempotencyKey = this.#keys.get(summary.id)
-      if (idempotencyKey === undefined || summary.idempotencyKey === idempotencyKey) return summary
-      const keyed = { ...summary, idempotencyKey }
-      // An optimizer leaves thousands of ended campaigns, and each of its submissions lists them.
-      if (isEnded(campaign)) campaign.summary = keyed
-      return keyed
+      const idempotencyKey = this.#keys.get(id)
+      return idempotencyKey === undefined ? summary : { ...summary, idempotencyKey }
     })
   }
+
+  #setKey(id: CampaignId, key: string): void {
+    this.#keys.set(id, key)
+    this.#idsByKey.set(key, id)
+  }
+
+  #put(campaign: Campaign | EndedCampaign): void {
+    const { id } = campaign.signed
+    getOrInsert(this.#positions, id, () => this.#nextPosition++)
+    this.#all.set(id, campaign)
+  }
+
+  #unindex(id: CampaignId): void {
+    this.#current.delete(id)
+    const summary = this.ended(id)
+    if (summary === undefined) return
+    if (usesProjectAdmission(summary)) this.#endedWithProjectAdmission--
+    const job = summary.job?.id ?? ''
+    const parts = this.#endedParts.get(job)
+    if (parts?.delete(id) && parts.size === 0) this.#endedParts.delete(job)
+  }
+}
+
+/** False for a campaign with a mode of its own, and for those of versions without admission, which recorded no format. */
+export function usesProjectAdmission({
+  job,
+  admission,
+}: { readonly [Key in 'job' | 'admission']?: CampaignSummary[Key] | undefined }): boolean {
+  return job?.format !== undefined && admission === undefined
 }
 
 function isEnded(campaign: Campaign | EndedCampaign): campaign is EndedCampaign {

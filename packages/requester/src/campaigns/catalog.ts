@@ -56,6 +56,7 @@ export class JobCatalog {
   annotate(id: CampaignId, { job, taskNames, fetched }: CampaignAnnotation): void {
     const write = (sql: string, value: unknown) => this.#database.prepare(sql).run(JSON.stringify(value), id)
     this.#database.transaction(() => {
+      this.#discardSummary(id)
       if (job) write('UPDATE campaigns SET labels = ? WHERE id = ?', { ...this.get(id).job, ...job })
       if (fetched !== undefined) write('UPDATE campaigns SET fetched = ? WHERE id = ?', Number(fetched))
       if (taskNames) write('INSERT OR REPLACE INTO task_names (names, campaign) VALUES (?, ?)', taskNames)
@@ -91,9 +92,15 @@ export class JobCatalog {
   /** Records the exit codes of all of a campaign's {@link unreadOutputs}. */
   completeExitCodes(id: CampaignId, tails: ReadonlyMap<Digest, Uint8Array>): void {
     this.#database.transaction(() => {
+      this.#discardSummary(id)
       this.#database.prepare('DELETE FROM exit_codes WHERE campaign = ? AND code IS NULL').run(id)
       for (const [digest, tail] of tails) this.recordExitCode(id, digest, tail)
     })()
+  }
+
+  /** Call it in the transaction that outdates the summary, because the agent may stop before the new one is stored. */
+  #discardSummary(id: CampaignId): void {
+    this.#database.prepare('UPDATE campaigns SET summary = NULL WHERE id = ?').run(id)
   }
 
   #read(id: CampaignId): CatalogEntry {

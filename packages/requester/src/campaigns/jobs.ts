@@ -1,12 +1,20 @@
-import { AskeeError, type CampaignId, type Digest } from '@askee/core'
+import { AskeeError, type CampaignId, type Digest, errorText, type NodeId } from '@askee/core'
 import { formatCount } from '@askee/core/text'
-import type { CampaignAnnotation, CampaignRequest, CampaignSummary, QueueEntry, TaskNames } from '../api.ts'
+import type {
+  CampaignAnnotation,
+  CampaignRequest,
+  CampaignSelection,
+  CampaignSummary,
+  CampaignTotals,
+  QueueEntry,
+  TaskNames,
+} from '../api.ts'
 import type { RequesterContext } from '../context.ts'
 import type { CoordinatorEffect } from '../coordinator/state/events.ts'
 import type { TaskRecord } from '../coordinator/state/task.ts'
 import type { CampaignBlockIndex } from '../transfers/campaign-blocks.ts'
 import type { Campaign } from './campaign.ts'
-import type { CampaignRegistry } from './campaigns.ts'
+import { type CampaignRegistry, usesProjectAdmission } from './campaigns.ts'
 import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
 import { ObstacleFinder, type Obstacles } from './obstacles.ts'
 import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
@@ -27,14 +35,25 @@ export class JobQueue {
     this.#ctx = ctx
   }
 
-  list(): CampaignSummary[] {
-    const obstacles = new ObstacleFinder(this.#ctx)
-    return this.#ctx.campaigns.list((campaign) => this.summarize(campaign, obstacles))
+  list(only?: CampaignSelection): CampaignSummary[] {
+    const { campaigns } = this.#ctx
+    if (only === undefined) return this.#summarizeAll()
+    if (only === 'running') return this.#summarizeAll(campaigns.running().map(({ signed }) => signed.id))
+    const named = only.flatMap((name) => campaigns.resolve(name) ?? [])
+    return this.#summarizeAll(this.#partsOf(new Set(named.map((id) => this.#jobOf(id)))))
+  }
+
+  totals(): CampaignTotals {
+    const { campaigns, journal } = this.#ctx
+    const uses = ({ signed, state }: Campaign): boolean =>
+      usesProjectAdmission({ job: journal.catalog.get(signed.id).job, admission: state.config.admission })
+    const hasUsedAdmission = campaigns.hasEndedWithProjectAdmission || campaigns.currents().some(uses)
+    return { campaigns: campaigns.size, hasUsedAdmission }
   }
 
   /** A job's campaigns, newest first. */
   campaignsOf(job: string | undefined): CampaignSummary[] {
-    return job === undefined ? [] : this.list().filter((one) => (one.job?.id ?? one.id) === job)
+    return job === undefined ? [] : this.#summarizeAll(this.#partsOf(new Set([job])))
   }
 
   summarize(campaign: CampaignReportInput, obstacles = new ObstacleFinder(this.#ctx)): CampaignSummary {
@@ -63,10 +82,18 @@ export class JobQueue {
     return { ...(job && { job }), ...obstacles.find(id) }
   }
 
-  /** Keeps only the summary of a fully settled campaign in memory. */
+  /** Keeps only the summary of a fully settled campaign in memory, and stores it for the next start. */
   archive(campaign: CampaignReportInput, ended?: number): void {
-    this.#ctx.campaigns.end(campaign, { ...(ended !== undefined && { ended }), ...this.summarize(campaign) })
-    this.#ctx.journal.catalog.evict(campaign.signed.id)
+    const { campaigns, journal, logger } = this.#ctx
+    const summary = { ...(ended !== undefined && { ended }), ...this.summarize(campaign) }
+    campaigns.end(summary)
+    journal.catalog.evict(summary.id)
+    try {
+      journal.archive({ summary, nodes: Object.keys(campaign.state.nodes) as NodeId[] })
+    } catch (error) {
+      // The next start derives the summary again.
+      logger.debug({ error: errorText(error) }, 'the summary of a job was not stored')
+    }
   }
 
   /** Updates an archived summary after a change in the catalog. */
@@ -119,6 +146,26 @@ export class JobQueue {
       journal.catalog.completeExitCodes(id, tails)
       await this.refresh(id)
     }
+  }
+
+  #summarizeAll(ids?: Iterable<CampaignId>): CampaignSummary[] {
+    const obstacles = new ObstacleFinder(this.#ctx)
+    return this.#ctx.campaigns.list((campaign) => this.summarize(campaign, obstacles), ids)
+  }
+
+  #jobOf(id: CampaignId): string {
+    const { campaigns, journal } = this.#ctx
+    return (campaigns.ended(id) ?? journal.catalog.get(id)).job?.id ?? id
+  }
+
+  /** Finds the campaigns of jobs without visiting the ended campaigns of others. */
+  #partsOf(jobs: ReadonlySet<string>): CampaignId[] {
+    const { campaigns } = this.#ctx
+    const candidates = new Set([
+      ...campaigns.currents().map(({ signed }) => signed.id),
+      ...[...jobs].flatMap((job) => [campaigns.resolve(job) ?? [], [...campaigns.endedPartsOf(job)]].flat()),
+    ])
+    return [...candidates].filter((id) => jobs.has(this.#jobOf(id)))
   }
 }
 

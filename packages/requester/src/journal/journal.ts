@@ -1,5 +1,6 @@
 import { type CampaignId, type Digest, digestOf, type NodeId, type Timestamp } from '@askee/core'
-import { type Database, reclaimSpace, usedDatabaseBytes } from '@askee/store'
+import { commitInBackground, type Database, reclaimSpace, usedDatabaseBytes } from '@askee/store'
+import type { CampaignSummary } from '../api.ts'
 import { JobCatalog } from '../campaigns/catalog.ts'
 import { restoreState, type StateRecord } from '../coordinator/records.ts'
 import type { CoordinatorConfig, CoordinatorState } from '../coordinator/state/state.ts'
@@ -32,6 +33,13 @@ export interface JournaledCampaign {
   readonly isTidy: boolean
 }
 
+/** All that a start needs of a campaign that has ended and is fully settled. */
+export interface ArchivedCampaign {
+  readonly summary: CampaignSummary
+  /** The nodes that registered for it. */
+  readonly nodes: readonly NodeId[]
+}
+
 /** The id differs from the manifest's if the campaign is a copy. */
 export type JournaledManifest = Pick<JournaledCampaign, 'id' | 'manifest'>
 
@@ -61,8 +69,13 @@ export interface Journal {
   ): Generator<void>
   /** Writes all entries in one transaction (group commit). */
   append(entries: readonly JournalEntry[]): void
-  /** All campaigns, oldest first. They are read lazily, because together they may not fit in memory. */
-  load(): Iterable<JournaledCampaign>
+  /**
+   * All campaigns, oldest first. Of a tidy campaign with a stored summary, only that is read. The others are read lazily, because
+   * together they may not fit in memory.
+   */
+  load(): Iterable<JournaledCampaign | (ArchivedCampaign & Pick<JournaledCampaign, 'id'>)>
+  /** Stores a summary without waiting for the disk. If it is lost, `load` returns the whole campaign. */
+  archive(campaign: ArchivedCampaign): void
   /** The idempotency key of each campaign that has one. */
   idempotencyKeys(): Iterable<JournaledKey>
   /** Reads a campaign, yielding after each page of records. */
@@ -143,6 +156,7 @@ export function createJournal(database: Database): Journal {
     `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
   const selectCampaign = database.prepare('SELECT config FROM campaigns WHERE id = ?')
+  const putSummary = database.prepare('UPDATE campaigns SET summary = ? WHERE id = ?')
   const selectKeys = database.prepare(
     "SELECT id, config ->> 'idempotencyKey' AS key FROM campaigns WHERE key IS NOT NULL",
   )
@@ -240,8 +254,14 @@ export function createJournal(database: Database): Journal {
         database.prepare(selectOrphans(table)).pluck().all(),
       )
       runGeneratorToEnd(deleteData(new Set(orphans)))
-      const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
-      for (const { id } of rows as { id: CampaignId }[]) yield runGeneratorToEnd(reading(id))
+      const rows = database
+        .prepare('SELECT id, iif(tidy, summary, NULL) AS summary FROM campaigns ORDER BY submitted, id')
+        .all() as { id: CampaignId; summary: string | null }[]
+      for (const { id, summary } of rows)
+        yield summary === null ? runGeneratorToEnd(reading(id)) : { id, ...JSON.parse(summary) }
+    },
+    archive(campaign) {
+      commitInBackground(database, () => putSummary.run(JSON.stringify(campaign), campaign.summary.id))
     },
     idempotencyKeys: () => selectKeys.all() as JournaledKey[],
     reading,

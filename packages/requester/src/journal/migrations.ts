@@ -139,4 +139,10 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     version: 11,
     sql: '',
   },
+  {
+    // What a start needs of an ended campaign, as JSON. NULL makes the next start derive it from the records, so a migration
+    // that changes a summary's fields must reset it.
+    version: 12,
+    sql: 'ALTER TABLE campaigns ADD COLUMN summary TEXT;',
+  },
 ]

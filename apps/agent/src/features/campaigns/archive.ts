@@ -17,7 +17,7 @@ export function archiveJobResults(requester: Requester, id: CampaignId): Readabl
   const closed = new AbortController()
   stream.once('close', () => closed.abort())
   const fill = async (): Promise<void> => {
-    for (const part of findJobOfCampaign(requester.list(), id)?.campaigns ?? []) {
+    for (const part of findJobOfCampaign(requester.list([id]), id)?.campaigns ?? []) {
       for await (const { path, read } of listFiles(
         requester,
         await requester.overview(part.id as CampaignId),

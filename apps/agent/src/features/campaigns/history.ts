@@ -7,7 +7,8 @@ type Names = ReadonlyMap<NodeId | null, string | undefined>
 
 export function createHistoryHandlers(requester: Requester): RouteHandlers<typeof historyRoutes> {
   const findCampaign = (prefix: string): { campaign: CampaignSummary; all: readonly CampaignSummary[] } => {
-    const [id, all] = [requester.find(prefix), requester.list()]
+    const id = requester.find(prefix)
+    const all = requester.list([id])
     return { campaign: all.find((one) => one.id === id) as CampaignSummary, all }
   }
   const readNames = (): Names =>

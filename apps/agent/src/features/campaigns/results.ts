@@ -74,7 +74,7 @@ async function* streamResults(
       if (end !== undefined) wakeUp.resolve()
     }
     if (end.error !== undefined) throw end.error
-    const { state = 'finished' } = requester.list().find((campaign) => campaign.id === id) ?? {}
+    const { state = 'finished' } = requester.list([id]).find((campaign) => campaign.id === id) ?? {}
     if (state !== 'running') yield { type: 'over', state }
   } finally {
     unsubscribe()

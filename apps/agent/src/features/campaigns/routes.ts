@@ -126,7 +126,8 @@ export function createCampaignHandlers(
       })
       return { id }
     },
-    campaigns: () => listCampaignsWithTransfers(requester).map(withTimeLeft),
+    campaigns: ({ query: { jobsOf, state } }) =>
+      listCampaignsWithTransfers(requester, state ?? jobsOf?.split(',')).map(withTimeLeft),
     scheduleCampaign: async ({ params, body }) =>
       withTimeLeft(await requester.schedule(requester.find(params.id), body)),
     annotateCampaign: async ({ params, body }) =>
@@ -183,7 +184,7 @@ export function createCampaignHandlers(
     runNotices: async ({ params, query }) => {
       const id = requester.find(params.id)
       const { listWaitNotices } = await import('@askee/jobs')
-      const campaign = requester.list().find((one) => one.id === id)
+      const campaign = requester.list([id]).find((one) => one.id === id)
       return { notices: campaign ? await listWaitNotices(client, campaign, query.idleMs) : [] }
     },
     peerFeatures: async () => ({ largeOutputs: await probeLargeOutputs() }),

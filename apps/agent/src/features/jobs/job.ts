@@ -105,7 +105,7 @@ export class DashboardJob {
       names[campaign][index] = name
     }
     // The campaigns of an earlier version's job can be deleted one by one.
-    const stored = new Set<string>(this.#components.requester.list().map(({ id }) => id))
+    const stored = new Set<string>(this.#components.requester.list(summary.campaigns).map(({ id }) => id))
     return {
       ...summary,
       campaigns: summary.campaigns.filter((id) => stored.has(id)),
@@ -240,11 +240,13 @@ export class DashboardJob {
     // A run that ended during a submission has recorded only the key.
     const keys = this.#record.idempotencyKeys
     return this.#components.requester
-      .list()
+      .list([...campaigns, ...keys])
       .filter(({ id, idempotencyKey = '' }) => campaigns.has(id) || keys.has(idempotencyKey))
   }
 
   async #runningCampaigns(): Promise<CampaignId[]> {
+    // This spares a start the run record of every ended job.
+    if (this.#components.requester.list('running').length === 0) return []
     return (await this.#storedCampaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
   }
 

@@ -20,13 +20,14 @@ export function createProgressHandlers(
   }
   return {
     campaignTasks: ({ params, query }) => {
-      const all = requester.list()
-      const ids = findJobOfCampaign(all, requester.find(params.id))?.campaigns.map(({ id }) => id)
+      const campaign = requester.find(params.id)
+      const all = requester.list([campaign])
+      const ids = findJobOfCampaign(all, campaign)?.campaigns.map(({ id }) => id)
       return readTasks(pick(all, ids ?? []), query)
     },
     jobTasks: async ({ params, query }) => {
       const { campaigns, names } = await jobs.get(params.id).view()
-      return readTasks(pick(requester.list(), campaigns), query, names)
+      return readTasks(pick(requester.list(campaigns), campaigns), query, names)
     },
     campaignProgress: async ({ params }) => {
       const id = requester.find(params.id)

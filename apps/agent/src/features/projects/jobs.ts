@@ -3,7 +3,7 @@ import type { Requester } from '@askee/compute'
 import type { Clock } from '@askee/core'
 import type { JobProgress } from '@askee/projects/content'
 
-/** However many volunteers ask, the campaigns are listed at most once in this period. */
+/** However many volunteers ask, a job's campaigns are listed at most once in this period. */
 const CACHE_MS = 1000
 /** Listing reads every task of the running campaigns, so the period grows with them. */
 const CACHE_MS_PER_TASK = 0.02
@@ -15,14 +15,19 @@ export function createJobFinder(
   clock: Clock,
   requester: Pick<Requester, 'list' | 'find'>,
 ): (campaign: string) => Job | null {
-  let jobs = new Map<string, Job>()
+  const jobs = new Map<string, Job>()
+  let listedAt = 0
   let validUntil = Number.NEGATIVE_INFINITY
   return (campaign) => {
-    if (clock.monotonic() >= validUntil || (!jobs.has(campaign) && exists(requester, campaign))) {
-      const all = requester.list()
+    if (clock.monotonic() >= validUntil) {
+      jobs.clear()
+      validUntil = clock.monotonic() + CACHE_MS
+      listedAt = clock.monotonic()
+    }
+    if (!jobs.has(campaign) && exists(requester, campaign)) {
+      const all = requester.list([campaign])
       const open = all.reduce((sum, { state, tasks }) => sum + (state === 'running' ? tasks : 0), 0)
-      validUntil = clock.monotonic() + Math.max(CACHE_MS, open * CACHE_MS_PER_TASK)
-      jobs = new Map()
+      validUntil = Math.max(validUntil, listedAt + open * CACHE_MS_PER_TASK)
       for (const { id, campaigns, running, state, tasks, succeeded, failed } of groupJobs(all)) {
         const outcome = ['cancelled', 'expired', 'unsent'].includes(state) ? 'stopped' : 'finished'
         const progress: JobProgress = {
@@ -41,7 +46,6 @@ export function createJobFinder(
   }
 }
 
-/** A campaign that is newer than the cache must not be reported as deleted. */
 function exists(requester: Pick<Requester, 'find'>, campaign: string): boolean {
   try {
     return requester.find(campaign) === campaign

@@ -15,7 +15,8 @@ export const recordsFeature = defineFeature({
   routes: recordRoutes,
   handlers({ requester, identity, clock, timers }) {
     const components = () => ({ requester, identity, clock, timers, version: AGENT_VERSION, home: homedir() })
-    const jobOf = (id: string) => findJobOfCampaign(requester.list(), requester.find(id)) as QueuedJob
+    const jobOf = (id: string) =>
+      findJobOfCampaign(requester.list([requester.find(id)]), requester.find(id)) as QueuedJob
     return {
       async jobRecord({ params, body }, reply) {
         const { writeRecord } = await loadRecordPackage()

@@ -59,7 +59,7 @@ export function createProofPublisher(components: ProofPublisherComponents): Proo
       .some(({ issuer, hasProof }) => hasProof && issuer === mesh.self)
     if (isAnnounced && !mayServe()) throw new AskeeError('trust/busy', 'too many peers ask for proofs')
     const allowed = new Set(isAnnounced ? publicCampaigns.all() : [])
-    for (const { id } of requester.list().filter(({ id }) => allowed.has(id))) {
+    for (const { id } of requester.list([...allowed]).filter(({ id }) => allowed.has(id))) {
       const { accused } = await requester.overview(id)
       const proof = read(id, accused.find((one) => one.node === node && one.proof !== undefined)?.proof)
       if (proof !== undefined) return proof

@@ -46,7 +46,7 @@ export function publishTrustReports(
     if (event.type === 'finished') reports.publishIfDue()
     if (event.type !== 'accused' || event.accusation.offence !== 'broken-commitment') return
     const { node, evidence } = event.accusation
-    const campaign = requester.list().find(({ id }) => id === event.campaign)
+    const campaign = requester.list([event.campaign]).find(({ id }) => id === event.campaign)
     const isOpen =
       campaign !== undefined &&
       (campaign.admission ?? requester.admission.policy().mode ?? 'anyone') === 'anyone'

@@ -115,7 +115,9 @@ function listVolunteers(components: VolunteerComponents): VolunteerView[] {
   // A requester that cannot write to its disk takes no offers.
   const hasWork =
     states.size > 0 ||
-    requester.list().some(({ state, stalled }) => state === 'running' && !stalled?.startsWith('disk-'))
+    requester
+      .list('running')
+      .some(({ state, stalled }) => state === 'running' && !stalled?.startsWith('disk-'))
   const records = new Map(roster.list().map((record) => [record.node, record]))
   const expiring = roster.expiringConsents()
   // Nodes that were paused or refused from their first contact have no record.

@@ -70,7 +70,7 @@ async function report(
     printNpxHint(text)
   }
   for (;;) {
-    const campaigns = (await client.campaigns()).filter(({ id }) => awaited.ids.includes(id))
+    const campaigns = (await client.campaigns(awaited.ids)).filter(({ id }) => awaited.ids.includes(id))
     signal.throwIfAborted()
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')

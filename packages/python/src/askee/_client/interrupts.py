@@ -131,13 +131,13 @@ def _list_running() -> Iterator[tuple[_Tracked, str]]:
     """Yields each campaign that may have unfinished tasks, with the words for `_log_status`."""
     # Other threads may track and untrack campaigns meanwhile.
     campaigns = list(_unfinished.values())
-    summaries = _fetch_summaries(campaign.agent for campaign in campaigns)
+    running = _fetch_running(campaign.agent for campaign in campaigns)
     for campaign in campaigns:
-        summary = summaries.get(campaign.id)
-        if summary is None:
-            # The campaign's agent has not listed the campaign, for example because the agent is stopped.
+        summaries = running.get(campaign.agent.control)
+        if summaries is None:
+            # The campaign's agent has not responded, for example because it is stopped.
             yield campaign, "goes on whenever its agent runs,"
-        elif _has_unfinished_tasks(summary):
+        elif (summary := summaries.get(campaign.id)) is not None and _has_unfinished_tasks(summary):
             yield campaign, "stays held" if summary.get("held") else "goes on"
 
 
@@ -149,13 +149,13 @@ def _has_unfinished_tasks(summary: CampaignSummary) -> bool:
     return ended_count < summary["tasks"]
 
 
-def _fetch_summaries(agents: Iterable[Agent]) -> dict[str, CampaignSummary]:
-    """Returns the campaigns of those agents that respond, by id."""
+def _fetch_running(agents: Iterable[Agent]) -> dict[object, dict[str, CampaignSummary]]:
+    """Returns the running campaigns by id, for the socket of each agent that responds."""
     # Several `Agent` objects may stand for the same agent, which is asked only once.
     by_socket = {agent.control: agent for agent in agents}
-    summaries: dict[str, CampaignSummary] = {}
-    for agent in by_socket.values():
+    running: dict[object, dict[str, CampaignSummary]] = {}
+    for socket, agent in by_socket.items():
         with contextlib.suppress(AskeeError):
-            listed: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns")
-            summaries.update({summary["id"]: summary for summary in listed})
-    return summaries
+            listed: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns?state=running")
+            running[socket] = {summary["id"]: summary for summary in listed}
+    return running

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
+from urllib.parse import urlencode
 
 from ..._agent import Agent
 from ..._campaign import Campaign, Result
@@ -176,11 +177,9 @@ def _list_failures(task: Result, item_count: int) -> list[bool]:
 def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
     """Returns the campaign of each submission in the ledger, as far as the agent has it, oldest first."""
     # A script that ended during a submission has recorded only the idempotency key.
-    lacks_id = any(part.campaign is None for part in ledger.parts)
-    ids_by_key = _ids_by_idempotency_key(agent) if lacks_id else {}
     found = []
     for number, part in enumerate(ledger.parts):
-        campaign = part.campaign or ids_by_key.get(part.key)
+        campaign = part.campaign or _find_by_idempotency_key(agent, part.key)
         if campaign is None:
             continue
         with ignoring(*GONE):
@@ -192,9 +191,9 @@ def _find_campaigns(agent: Agent, ledger: Ledger) -> list[EarlierCampaign]:
     return found
 
 
-def _ids_by_idempotency_key(agent: Agent) -> dict[str | None, str]:
-    campaigns: list[CampaignSummary] = agent.ask("GET", "/v1/campaigns")
-    return {campaign.get("idempotencyKey"): campaign["id"] for campaign in campaigns}
+def _find_by_idempotency_key(agent: Agent, key: str) -> str | None:
+    campaigns: list[CampaignSummary] = agent.ask("GET", f"/v1/campaigns?{urlencode({'jobsOf': key})}")
+    return next((campaign["id"] for campaign in campaigns if campaign.get("idempotencyKey") == key), None)
 
 
 def _fetch_positions(agent: Agent, campaign: str, part: Part) -> list[Positions]:
