@@ -10,6 +10,7 @@ import type { JobInit } from '../../packages/simulator/src/mesh/requester.ts'
 import type { Scenario, ScenarioResult } from '../../packages/simulator/src/mesh/scenario.ts'
 
 type Plan = Pick<Scenario, 'jobs' | 'secondProject' | 'volunteers' | 'faults'>
+type UntimedScenario = Omit<Scenario, 'seed' | 'deadline'>
 type ScenarioJob = Scenario['jobs'][number]
 
 /** The highest ratios that a run may have, by the worst thing that happens in it. */
@@ -49,23 +50,33 @@ export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioRes
   const sum = (of: (one: (typeof tasks)[number]) => number): number =>
     tasks.reduce((total, one) => total + of(one), 0)
   const longest = Math.max(...tasks.map(({ time }) => time))
+  return {
+    trouble: troubleOf(scenario),
+    work: requester.accounts.donated / (sum(({ job, time }) => plannedReplicas(job) * time) + longest),
+    duration: Math.max(...jobs.map(({ end }) => end?.at ?? 0)) / referenceDuration(scenario),
+    referee: Math.max(...jobs.map((job) => (job.refereeWait ?? 0) / refereeRunTime(scenario, job))),
+  }
+}
+
+/** The longest duration that the contract allows for a run. */
+export function durationLimit(scenario: UntimedScenario): Milliseconds {
+  return Math.ceil(COST_LIMITS[troubleOf(scenario)].duration * referenceDuration(scenario))
+}
+
+function referenceDuration(scenario: UntimedScenario): Milliseconds {
+  const longest = Math.max(...jobsOf(scenario).flatMap((job) => job.tasks.map((task) => timeOf(task, job))))
   const faultsEnd = Math.max(
     0,
     ...scenario.faults.map(({ at, duration }) => (Number.isFinite(duration) ? at + duration : 0)),
   )
-  const simple =
+  return (
     faultsEnd +
     simpleDuration(scenario) +
     transferTime(scenario) +
     longest +
     REFEREE_ROUNDS * longest * (1 / (scenario.researcher?.speed ?? 1) - 1) +
     START_TICKS * (scenario.tick ?? SECOND)
-  return {
-    trouble: troubleOf(scenario),
-    work: requester.accounts.donated / (sum(({ job, time }) => plannedReplicas(job) * time) + longest),
-    duration: Math.max(...jobs.map(({ end }) => end?.at ?? 0)) / simple,
-    referee: Math.max(...jobs.map((job) => (job.refereeWait ?? 0) / refereeRunTime(scenario, job))),
-  }
+  )
 }
 
 function refereeRunTime({ tick = SECOND, researcher }: Scenario, job: JobInit): Milliseconds {
@@ -149,7 +160,7 @@ function timeOf({ cpuTime }: SimulatedTask, { timeLimit }: JobInit): Millisecond
   return Math.min(cpuTime, timeLimit)
 }
 
-function troubleOf(scenario: Scenario): Cost['trouble'] {
+function troubleOf(scenario: UntimedScenario): Cost['trouble'] {
   const { volunteers, faults, admission } = scenario
   if (volunteers.some(({ cheats }) => cheats)) return 'cheaters'
   const hasFaults = faults.some(({ kind, duration }) => kind === 'overload' || Number.isFinite(duration))

@@ -2,7 +2,7 @@ import type { Milliseconds } from '@askee/core'
 import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/shared/random.ts'
-import { simpleDuration } from './cost.ts'
+import { durationLimit, simpleDuration } from './cost.ts'
 import { drawMoves, drawServers, drawSite } from './draw-lab.ts'
 import { drawLines } from './draw-lines.ts'
 import { ASSURANCES, drawCheaters, drawFaults, drawScenario, TIME_LIMIT } from './draw-scenario.ts'
@@ -100,9 +100,9 @@ function drawOrdinary(random: SeededRandom, isLarge: boolean): Omit<Scenario, 's
         duration: 3 * scale.tick + random.below(span),
       })
   }
-  const ends = faults.map(({ at, duration }) => (Number.isFinite(duration) ? at + duration : 0))
-  // The limit on the duration is in `cost.ts`. This only ends a run that hangs.
-  return { ...base, volunteers, faults, deadline: Math.max(0, ...ends) + 20 * span + 30 * MINUTE }
+  const scenario = { ...base, volunteers, faults }
+  // The deadline only ends a run that hangs, so it must not be stricter than the limit in `cost.ts`.
+  return { ...scenario, deadline: durationLimit(scenario) + 30 * MINUTE }
 }
 
 function drawJob(
