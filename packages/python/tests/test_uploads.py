@@ -28,7 +28,8 @@ class Uploads(unittest.TestCase):
 
     def upload(self, command, *_, **__):
         self.uploads += 1
-        return subprocess.CompletedProcess(command, 0, json.dumps({"module": self.uploads, "shared": None}), "")
+        printed = json.dumps({"module": self.uploads, "shared": None})
+        return subprocess.CompletedProcess(command, 0, printed, "")
 
     def store(self, control="agent", memory_mb=1, refresh=False, **changes):
         """Stores the runtime as a new process does. Returns the number of the upload that it uses."""

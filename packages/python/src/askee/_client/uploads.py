@@ -1,5 +1,5 @@
 """
-Records of what `askee runtime --store` has uploaded, so that a later run of a script does not repeat the work.
+Records of what `askee runtime --store` has uploaded, so that a script's later runs can reuse it.
 
 A record has only digests and sizes. If the agent has dropped the data meanwhile, it refuses the submission,
 and the client uploads again. A cache that is damaged or cannot be written costs only time.
