@@ -10,6 +10,7 @@ import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const JOURNAL = 'journal.db'
+const DROP_ORPHANS = 'DROP TRIGGER campaign_created; DROP TRIGGER campaign_deleted; DROP TABLE orphans;'
 let cluster: Cluster
 beforeEach(() => {
   cluster = new Cluster()
@@ -98,7 +99,7 @@ it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
   )
   withJournal((database) =>
     database.exec(
-      `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; DROP TABLE admission; DROP TABLE attributions; PRAGMA user_version = 7`,
+      `${DROP_ORPHANS} ${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; DROP TABLE admission; DROP TABLE attributions; PRAGMA user_version = 7`,
     ),
   )
   withJournal((database) => migrateDatabase(database, JOURNAL, JOURNAL_MIGRATIONS))
@@ -179,6 +180,18 @@ it('OPS-4 keeps unfetched results although their tasks were replaced', async () 
   const { requester, id } = await finishCampaign()
   await requester.submit(request({ a: 0, b: 0, c: 0 }, { job: { id }, held: true }))
   await expect(requester.delete([id])).rejects.toMatchObject({ code: 'compute/unfetched' })
+})
+
+it('STO-2 OPS-4 completes a deletion that a crash interrupted before an update', async () => {
+  const { requester, start } = await finishCampaign()
+  await stopWhenTidy(requester)
+  withJournal((database) => {
+    database.exec(`${DROP_ORPHANS} DELETE FROM campaigns; PRAGMA user_version = 12`)
+    migrateDatabase(database, JOURNAL, JOURNAL_MIGRATIONS)
+  })
+  await (await start()).stop()
+  const select = 'SELECT campaign FROM records UNION SELECT id FROM orphans'
+  expect(withJournal((database) => database.prepare(select).all())).toEqual([])
 })
 
 it('OPS-4 completes a deletion that a crash interrupted', async () => {

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { leasesToDropSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { decode, digestOf, encode, type Fuel, type Mesh } from '@askee/core'
+import { type CampaignId, decode, digestOf, encode, type Fuel, type Mesh } from '@askee/core'
 import { overrideMethods, VirtualTime } from '@askee/core/testing'
 import { createBlockStore } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { createJournal } from '../../requester/src/journal/journal.ts'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import { Cluster, createCampaignSpec, expectFinished, type Volunteer } from './support/cluster.ts'
 import { createCheatingTask, EMPTY_MODULE } from './support/function-executor.ts'
@@ -201,7 +202,7 @@ describe('a finished campaign', () => {
 
   it('STO-2 is cleaned up at the next start if the agent was killed before the cleanup', async () => {
     const journal = 'journal.db'
-    const id = 'ca'.repeat(32)
+    const id = 'ca'.repeat(32) as CampaignId
     const requester = await cluster.requester(journal)
     await cluster.volunteers(3)
     const finished = await requester.submit(createCampaignSpec(2))
@@ -213,8 +214,15 @@ describe('a finished campaign', () => {
     database.exec('UPDATE campaigns SET tidy = 0')
     const put = database.prepare('INSERT INTO blobs (campaign, digest, bytes) VALUES (?, ?, ?)')
     put.run(finished, 'an input', Buffer.from('input'))
-    // A blob of a campaign that was only partly written when its agent was killed.
-    put.run(id, 'another', Buffer.from('input'))
+    // The agent is killed after the first of two transactions that write a campaign.
+    const blobs = Array.from(
+      { length: 501 },
+      (_, i) => [digestOf(Uint8Array.of(i, i >> 8)), Buffer.from('input')] as const,
+    )
+    createJournal(database)
+      .create({ id, manifest: new Uint8Array(), submitted: 0 }, {} as never, blobs)
+      .next()
+    expect(database.prepare('SELECT count(*) FROM blobs WHERE campaign = ?').pluck().get(id)).toBe(500)
     await requester.start()
     await cluster.eventually(tidy).toEqual([1])
     expect(database.prepare("SELECT digest FROM blobs WHERE bytes = CAST('input' AS BLOB)").all()).toEqual([])

@@ -55,6 +55,7 @@ export async function copyCampaign(
     journal.catalog.annotate(id, { taskNames: state.tasks.map(() => null), fetched: true })
   })
   // The copy exists only after `commit`. The next start deletes the rows that a failure or a crash leaves.
+  database.prepare('INSERT INTO orphans VALUES (?)').run(id)
   await run(writeRecords(database, id, listRecordsOfCopy(state)))
   await run(copyRows(database, source, id))
   commit()

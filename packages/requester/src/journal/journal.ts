@@ -116,14 +116,6 @@ const CAMPAIGN_TABLES = Object.entries({
 /** Rows deleted per transaction. Deleted pages are overwritten, so a large one would need space that a full disk lacks. */
 const PURGE_ROWS = 100
 
-/** Selects the campaigns that have rows but do not exist. It skips from one campaign id to the next instead of scanning. */
-const selectOrphans = (table: string): string => `
-  WITH RECURSIVE named (id) AS (
-    SELECT min(campaign) FROM ${table}
-    UNION ALL SELECT (SELECT min(campaign) FROM ${table} WHERE campaign > named.id) FROM named WHERE named.id IS NOT NULL
-  )
-  SELECT id FROM named WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM campaigns)`
-
 /** Creates a journal in a database that was opened with `JOURNAL_MIGRATIONS`. */
 export function createJournal(database: Database): Journal {
   const catalog = new JobCatalog(database)
@@ -156,6 +148,11 @@ export function createJournal(database: Database): Journal {
     `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
   const selectCampaign = database.prepare('SELECT config FROM campaigns WHERE id = ?')
+  const selectOrphans = database
+    .prepare('SELECT id FROM orphans WHERE id NOT IN (SELECT id FROM campaigns)')
+    .pluck()
+  const insertOrphan = database.prepare('INSERT OR IGNORE INTO orphans VALUES (?)')
+  const deleteOrphan = database.prepare('DELETE FROM orphans WHERE id = ?')
   const putSummary = database.prepare('UPDATE campaigns SET summary = ? WHERE id = ?')
   const selectKeys = database.prepare(
     "SELECT id, config ->> 'idempotencyKey' AS key FROM campaigns WHERE key IS NOT NULL",
@@ -204,12 +201,16 @@ export function createJournal(database: Database): Journal {
       judge.run({ node, agreed: verdict === 'agreed' ? 1 : 0 })
   }
 
-  function* deleteData(campaigns: Iterable<unknown>): Generator<void> {
+  function* deleteData(campaigns: readonly unknown[]): Generator<void> {
     for (const [table, key] of CAMPAIGN_TABLES) {
       const some = `SELECT ${key} FROM ${table} WHERE campaign = @id LIMIT ${PURGE_ROWS}`
       const drop = database.prepare(`DELETE FROM ${table} WHERE campaign = @id AND ${key} IN (${some})`)
       for (const id of campaigns) while (drop.run({ id }).changes > 0) yield
     }
+    if (campaigns.length === 0) return
+    database.transaction(() => {
+      for (const id of campaigns) deleteOrphan.run(id)
+    })()
   }
 
   return {
@@ -236,7 +237,7 @@ export function createJournal(database: Database): Journal {
       const write = database.transaction((from: number) => {
         for (const [digest, bytes] of blobs.slice(from, from + PAGE_SIZE))
           insertBlob.run(campaign.id, digest, bytes)
-        if (from < last) return
+        if (from < last) return void insertOrphan.run(campaign.id)
         insertCampaign.run(campaign.id, campaign.manifest, settings, campaign.submitted)
         alongside?.()
       })
@@ -249,11 +250,8 @@ export function createJournal(database: Database): Journal {
       for (const entry of entries) writeEntry(entry)
     }),
     *load() {
-      // Clean up after a crash during `create` or `purge`.
-      const orphans = CAMPAIGN_TABLES.flatMap(([table]) =>
-        database.prepare(selectOrphans(table)).pluck().all(),
-      )
-      runGeneratorToEnd(deleteData(new Set(orphans)))
+      // Clean up after a crash during `create`, `purge` or a copy.
+      runGeneratorToEnd(deleteData(selectOrphans.all()))
       const rows = database
         .prepare('SELECT id, iif(tidy, summary, NULL) AS summary FROM campaigns ORDER BY submitted, id')
         .all() as { id: CampaignId; summary: string | null }[]

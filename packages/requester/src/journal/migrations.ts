@@ -145,4 +145,16 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     version: 12,
     sql: 'ALTER TABLE campaigns ADD COLUMN summary TEXT;',
   },
+  {
+    // The campaigns that may have rows but do not exist, so that a start finds them without a search through all tables.
+    version: 13,
+    sql: `
+      CREATE TABLE orphans (id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+      INSERT INTO orphans
+        SELECT campaign FROM blobs UNION SELECT campaign FROM documents UNION SELECT campaign FROM exit_codes
+        UNION SELECT campaign FROM records UNION SELECT campaign FROM task_names EXCEPT SELECT id FROM campaigns;
+      CREATE TRIGGER campaign_created AFTER INSERT ON campaigns BEGIN DELETE FROM orphans WHERE id = new.id; END;
+      CREATE TRIGGER campaign_deleted AFTER DELETE ON campaigns BEGIN INSERT OR IGNORE INTO orphans VALUES (old.id); END;
+    `,
+  },
 ]
