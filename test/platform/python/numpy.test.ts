@@ -1,8 +1,9 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { LARGE_COMPILED_PACKAGES } from '../../../packages/jobs/src/python/packages.ts'
 import { ASKEE_BIN_PATH } from '../../fixtures/askee.ts'
 
 const PYTEST = ['pytest==8.4.2', 'pluggy==1.6.0', 'iniconfig==2.1.0', 'pygments==2.19.2']
@@ -30,7 +31,19 @@ it("WSM-11 NumPy's own tests of products and linear algebra pass in a task", { t
   run('python3', '-c', 'import shutil; shutil.make_archive("suite", "zip", "suite")')
   cpSync(join(import.meta.dirname, 'numpy-suite.py'), join(cwd, 'run.py'))
 
-  const output = askee('run', 'run.py', '--local', '--no-compare', '--time', '30m', '--files', 'suite.zip')
-  process.stderr.write(output)
-  expect(output).toMatch(/^\d{3,} passed(?!.*error)/m)
+  // The suite could import anything, so only the hidden option selects the small form, which NumPy jobs get.
+  const options = [
+    '--no-compare',
+    '--time',
+    '30m',
+    '--files',
+    'suite.zip',
+    '--omit',
+    ...LARGE_COMPILED_PACKAGES,
+  ]
+  const command = [ASKEE_BIN_PATH, 'run', 'run.py', '--local', ...options]
+  const { stdout, stderr } = spawnSync(process.execPath, command, { cwd, encoding: 'utf8' })
+  process.stderr.write(stdout)
+  expect(stdout, stderr).toMatch(/^\d{3,} passed(?!.*error)/m)
+  expect(stderr).not.toContain('The task runs again')
 })

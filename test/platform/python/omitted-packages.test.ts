@@ -33,6 +33,24 @@ def find(name):
     except BaseException:
         return None
 `
+/** Imports every extension that the small form has, and uses those of the packages, also with C++ exceptions. */
+const USE_OTHER_PACKAGES = `${FIND}import sqlite3, kiwisolver, regex, numpy as np
+from lxml import etree, objectify
+print([find(name) for name in sys.builtin_module_names if "." not in name and name[0] == "_"])
+x, solver = kiwisolver.Variable("x"), kiwisolver.Solver()
+solver.addConstraint(2 * x + 2 >= 10)
+solver.updateVariables()
+try: solver.removeConstraint(x == 1)
+except kiwisolver.UnknownConstraint as error: print(x.value(), error, solver.dumps())
+print(regex.sub(r"\\p{L}", "b", "a1"), objectify.XML("<a><b>1</b></a>").b + 1, etree.XML("<a/>").xpath("count(//a)"))
+print(sqlite3.connect(":memory:").execute("select json_array(1)").fetchall())
+for kind in "fdFD":
+    a = np.random.default_rng(1).normal(size=(70, 70)).astype(kind)
+    b, la = a @ a.conj().T + np.eye(70, dtype=kind), np.linalg
+    parts = [*la.eig(a), *la.eigh(b), *la.svd(a), *la.qr(a), la.cholesky(b), la.inv(a), la.lstsq(a, b)[0]]
+    print([one.sum() for one in (*parts, np.fft.fft2(a), np.sort(a), np.unique(a), np.tanh(a))])
+print(np.unique(np.array(["b", "a"], dtype="T")), np.strings.upper(["a"]))`
+const REPEATED_LOCALLY = 'The task runs again'
 
 const mesh = new AgentMeshFixture()
 const at = (name: string): string => join(mesh.directory, name)
@@ -59,17 +77,36 @@ describe('WSM-8 omitted packages', () => {
     expect(stdout, stderr).toBe('matplotlib/pyplot.pyc pandas\ntqdm/std.pyc pandas\ntqdm/std.pyc pandas\n')
   })
 
-  it('ends a task that imports one, and names a remedy that works', async () => {
+  it('sends a task that imports one again, with all packages', async () => {
     const names = Object.keys(JSON.parse(readFileSync(at('runtime.json'), 'utf8')).omittable.possible)
-    const source = `${FIND}print(find(sys.argv[1]))`
-    await run(source, '--sweep', `p=${names}`, '--output-dir', at('ended'), '--', '{p}')
-    for (const name of names)
-      expect(readFileSync(at(`ended/p=${name}.err`), 'utf8')).toBe(
-        `${name} was not sent to volunteers. Add this line to your code: import ${name}\n`,
-      )
-    const failed = await run(source, '--', 'xlrd')
-    expect(failed).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('import xlrd') })
-    expect(await run(`import xlrd\n${source}`, '--', 'xlrd')).toMatchObject({ code: 0, stdout: 'xlrd\n' })
+    const args = ['--sweep', `p=json,${names}`, '--output-dir', at('again'), '--', '{p}']
+    const { code, stderr } = await run(`${FIND}print(find(sys.argv[1]))`, ...args)
+    expect(stderr).toContain(`Sending ${names.length} tasks again`)
+    expect(code, stderr).toBe(0)
+    for (const name of ['json', ...names])
+      expect(readFileSync(at(`again/p=${name}.out`), 'utf8')).toBe(`${name}\n`)
+    expect(await run(`${FIND}print(find("xlrd"))`)).toMatchObject({ code: 0, stdout: 'xlrd\n' })
+  })
+
+  it("repeats a script's own exit code 121 only once", async () => {
+    const before = await countCampaigns()
+    for (let i = 0; i < 2; i++) {
+      expect(await run('raise SystemExit(121)', '--output-dir', at('own'))).toMatchObject({ code: 1 })
+      expect(await countCampaigns()).toBe(before + 2)
+    }
+  })
+
+  it('repeats a local task that reaches omitted compiled code', async () => {
+    const { stdout, stderr } = await run(`${FIND}print(find("pandas"))`, '--local')
+    expect(stderr).toContain(REPEATED_LOCALLY)
+    expect(stdout).toBe('pandas\n')
+  })
+
+  it('gives the other packages the same results in both forms of the runtime', async () => {
+    const small = await run(USE_OTHER_PACKAGES, '--local')
+    expect(small.code, small.stderr).toBe(0)
+    expect(small.stderr).not.toContain(REPEATED_LOCALLY)
+    expect((await run(USE_OTHER_PACKAGES, '--local', '--ok-exit', '121')).stdout).toBe(small.stdout)
   })
 
   it('keeps the results of a run that had the whole library', async () => {

@@ -42,8 +42,8 @@ export interface PlannedJob {
   readonly source: Source
   /** The image of the files that all tasks share. */
   readonly shared: SharedImageReader | undefined
-  /** Returns that image as it is sent: with the Python runtime's licenses, and without the packages that the script cannot import. */
-  readonly trimShared?: (() => Promise<SharedImageReader | undefined>) | undefined
+  /** Returns that image as it is sent: with the Python runtime's licenses, and without these packages. Default: `omitted`. */
+  readonly trimShared?: ((omitted?: readonly string[]) => Promise<SharedImageReader | undefined>) | undefined
   /** The packages of the default Python runtime that the tasks are not expected to import. */
   readonly omitted?: readonly string[]
   /** The image that the tasks' keys cover, if it is not `shared`. It has a script's generation in place of the stand-ins. */
@@ -208,8 +208,8 @@ function createTrimmer(
   if (source === undefined) return undefined
   const licenses = findRuntimeLicenses(program.library)
   if (omitted.length + licenses.length === 0) return undefined
-  return async () => {
-    const trimmed = omitted.length > 0 ? { source, bytes: await omitPackages(source, omitted) } : undefined
+  return async (packages = omitted) => {
+    const trimmed = packages.length > 0 ? { source, bytes: await omitPackages(source, packages) } : undefined
     return job.invocation.common.image(trimmed, [...aliases, ...licenses])
   }
 }

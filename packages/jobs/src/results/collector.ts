@@ -6,6 +6,7 @@ import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '
 import { type Emit, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
+import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
 import { describeRevision, discardResult } from './doubt.ts'
 import { receiveOutcome } from './large-output.ts'
 import {
@@ -41,7 +42,7 @@ export class ResultCollector {
   outOfFuelAfter: number | undefined
   /** Whether any failed program reported that it ran out of memory. */
   lackedMemory = false
-  /** The output of the first task that failed. */
+  /** The output of the first task that failed, other than for lack of a Python package. */
   firstFailure: TaskOutcome['output'] | undefined
 
   constructor(plan: CollectorPlan, record: RunRecord, emit: Emit) {
@@ -169,7 +170,7 @@ export class ResultCollector {
     const { outputDir, okExit } = this.#plan.options
     if (ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null) {
       this.lackedMemory ||= isOutOfMemoryFailure(ending)
-      this.firstFailure ??= ending.output
+      if (ending.output.exitCode !== OMITTED_PACKAGE_EXIT_CODE) this.firstFailure ??= ending.output
     }
     if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)
     this.endings.set(name, ending)

@@ -60,6 +60,11 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     assertWithinInvitationLimits(work, prepared.limits)
   }
   if (options.outputDir === undefined || !existsSync(options.outputDir)) assertMaySubmit()
+  const prepareWhole = async () => {
+    assertMaySubmit()
+    const { task } = await prepare({ ...job, omitted: [] }, options, limits)
+    return { task, trimShared: async () => job.trimShared?.([]) }
+  }
   const plan = {
     ...prepared,
     program,
@@ -75,6 +80,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     nativeCheck,
     status,
     assertMaySubmit,
+    prepareWhole: job.omitted?.length && refusal === undefined ? prepareWhole : undefined,
   }
   const isSuccess = await runOnMesh(client, plan, invocation, definitions, context).catch(
     nameOutputFolder(options),

@@ -29,7 +29,7 @@ import {
   updateResultTimestamps,
 } from '../planning/tasks.ts'
 import { ResultCollector } from '../results/collector.ts'
-import { withdrawDoubtedResults } from '../results/doubt.ts'
+import { discardResult, withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
 import { createFileSaver, emitOutput, ignoreAcceptedExitCode } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
@@ -37,6 +37,7 @@ import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectFileChange, detectResultChange, warnAboutChanges } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
+import { IncompleteTasks, type PrepareWhole } from './incomplete.ts'
 import { lowerRunningCampaigns } from './lowering.ts'
 import { reconcileEntry } from './reconcile.ts'
 import { formatSummary, reportProblems } from './report.ts'
@@ -51,6 +52,8 @@ export interface MeshRunPlan extends CampaignPlan {
   readonly status: NodeStatusView
   /** Throws if no invitation covers new tasks. Fetching results needs none. */
   readonly assertMaySubmit: () => void
+  /** Present if the tasks lack some Python packages, and can be sent again with all of them. */
+  readonly prepareWhole?: PrepareWhole | undefined
 }
 
 /**
@@ -93,6 +96,7 @@ export async function runOnMesh(
   plan.nativeCheck.start(jobs, plan, ({ number }) => tasks[number - 1]?.name ?? '')
   for (const task of tasks) run.onResult(task)
   await run.wait()
+  await run.resendIncomplete(() => invocation.common.assertUnchanged())
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir)
@@ -106,13 +110,14 @@ export async function runOnMesh(
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
 class MeshRun {
   readonly #client: ControlClient
-  readonly #plan: MeshRunPlan
+  #plan: MeshRunPlan
   readonly #record: RunRecord
   readonly #warnedIssuers = new Set<string>()
   readonly #tasks: readonly PlannedTask[]
   readonly #emit: Emit
   readonly #collector: ResultCollector
   readonly #job: FolderJob
+  readonly #incomplete: IncompleteTasks
   /** Whether this run has cancelled a held campaign, whose hold the new ones take over. */
   #isHeld = false
   /** For each running campaign, maps the index of each awaited task to the name of its result. */
@@ -145,7 +150,12 @@ class MeshRun {
     this.#emit = emit
     this.#job = new FolderJob(client, plan, record, emit)
     const byName = new Map(tasks.map((task) => [task.name, task]))
-    const onResult = (name: string): void => this.onResult(byName.get(name) as PlannedTask)
+    this.#incomplete = new IncompleteTasks(record, plan.prepareWhole !== undefined)
+    const onResult = (name: string): void => {
+      const task = byName.get(name) as PlannedTask
+      this.#incomplete.update(task)
+      this.onResult(task)
+    }
     this.#collector = new ResultCollector({ ...plan, onResult }, record, emit)
   }
 
@@ -158,6 +168,7 @@ class MeshRun {
   /** Announces a task's result or failure, and offers it to the native check. */
   onResult(task: PlannedTask): void {
     const { job, name } = task
+    if (this.#incomplete.has(task)) return
     this.announce(task)
     const { failure, written, isObserved } = this.entryOf(task) ?? {}
     if (isObserved && written !== undefined) {
@@ -429,6 +440,18 @@ class MeshRun {
           ),
         )
     }
+  }
+
+  /** Sends the tasks that lacked a Python package again, and waits for them. */
+  async resendIncomplete(assertUnchanged: () => void): Promise<void> {
+    const tasks = await this.#incomplete.take(this.#client, [...this.#awaited.keys()], this.#emit)
+    if (tasks.length === 0) return
+    this.#job.assertKeepsAdmission()
+    this.#plan = { ...this.#plan, ...(await this.#plan.prepareWhole?.()) }
+    for (const { name } of tasks) discardResult(this.#record, this.#plan.options.outputDir, name)
+    this.#awaited.clear()
+    for (const batch of splitIntoBatches(tasks)) await this.#submit(batch, 0, assertUnchanged)
+    await this.wait()
   }
 
   /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
