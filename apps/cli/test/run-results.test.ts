@@ -149,6 +149,13 @@ describe('askee run with an existing output folder', () => {
     expect([(await run(['a', 'b'])).code, results()['a.files/f']]).toEqual([0, 'F'])
   })
 
+  it('CMP-18 neither a new job nor a continued one lists all campaigns', async () => {
+    const { run, agent } = await createResearcherFixture({ a: '1', b: '2' })
+    await run(['a'])
+    await run(['a', 'b'])
+    expect([agent.requests.length, agent.fullListings]).toEqual([2, 0])
+  })
+
   it.each(['run', 'results'])(
     'STO-3 askee %s confirms a campaign as fetched only while its files are unchanged',
     async (command) => {

@@ -112,7 +112,8 @@ async function resolveTerms(
     if (errorCode(refusal) !== 'cli/usage' || options.outputDir === undefined) throw refusal
     const last = [...RunRecord.read(options.outputDir).values()].findLast(({ key }) => key !== '')
     if (last === undefined) throw refusal
-    const { purpose = '' } = (await client.campaigns()).find(({ id }) => id === last.campaign) ?? {}
+    const { purpose = '' } =
+      (await client.campaigns([last.campaign])).find(({ id }) => id === last.campaign) ?? {}
     const invited = last.limits && { memoryBytes: last.limits.memoryBytes, timeMs: last.limits.wallTime }
     return {
       work: { purpose, kind: options.kind ?? 'scientific-compute', ...(invited && { invited }) },

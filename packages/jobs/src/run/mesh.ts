@@ -124,7 +124,7 @@ class MeshRun {
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
-  /** The campaigns that the agent has. */
+  /** The folder's campaigns that the agent has. */
   #stored = new Map<string, CampaignSummaryView>()
   #unsent: PlannedTask[] = []
   /** The batches of unsent tasks that an earlier run may have sent. */
@@ -262,7 +262,7 @@ class MeshRun {
 
   /** Deletes the folder's results that are in doubt, also those of other runs' tasks. Returns the campaigns as they were before. */
   async withdrawDoubted(): Promise<CampaignSummaryView[]> {
-    const listed = await this.#client.campaigns()
+    const listed = await this.#client.campaigns([...this.#record.campaigns, ...this.#record.idempotencyKeys])
     const ids = listed.filter(({ fetched }) => !fetched).map(({ id }) => id)
     const folder = { record: this.#record, outputDir: this.#plan.options.outputDir }
     if (folder.outputDir !== undefined) await withdrawDoubtedResults(this.#client, ids, folder, this.#emit)
