@@ -104,7 +104,9 @@ describe('the architecture layers', () => {
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light =
       /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|dashboard\/english|data-directory\/layout|governor\/rules|jobs|manual\/files|projects\/(content|page-address|rating)|toolchain\/(cache|wheel)|simulator\/faults|updates\/install)$/
+    const loaders = readFileSync('apps/cli/src/command-loaders.ts', 'utf8')
     const found = new Set([
+      ...Array.from(loaders.matchAll(/import\('(.+?)'\)/g), ([, path = '']) => join('apps/cli/src', path)),
       'apps/cli/src/main.ts',
       'apps/cli/src/program.ts',
       'packages/data-directory/src/layout.ts',
