@@ -62,6 +62,7 @@ export async function startAskeeSystem(python: string, main: string, isOwn: bool
   const client = new Client(mesh.directory, env, () => ({
     daemons: agents.map(({ pid }) => pid),
     command: [python, 'peers-client.py', 'askee'],
+    settle: () => waitUntilIdle(agents.map(({ pid }) => pid)),
   }))
   await client.complete([python, '-m', 'compileall', '-q', 'library'])
   const startAgents = async (): Promise<[RunningAgent, RunningAgent]> => {
@@ -101,7 +102,12 @@ export async function startAskeeSystem(python: string, main: string, isOwn: bool
 export async function startDaskSystem(python: string): Promise<PythonSystem> {
   const mesh = new AgentMeshFixture()
   let dask = await startDask(mesh.directory, python)
-  const client = new Client(mesh.directory, {}, () => ({ daemons: dask.daemons, command: dask.python ?? [] }))
+  const client = new Client(mesh.directory, {}, () => ({
+    daemons: dask.daemons,
+    command: dask.python ?? [],
+    // Dask does nothing for a call after its result, and waiting would add its daemons' polling to the cost.
+    settle: async () => {},
+  }))
   return {
     run: (work) => client.run(work),
     call: (work, calls) => client.call(work, calls),
@@ -113,7 +119,12 @@ export async function startDaskSystem(python: string): Promise<PythonSystem> {
   }
 }
 
-type Target = () => { readonly daemons: readonly number[]; readonly command: readonly string[] }
+type Target = () => {
+  readonly daemons: readonly number[]
+  readonly command: readonly string[]
+  /** Waits for what the daemons do after a result, such as an audit. */
+  readonly settle: () => Promise<void>
+}
 
 class Client {
   readonly #folder: string
@@ -135,12 +146,12 @@ class Client {
   }
 
   run(work: string): Promise<Measurement> {
-    const { daemons, command } = this.#target()
-    return measureUntilIdle(daemons, 1, () => this.complete([...command, work]))
+    const { daemons, command, settle } = this.#target()
+    return measure(daemons, settle, 1, () => this.complete([...command, work]))
   }
 
   async call(work: string, { warmUp, pause, count }: Calls): Promise<Measurement> {
-    const { daemons, command } = this.#target()
+    const { daemons, command, settle } = this.#target()
     const client = this.#start([...command, work])
     client.stderr.resume()
     const closed = once(client, 'close')
@@ -151,9 +162,9 @@ class Client {
     }
     try {
       await call(warmUp)
-      await waitUntilIdle(daemons)
+      await settle()
       await sleep(pause)
-      return await measureUntilIdle([...daemons, client.pid ?? 0], count, () => call(count))
+      return await measure([...daemons, client.pid ?? 0], settle, count, () => call(count))
     } finally {
       client.stdin.end()
       await closed
@@ -165,16 +176,16 @@ class Client {
   }
 }
 
-/** Includes what the daemons do after the result, such as an audit. */
-async function measureUntilIdle(
+async function measure(
   daemons: readonly number[],
+  settle: () => Promise<void>,
   count: number,
   work: () => Promise<number>,
 ): Promise<Measurement> {
-  await waitUntilIdle(daemons)
+  await settle()
   using meter = new CpuTimeMeter(daemons)
   const answer = await work()
-  await waitUntilIdle(daemons)
+  await settle()
   return { seconds: meter.read() / 1000 / count, answer }
 }
 
