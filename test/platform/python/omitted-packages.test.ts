@@ -85,7 +85,13 @@ describe('WSM-8 omitted packages', () => {
     expect(code, stderr).toBe(0)
     for (const name of ['json', ...names])
       expect(readFileSync(at(`again/p=${name}.out`), 'utf8')).toBe(`${name}\n`)
-    expect(await run(`${FIND}print(find("xlrd"))`)).toMatchObject({ code: 0, stdout: 'xlrd\n' })
+  })
+
+  it('prints only the second attempt without an output folder', async () => {
+    const ended = await run(`${FIND}print(find(sys.argv[1]))`, '--', 'xlrd')
+    expect(ended).toMatchObject({ code: 0, stdout: 'xlrd\n' })
+    expect(ended.stderr).toContain('Sending 1 task again')
+    expect(ended.stderr).not.toContain('Add this line')
   })
 
   it("repeats a script's own exit code 121 only once", async () => {
@@ -97,7 +103,7 @@ describe('WSM-8 omitted packages', () => {
   })
 
   it('repeats a local task that reaches omitted compiled code', async () => {
-    const { stdout, stderr } = await run(`${FIND}print(find("pandas"))`, '--local')
+    const { stdout, stderr } = await run(`${FIND}print(find(sys.argv[1]))`, '--local', '--', 'pandas')
     expect(stderr).toContain(REPEATED_LOCALLY)
     expect(stdout).toBe('pandas\n')
   })
