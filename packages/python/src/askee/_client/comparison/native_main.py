@@ -128,13 +128,22 @@ def _relocate_caller() -> None:
     Batch._run_call.__code__ = Batch._run_call.__code__.replace(co_filename=staged)
 
 
+def _is_bytecode_cache(event: str, path: str) -> bool:
+    """Whether Python itself makes this change when it caches an imported module."""
+    if "__pycache__" in path.split(os.sep):
+        return True
+    prefix = sys.pycache_prefix
+    is_below_prefix = prefix is not None and path.startswith(os.path.realpath(prefix) + os.sep)
+    return is_below_prefix and (event == "os.mkdir" or ".pyc" in os.path.basename(path))
+
+
 def _protect_files(scratch: _ScratchFolder) -> None:
     """Stops a function that changes absolute paths, which are harmless in the sandbox but real files here."""
 
     def audit(event: str, args: tuple[object, ...]) -> None:
         for path in map(os.path.realpath, changed_paths(event, args)):
             is_in_scratch = path.startswith(scratch.path + os.sep)
-            if not is_in_scratch and "__pycache__" not in path.split(os.sep):
+            if not is_in_scratch and not _is_bytecode_cache(event, path):
                 scratch.stop(f"the function changes {path}, outside of its folder")
 
     sys.addaudithook(audit)
