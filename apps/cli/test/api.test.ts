@@ -61,7 +61,9 @@ describe('the TypeScript API', { timeout: 120_000 }, () => {
   })
 
   it('CLI-2 shares its checks with every job option of askee run', () => {
-    const names = runProgramCommand().options.map((option) => option.attributeName())
+    const names = runProgramCommand()
+      .options.filter(({ hidden }) => !hidden)
+      .map((option) => option.attributeName())
     for (const name of new Set(names).difference(new Set(['data', 'control', 'details', 'dryRun'])))
       expect(() => parseRunOptions({ [name]: null })).toThrow(': expected')
   })

@@ -54,7 +54,9 @@ it.each(['run', 'submit'])(
     const command = createProgram().commands.find((one) => one.name() === name) as Command
     for (const example of examples)
       expect(command.parseOptions(example.trim().split(' ')).unknown).toEqual([])
-    for (const { flags } of command.options) expect(text).toContain(`\n  ${flags} `)
+    const unlisted = command.options.filter(({ flags }) => !text.includes(`\n  ${flags} `))
+    // Only the Python client passes these.
+    expect(unlisted.map(({ long }) => long)).toEqual(name === 'run' ? ['--omit', '--initial-memory-mb'] : [])
   },
 )
 
