@@ -34,7 +34,8 @@ export async function listSelectedCampaigns<Campaign extends Listed>(
   const missing = new Set(only)
   const responses: Campaign[][] = []
   while (missing.size > 0) {
-    const names = missing.values().take(MAX_NAMES_PER_REQUEST).toArray()
+    const names: string[] = []
+    for (const name of missing) if (names.push(name) === MAX_NAMES_PER_REQUEST) break
     const listed = await request({ jobsOf: names.join(',') })
     responses.push(listed)
     const covered = listed.flatMap(({ id, idempotencyKey = id }) => [id, idempotencyKey])
