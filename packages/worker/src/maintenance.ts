@@ -53,15 +53,10 @@ export class Maintenance {
     prefetcher.update()
     void lostWork.flush()
     this.#context.bandwidth.prune()
-    if (this.#context.runs.size === 0) this.#onIdle()
-    this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
-  }
-
-  #onIdle(): void {
-    const { modules, executor, init, isPaused } = this.#context
-    modules.addIdleTime(init.heartbeatPeriod)
+    if (this.#context.runs.size === 0) this.#context.modules.addIdleTime(init.heartbeatPeriod)
     // The user has returned, or a rule forbids work. A runner that waits for a task can hold hundreds of megabytes.
-    if (isPaused()) executor.endSeries?.()
+    if (this.#context.isPaused()) this.#context.executor.endSeries?.()
+    this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
   }
 
   /** Resolves when the last run has finished. The time until the next run does not count as sleep. */
