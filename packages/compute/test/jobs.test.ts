@@ -2,7 +2,7 @@ import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { CampaignId, Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { type Database, migrateDatabase } from '@askee/store'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { JobCatalog } from '../../requester/src/campaigns/catalog.ts'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/journal/migrations.ts'
 import type { CampaignRequest, Requester } from '../src/index.ts'
@@ -174,6 +174,23 @@ it('OPS-4 deletes only what has ended and was fetched, and frees its files and i
     0,
   ])
   expect(await requester.submit(request({ a: 0 }, { idempotencyKey: 'key' }))).not.toBe(id)
+})
+
+it("OPS-4 deletes the referee's metered copies of programs with a job", async () => {
+  await cluster.volunteer(exitingTask)
+  const block = await cluster.blocks.put(Uint8Array.of(1, 2, 3))
+  const writeIndex = vi.fn()
+  const meteredModules = {
+    readIndex: () => [{ key: 'a', block }],
+    writeIndex,
+    findLocal: async () => undefined,
+  }
+  const requester = await cluster.requester(JOURNAL, { meteredModules })
+  const id = await requester.submit(request({ a: 0 }))
+  await cluster.time.until(() => summaryOf(requester, id)?.ended !== undefined)
+  await requester.delete([id], true)
+  expect(await cluster.blocks.has(block)).toBe(false)
+  expect(writeIndex).toHaveBeenCalledWith([])
 })
 
 it('OPS-4 keeps unfetched results although their tasks were replaced', async () => {

@@ -148,12 +148,14 @@ export class Cluster {
       checkExecutor,
       sleepInhibitor,
       prover,
+      meteredModules,
       ...init
     }: Partial<RequesterInit> & {
       clock?: Clock
       results?: BlockStore
       checkExecutor?: Executor
       prover?: Prover
+      meteredModules?: Parameters<typeof createRequester>[0]['meteredModules']
       sleepInhibitor?: { set(isWanted: boolean): void }
     } = {},
     wrapMesh: (mesh: Mesh) => Mesh = (mesh) => mesh,
@@ -183,6 +185,7 @@ export class Cluster {
         ...(results && { results }),
         ...(checkExecutor && { checkExecutor }),
         ...(prover && { prover }),
+        ...(meteredModules && { meteredModules }),
         ...(sleepInhibitor && { sleepInhibitor }),
       },
       { journal, ...init },

@@ -29,6 +29,16 @@ export async function deleteCampaigns(
   for await (const digest of listOwnBlocks(ctx, signed, (id) => deleted.has(id)))
     if (await blocks.has(digest)) await blocks.remove(digest)
   await run(journal.purge(ids))
+  await removeMeteredModules(ctx)
+}
+
+/** The referee's cache may have a copy of a deleted job's program. It does not record which jobs use an entry, so all are removed. */
+async function removeMeteredModules({ blocks, meteredModules }: JobQueueContext): Promise<void> {
+  const entries = meteredModules?.readIndex() ?? []
+  if (entries.length === 0) return
+  for (const { block } of entries) if (await blocks.has(block)) await blocks.remove(block)
+  const removed = new Set(entries.map(({ block }) => block))
+  meteredModules?.writeIndex(meteredModules.readIndex().filter(({ block }) => !removed.has(block)))
 }
 
 /** Waits until an ended campaign has sent its volunteers their credit. */
