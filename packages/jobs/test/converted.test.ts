@@ -2,6 +2,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf } from '@askee/core'
+import { instrument, meteringKeyOf } from '@askee/wasm'
+import { buildLargeTask } from '@askee/wasm/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import {
   convertModuleWithCache,
@@ -9,11 +11,6 @@ import {
   LARGE_MODULE_THRESHOLD_BYTES,
 } from '../src/program/converted.ts'
 import { instrumentForThisMachine } from '../src/program/prepare.ts'
-
-vi.mock('@askee/wasm', async (original) => ({
-  ...(await original<object>()),
-  instrument: () => ({ bytes: Uint8Array.of(7) }),
-}))
 
 function useEmptyCache(): string {
   const cache = mkdtempSync(join(tmpdir(), 'askee-cache-'))
@@ -41,12 +38,24 @@ it.each<[string, (path: string) => void]>([
   expect(convert).toHaveBeenCalledTimes(2)
 })
 
-it('M-35 finds the module that a local run has metered for the same memory limit, and writes nothing itself', async () => {
+it('M-35 finds the module that a local run has metered, and writes nothing itself', async () => {
   const cache = useEmptyCache()
-  const module = new Uint8Array(LARGE_MODULE_THRESHOLD_BYTES)
-  const digest = digestOf(module)
-  expect([await findMeteredModule(digest, 2 ** 30), globSync('*', { cwd: cache })]).toEqual([undefined, []])
-  await instrumentForThisMachine(module, { maxMemoryBytes: 2 ** 30, checkpoints: false }, () => {})
-  expect(await findMeteredModule(digest, 2 ** 30)).toEqual(Uint8Array.of(7))
-  expect(await findMeteredModule(digest, 2 ** 29)).toBeUndefined()
+  const module = buildLargeTask()
+  const key = meteringKeyOf(module)
+  expect([await findMeteredModule(key), globSync('*', { cwd: cache })]).toEqual([undefined, []])
+  const options = { maxMemoryBytes: 2 ** 30, checkpoints: false }
+  const { bytes } = await instrumentForThisMachine(module, options, () => {})
+  expect(digestOf((await findMeteredModule(key)) as Uint8Array)).toBe(digestOf(bytes))
+})
+
+it('M-35 meters a large module once for all memory sizes', async () => {
+  useEmptyCache()
+  const emit = vi.fn()
+  for (const pages of [300, 400]) {
+    const module = buildLargeTask({ min: pages, max: 1000 })
+    const options = { maxMemoryBytes: 2 * pages * 65_536, checkpoints: false }
+    const { bytes } = await instrumentForThisMachine(module, options, emit)
+    expect(digestOf(bytes)).toBe(digestOf(instrument(module, options).bytes))
+  }
+  expect(emit).toHaveBeenCalledOnce()
 })

@@ -78,8 +78,8 @@ export interface RequesterComponents {
     /** Returns the blocks in which the referee has stored its modules, oldest first. */
     readIndex(): readonly { readonly key: string; readonly block: Digest }[]
     writeIndex(entries: { key: string; block: Digest }[]): void
-    /** Returns the module if a local run, such as that for a Python snapshot, has metered it. */
-    findLocal(module: Digest, memoryBytes: number): Promise<Uint8Array | undefined>
+    /** Returns a module with this `meteringKeyOf` that a local run, such as that for a Python snapshot, has metered. */
+    findLocal(key: Digest): Promise<Uint8Array | undefined>
   }
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover

@@ -1,13 +1,13 @@
 import { ChunkedWriter, joinParts } from './binary/chunked-writer.ts'
 import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP, LARGE_MODULE_BYTES } from './constants.ts'
-import { isAdmissionError, refuseModule } from './errors.ts'
+import { isAdmissionError } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
 import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
 import { withReset } from './instrument/reset.ts'
-import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
+import { type Abi, type AdmittedModuleInfo, admitModule, withinMemory } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
-import { type Module, PAGE_BYTES } from './module/model.ts'
+import type { Module } from './module/model.ts'
 import { optimizeKernels } from './optimize/kernels.ts'
 import { DEFAULT_OPTIMIZER, STRESS_OPTIMIZER } from './optimize/optimizer.ts'
 import { makeResumable } from './resumable/module.ts'
@@ -119,16 +119,4 @@ function meteredModule(module: Module, admission: AdmittedModuleInfo, isRuntime:
   const metered = writeInstrumentedModule(module, plan, code.chunks, null)
   if (!isRuntime || functions.some(({ changesTables }) => changesTables)) return partsOf(metered)
   return partsOf(withReset(optimizeKernels(metered, module, plan, functions), module))
-}
-
-function withinMemory(module: Module, bytes: number): Module {
-  const { memory } = module
-  if (memory === null || memory.max === null) return module
-  const pages = Math.floor(bytes / PAGE_BYTES)
-  const { min, offset } = memory
-  if (min > pages)
-    refuseModule('wasm/memory-limit', offset, `memory of ${min} pages where ${pages} are allowed`, {
-      initialMemoryBytes: min * PAGE_BYTES,
-    })
-  return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
 }

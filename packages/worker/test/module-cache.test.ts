@@ -1,20 +1,9 @@
 import { type Digest, digestOf, silentLogger } from '@askee/core'
-import { LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
-import { ModuleBuilder } from '@askee/wasm/testing'
+import { instrument as instrumentNow, surveyModule } from '@askee/wasm'
+import { buildLargeTask } from '@askee/wasm/testing'
 import { expect, it, vi } from 'vitest'
 import { ModuleCache } from '../src/data/module-cache.ts'
 import { openLedger } from '../src/ledger.ts'
-
-/** Builds a task that is large because of its data, so that its passes are quick. */
-function buildLargeTask(): Uint8Array {
-  const builder = new ModuleBuilder().memory(300, 300).exportMemory()
-  const code = builder.exportFunction('run', builder.func([], [], [], [])).bytes()
-  const leb = (value: number): number[] =>
-    [0, 7, 14, 21].map((by) => ((value >> by) & 127) | (by < 21 ? 128 : 0))
-  const segment = [1, 0, 0x41, 0, 0x0b, ...leb(LARGE_MODULE_BYTES)]
-  const head = Uint8Array.of(11, ...leb(segment.length + LARGE_MODULE_BYTES), ...segment)
-  return Buffer.concat([code, head, new Uint8Array(LARGE_MODULE_BYTES)])
-}
 
 it('CMP-21 adds checkpoints to a large module only for the tasks that need them, and prepares each form once', async () => {
   const [task, disk, ledger] = [buildLargeTask(), new Map<Digest, Uint8Array>(), openLedger(':memory:')]
@@ -55,6 +44,36 @@ it('CMP-21 adds checkpoints to a large module only for the tasks that need them,
   disk.clear()
   expect(await hasCheckpoints(restart('browser'), false)).toBe(true)
 }, 120_000)
+
+it('M-35 meters a large module once for all memory sizes, for each consent', async () => {
+  const [disk, ledger] = [new Map<Digest, Uint8Array>(), openLedger(':memory:')]
+  const instrument = vi.fn(async (...args: Parameters<typeof instrumentNow>) => instrumentNow(...args))
+  const countPasses = async (consent: string, task: Uint8Array): Promise<number> => {
+    const gated = {
+      fetch: async () => task,
+      keep: async (_permit: unknown, _lease: unknown, block: Uint8Array) =>
+        disk.set(digestOf(block), block) && (() => {}),
+      kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
+    }
+    const cache = new ModuleCache({
+      gated,
+      executor: { describe: () => ({ name: 'native' }) },
+      init: { modules: 4, moduleBytes: 2 ** 30 },
+      ledger: () => ledger,
+      supports: () => false,
+      instrument,
+    } as never)
+    const permit = { consent, manifest: { module: digestOf(task), resources: { memoryBytes: 2 ** 25 } } }
+    const { bytes } = await cache.get(permit as never, new AbortController().signal)
+    expect(digestOf(bytes)).toBe(digestOf(instrumentNow(task, { maxMemoryBytes: 2 ** 25 }).bytes))
+    return instrument.mock.calls.length
+  }
+  const larger = buildLargeTask({ min: 400, max: 1000 })
+  expect([await countPasses('a', buildLargeTask()), await countPasses('a', larger)]).toEqual([1, 1])
+  expect([await countPasses('b', larger), await countPasses('b', buildLargeTask({ body: [0x01] }))]).toEqual([
+    2, 3,
+  ])
+})
 
 /** Creates a cache that is too small for its one module, and whose passes return at once, except that it awaits `convert`. */
 function createQuickCache(convert = async (): Promise<void> => {}, images?: object): ModuleCache {

@@ -10,6 +10,8 @@ import { type Emit, note } from '../events.ts'
 
 /** Conversions of modules of at least this size are cached. A smaller module takes only a second or two. */
 export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
+/** The purpose of a conversion that instruments a module. */
+export const FOR_THIS_MACHINE = 'for this machine'
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 6
@@ -74,12 +76,9 @@ export async function convertModuleWithCache<T>(
   }
 }
 
-/** Returns the module that a run on this machine has metered, if it is cached. It adds nothing to the cache. */
-export async function findMeteredModule(
-  module: Digest,
-  maxMemoryBytes: number,
-): Promise<Uint8Array | undefined> {
-  const name = entryName(module, { maxMemoryBytes, checkpoints: false }, 'for this machine')
+/** Returns the cached module with this `meteringKeyOf` that a run on this machine has metered. It adds nothing to the cache. */
+export async function findMeteredModule(key: Digest): Promise<Uint8Array | undefined> {
+  const name = entryName(key, {}, FOR_THIS_MACHINE)
   const folder = join(toolchainCachePath(), name)
   return existsSync(folder) ? (await readEntry<{ bytes: Uint8Array }>(folder))?.bytes : undefined
 }

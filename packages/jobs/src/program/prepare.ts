@@ -7,7 +7,13 @@ import { type Emit, warning } from '../events.ts'
 import { OMITTED_PACKAGE_EXIT_CODE } from '../python/archive.ts'
 import { usesSmallRuntime } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
-import { convertModuleWithCache, digestOfModule, moduleDigests } from './converted.ts'
+import {
+  convertModuleWithCache,
+  digestOfModule,
+  FOR_THIS_MACHINE,
+  LARGE_MODULE_THRESHOLD_BYTES,
+  moduleDigests,
+} from './converted.ts'
 import { readModule } from './read.ts'
 
 interface ModuleOptions extends PrepareOptions {
@@ -78,11 +84,15 @@ export async function instrumentForThisMachine(
   emit: Emit,
 ): Promise<ReturnType<typeof instrument>> {
   const wasm = await import('@askee/wasm')
-  return convertModuleWithCache(
-    module,
-    options,
-    'for this machine',
-    () => wasm.instrument(module, options),
-    emit,
-  )
+  let fresh: ReturnType<typeof instrument> | undefined
+  const convert = (): ReturnType<typeof instrument> => {
+    fresh = wasm.instrument(module, options)
+    return fresh
+  }
+  if (options.checkpoints || module.byteLength < LARGE_MODULE_THRESHOLD_BYTES)
+    return convertModuleWithCache(module, options, FOR_THIS_MACHINE, convert, emit)
+  // One entry serves all memory sizes.
+  const key = wasm.meteringKeyOf(module)
+  const { bytes } = await convertModuleWithCache(module, {}, FOR_THIS_MACHINE, convert, emit, key)
+  return fresh ?? wasm.reuseMeteredCode(bytes, module, options.maxMemoryBytes)
 }

@@ -1,28 +1,36 @@
-import { type Digest, errorText } from '@askee/core'
-import { INSTRUMENTATION_CACHE_VERSION, instrumentInThread, LARGE_MODULE_BYTES } from '@askee/wasm'
+import { errorText } from '@askee/core'
+import {
+  INSTRUMENTATION_CACHE_VERSION,
+  instrumentInThread,
+  LARGE_MODULE_BYTES,
+  meteringKeyOf,
+  reuseMeteredCode,
+} from '@askee/wasm'
 import type { RequesterComponents } from '../components.ts'
 
 /** The index lists this many modules. The block store evicts their blocks like any others. */
 const MAX_ENTRIES = 16
 
 /**
- * Meters a module for the referee. A large one takes seconds, so it is reused across jobs and restarts. It may be a private
- * program, so it is written only to the block store, which is encrypted.
+ * Meters a module for the referee. A large one takes seconds, so it is reused across jobs, memory sizes and restarts. It may
+ * be a private program, so it is written only to the block store, which is encrypted.
  * @throws AskeeError `wasm/*`, `fault/*`, or the signal's reason
  */
 export async function meterModule(
   { blocks, logger, meteredModules }: Pick<RequesterComponents, 'blocks' | 'logger' | 'meteredModules'>,
-  module: { readonly bytes: Uint8Array; readonly digest: Digest; readonly memoryBytes: number },
+  module: { readonly bytes: Uint8Array; readonly memoryBytes: number },
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const options = { abi: 'askee', maxMemoryBytes: module.memoryBytes } as const
   const meter = async (): Promise<Uint8Array> =>
     (await instrumentInThread(module.bytes, options, signal)).bytes
   if (meteredModules === undefined || module.bytes.byteLength < LARGE_MODULE_BYTES) return meter()
-  const key = `${INSTRUMENTATION_CACHE_VERSION}/${module.digest}/${module.memoryBytes}`
+  const meteringKey = meteringKeyOf(module.bytes)
+  const key = `${INSTRUMENTATION_CACHE_VERSION}/${meteringKey}`
   const load = async (): Promise<Uint8Array | undefined> => {
     const block = meteredModules.readIndex().find((entry) => entry.key === key)?.block
-    return (block && (await blocks.get(block))) ?? meteredModules.findLocal(module.digest, module.memoryBytes)
+    const found = (block && (await blocks.get(block))) ?? (await meteredModules.findLocal(meteringKey))
+    return found && reuseMeteredCode(found, module.bytes, module.memoryBytes).bytes
   }
   const cached = await load().catch(() => undefined)
   if (cached !== undefined) return cached

@@ -157,7 +157,7 @@ export class Referee {
       if (module === undefined) throw new Error('the module is no longer stored')
       // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
       const memoryBytes = Math.max(manifest.resources.memoryBytes, readMemoryGuardLimit(module) ?? 0)
-      const original = { bytes: module, digest: manifest.module, memoryBytes }
+      const original = { bytes: module, memoryBytes }
       return { bytes: await meterModule(this.#ctx, original, abort.signal), memoryBytes }
     }
     const keep = (module: PreparedModule): PreparedModule => {

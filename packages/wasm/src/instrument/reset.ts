@@ -5,7 +5,7 @@ import { ByteWriter } from '../binary/writer.ts'
 import { RESET_EXPORT } from '../constants.ts'
 import { readConstantExpression } from '../module/constant-expression.ts'
 import { type Entries, writeExport, writeType } from '../module/extend.ts'
-import { KIND, type Module, NO_TYPES, PAGE_BYTES, SECTION_ID } from '../module/model.ts'
+import { KIND, type Module, NO_TYPES, PAGE_BYTES, SECTION_ID, type SizeLimits } from '../module/model.ts'
 import type { EncodedModule } from './module.ts'
 import { OP } from './sequences.ts'
 
@@ -14,9 +14,11 @@ const MAX_INITIAL_PAGES = 4096
 const FRAME_MEMORY_SIZE = [OP.memorySize, 1]
 const FRAME_MEMORY_FILL = [0xfc, 0x0b, 1]
 
+export const isResettableMemory = ({ min }: SizeLimits): boolean => min <= MAX_INITIAL_PAGES
+
 /** Adds the export `RESET_EXPORT` to the instrumented form of a task that never changes its table or drops a segment. */
 export function withReset(encoded: EncodedModule, { memory, importedFunctions }: Module): EncodedModule {
-  if (memory === null || memory.min > MAX_INITIAL_PAGES) return encoded
+  if (memory === null || !isResettableMemory(memory)) return encoded
   let { head } = encoded
   const sectionOf = (id: number) => iterateSections(head).find((section) => section.id === id)!
   const entriesOf = (id: number): Entries => {

@@ -113,3 +113,16 @@ function admitCheckpoint(module: Module): void {
   const offset = module.raw.get(SECTION_ID.global)?.start ?? 0
   if (vector >= 0) refuseModule('wasm/not-checkpointable', offset, `mutable vector in global ${vector}`)
 }
+
+/** Lowers the declared maximum memory to a limit. @throws AskeeError `wasm/memory-limit` if the initial memory exceeds it */
+export function withinMemory(module: Module, bytes: number): Module {
+  const { memory } = module
+  if (memory === null || memory.max === null) return module
+  const pages = Math.floor(bytes / PAGE_BYTES)
+  const { min, offset } = memory
+  if (min > pages)
+    refuseModule('wasm/memory-limit', offset, `memory of ${min} pages where ${pages} are allowed`, {
+      initialMemoryBytes: min * PAGE_BYTES,
+    })
+  return { ...module, memory: { ...memory, max: Math.min(memory.max, pages) } }
+}

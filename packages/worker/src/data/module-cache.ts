@@ -1,7 +1,14 @@
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { BoundedMap, type CampaignId, digestOf, type Milliseconds, utf8 } from '@askee/core'
-import { instrumentInThread, LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
+import {
+  instrumentInThread,
+  isQuickToDecode,
+  LARGE_MODULE_BYTES,
+  meteringKeyOf,
+  reuseMeteredCode,
+  surveyModule,
+} from '@askee/wasm'
 import type { WorkerContext } from '../context.ts'
 import type { Permit } from '../execution/consent-guard.ts'
 import { MODULE_LINGER } from '../timing.ts'
@@ -120,8 +127,13 @@ export class ModuleCache {
     const hasForms = fetched.byteLength >= LARGE_MODULE_BYTES && surveyModule(fetched).exports.includes('run')
     const isProvisional = hasForms && form === 'provisional'
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: !isProvisional } as const
+    // Modules that differ only in their memory size share the code that this node has metered.
+    const sharesCode = isProvisional && isQuickToDecode(fetched)
+    const codeKey = sharesCode ? `${permit.consent}/code/${meteringKeyOf(fetched)}` : undefined
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
-    const pass = () => {
+    const pass = async () => {
+      const metered = codeKey === undefined ? undefined : await this.#stored.load(permit, codeKey)
+      if (metered !== undefined) return reuseMeteredCode(metered.bytes, fetched, memoryBytes)
       const running = instrument(fetched, options, signal)
       // The original can be freed before the result arrives.
       fetched = new Uint8Array()
@@ -144,7 +156,7 @@ export class ModuleCache {
     const name = hasForms ? formKey : key
     // No executor caches the compiled code of a large module, so any unique digest serves, and hashing it takes long.
     const large = { ...common, digest: digestOf(utf8(name)) }
-    await this.#stored.save(permit, name, large)
+    await this.#stored.save(permit, name, large, codeKey)
     return large
   }
 

@@ -72,10 +72,14 @@ export class InstrumentedModuleStore {
     }
   }
 
-  /** Saves a module to disk. Never rejects: if the write fails, the module is instrumented again when next needed. */
-  async save(permit: Permit, key: string, module: InstrumentedModule): Promise<void> {
+  /**
+   * Saves a module to disk. Never rejects: if the write fails, the module is instrumented again when next needed.
+   * @param alias a second key, which refers to the same blocks
+   */
+  async save(permit: Permit, key: string, module: InstrumentedModule, alias?: string): Promise<void> {
     const { gated, ledger, logger } = this.#context
     const { bytes, ...rest } = this.#remember(key, module)
+    if (alias !== undefined) this.#remember(alias, module)
     const chunks: Chunk[] = []
     const releases: (() => void)[] = []
     try {
@@ -85,7 +89,9 @@ export class InstrumentedModuleStore {
         releases.push(await gated.keep(permit, null, chunk, digest))
         chunks.push({ digest, bytes: chunk.byteLength })
       }
-      ledger()?.saveModule(rowOf(key), encode({ ...rest, index: encodeChunkIndex(chunks) }))
+      const record = encode({ ...rest, index: encodeChunkIndex(chunks) })
+      ledger()?.saveModule(rowOf(key), record)
+      if (alias !== undefined) ledger()?.saveModule(rowOf(alias), record)
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'a prepared program could not be saved')
     } finally {

@@ -12,9 +12,9 @@ export function openMeteredModules(base: AgentContext): NonNullable<RequesterCom
   return {
     readIndex: () => file.read() ?? [],
     writeIndex: file.write,
-    async findLocal(module, memoryBytes) {
+    async findLocal(key) {
       const { findMeteredModule } = await import('@askee/jobs/converted')
-      return findMeteredModule(module, memoryBytes)
+      return findMeteredModule(key)
     },
   }
 }

@@ -1,0 +1,108 @@
+/** Reuses the metered code of a module for another memory size, which takes a fraction of the time of a pass. */
+import { type Digest, digestOf, utf8 } from '@askee/core'
+import { joinParts } from './binary/chunked-writer.ts'
+import { ByteReader } from './binary/reader.ts'
+import { iterateSections } from './binary/sections.ts'
+import { ByteWriter } from './binary/writer.ts'
+import { LARGE_MODULE_BYTES, RESET_EXPORT } from './constants.ts'
+import { encodeAddedFunction } from './instrument/added-functions.ts'
+import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
+import { planInstrumentation } from './instrument/plan.ts'
+import { isResettableMemory, withReset } from './instrument/reset.ts'
+import { nameMemoryGuard } from './link/spare-pages.ts'
+import { admitModule, withinMemory } from './module/admission.ts'
+import { decodeModule } from './module/decode.ts'
+import { SECTION_ID } from './module/model.ts'
+import { surveyModule } from './module/survey.ts'
+import type { InstrumentationResult } from './pass.ts'
+import type { BranchHints } from './resumable/branch-hints.ts'
+
+/** The sections that the key does not hash. It lists those of their properties that affect the metered code. */
+const UNHASHED_SECTIONS: readonly number[] = [
+  SECTION_ID.custom,
+  SECTION_ID.memory,
+  SECTION_ID.global,
+  SECTION_ID.export,
+  SECTION_ID.data,
+]
+
+const MAX_DECLARATION_BYTES = 1024 * 1024
+
+/**
+ * Whether a module has little besides code and data. Only then may the functions below take untrusted bytes outside the pass's
+ * thread, which limits time and memory.
+ *
+ * @throws AskeeError `wasm/malformed`
+ */
+export function isQuickToDecode(bytes: Uint8Array): boolean {
+  let total = 0
+  for (const { id, offset, start, end } of iterateSections(bytes)) {
+    total += (id === SECTION_ID.code || id === SECTION_ID.data ? start : end) - offset
+    if (total > MAX_DECLARATION_BYTES) return false
+  }
+  return true
+}
+
+/**
+ * Returns a digest of everything that determines whether a task's function bodies are valid, and how they are metered. It
+ * covers neither the memory's size nor the initial values of globals and memory.
+ *
+ * @throws AskeeError `wasm/*`
+ */
+export function meteringKeyOf(bytes: Uint8Array): Digest {
+  const { memory, globals, exports } = decodeModule(bytes)
+  const guard = nameMemoryGuard(memory?.max ?? 0)
+  const key = {
+    sections: [...iterateSections(bytes)]
+      .filter(({ id }) => !UNHASHED_SECTIONS.includes(id))
+      .map(({ id, start, end }) => [id, digestOf(bytes.subarray(start, end))]),
+    globals: globals.map(({ type, mutable }) => [type, mutable]),
+    exports: exports.filter(({ name }) => name !== guard).map(({ name, kind, index }) => [name, kind, index]),
+    isLarge: bytes.byteLength >= LARGE_MODULE_BYTES,
+    isResettable: memory && isResettableMemory(memory),
+  }
+  return digestOf(utf8(JSON.stringify(key)))
+}
+
+/**
+ * Returns what `instrument(bytes, { maxMemoryBytes })` gives, without reading the function bodies again.
+ *
+ * @param metered what this machine's own `instrument` gave, without checkpoints, for a task with the same {@link meteringKeyOf}
+ * @throws AskeeError `wasm/*`
+ */
+export function reuseMeteredCode(
+  metered: Uint8Array,
+  bytes: Uint8Array,
+  maxMemoryBytes: number,
+): InstrumentationResult {
+  const module = withinMemory(decodeModule(bytes), maxMemoryBytes)
+  const admission = admitModule(module, 'askee')
+  const plan = planInstrumentation(module, admission, false)
+  // The wrapper of memory.grow contains the maximum size.
+  const added = new ByteWriter()
+  for (const one of plan.functions) added.sized(encodeAddedFunction(one, plan, module))
+  const code = [readFirstBodies(metered, module.bodies.length), added.view()]
+  const encoded = { ...writeInstrumentedModule(module, plan, code, null), hints: readBranchHints(metered) }
+  const hasReset = surveyModule(metered).exports.includes(RESET_EXPORT)
+  return { bytes: joinParts(partsOf(hasReset ? withReset(encoded, module) : encoded)), admission }
+}
+
+/** Returns the hints of the optimized kernels. They are the only custom section of a module without checkpoints. */
+function readBranchHints(bytes: Uint8Array): BranchHints | null {
+  const section = [...iterateSections(bytes)].find(({ id }) => id === SECTION_ID.custom)
+  if (section === undefined) return null
+  const reader = new ByteReader(bytes, section.start, section.end)
+  const nameLength = reader.u32()
+  reader.skip(nameLength)
+  return { count: reader.u32(), entries: bytes.subarray(reader.pos, section.end) }
+}
+
+/** Returns the first `count` function bodies, each with its length. */
+function readFirstBodies(bytes: Uint8Array, count: number): Uint8Array {
+  const section = [...iterateSections(bytes)].find(({ id }) => id === SECTION_ID.code)
+  const reader = new ByteReader(bytes, section?.start ?? 0, section?.end ?? 0)
+  reader.u32()
+  const start = reader.pos
+  for (let left = count; left > 0; left--) reader.skip(reader.u32())
+  return bytes.subarray(start, reader.pos)
+}
