@@ -13,7 +13,8 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
   const bytes = await readFile(path).catch((error: unknown) => {
     throw createUnreadableFileError(path, error)
   })
-  return new Uint8Array(bytes)
+  // A small file shares its buffer with others. A large one, such as an interpreter, needs no copy.
+  return bytes.byteLength === bytes.buffer.byteLength ? new Uint8Array(bytes.buffer) : new Uint8Array(bytes)
 }
 
 /** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
