@@ -2,13 +2,14 @@
 import { type Digest, digestOf, utf8 } from '@askee/core'
 import { joinParts } from './binary/chunked-writer.ts'
 import { ByteReader } from './binary/reader.ts'
-import { iterateSections } from './binary/sections.ts'
+import { iterateSections, withSections } from './binary/sections.ts'
 import { ByteWriter } from './binary/writer.ts'
 import { LARGE_MODULE_BYTES, RESET_EXPORT } from './constants.ts'
 import { encodeAddedFunction } from './instrument/added-functions.ts'
 import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
 import { isResettableMemory, withReset } from './instrument/reset.ts'
+import { ADMISSION_LIMITS as LIMITS } from './limits.ts'
 import { nameMemoryGuard } from './link/spare-pages.ts'
 import { admitModule, withinMemory } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
@@ -25,6 +26,10 @@ const UNHASHED_SECTIONS: readonly number[] = [
   SECTION_ID.export,
   SECTION_ID.data,
 ]
+
+const UNDECODED_SECTIONS = (
+  ['function', 'export', 'start', 'element', 'dataCount', 'code', 'data'] as const
+).map((name) => SECTION_ID[name])
 
 const MAX_DECLARATION_BYTES = 1024 * 1024
 
@@ -50,14 +55,17 @@ export function isQuickToDecode(bytes: Uint8Array): boolean {
  * @throws AskeeError `wasm/*`
  */
 export function meteringKeyOf(bytes: Uint8Array): Digest {
-  const { memory, globals, exports } = decodeModule(bytes)
+  // Decoding a runtime's functions and segments would raise a volunteer's peak memory.
+  const { memory, globals } = decodeModule(
+    withSections(bytes, new Map(UNDECODED_SECTIONS.map((id) => [id, null]))),
+  )
   const guard = nameMemoryGuard(memory?.max ?? 0)
   const key = {
     sections: [...iterateSections(bytes)]
       .filter(({ id }) => !UNHASHED_SECTIONS.includes(id))
       .map(({ id, start, end }) => [id, digestOf(bytes.subarray(start, end))]),
     globals: globals.map(({ type, mutable }) => [type, mutable]),
-    exports: exports.filter(({ name }) => name !== guard).map(({ name, kind, index }) => [name, kind, index]),
+    exports: readExports(bytes).filter(([name]) => name !== guard),
     isLarge: bytes.byteLength >= LARGE_MODULE_BYTES,
     isResettable: memory && isResettableMemory(memory),
   }
@@ -87,20 +95,30 @@ export function reuseMeteredCode(
   return { bytes: joinParts(partsOf(hasReset ? withReset(encoded, module) : encoded)), admission }
 }
 
+/** Returns a reader of the first such section, which is empty if there is none. */
+function openSection(bytes: Uint8Array, wanted: number): ByteReader {
+  const section = [...iterateSections(bytes)].find(({ id }) => id === wanted)
+  return new ByteReader(bytes, section?.start ?? 0, section?.end ?? 0)
+}
+
+function readExports(bytes: Uint8Array): [name: string, kind: number, index: number][] {
+  const reader = openSection(bytes, SECTION_ID.export)
+  const length = reader.atEnd ? 0 : reader.count(LIMITS.exports, 'exports')
+  return Array.from({ length }, () => [reader.name(LIMITS.nameBytes), reader.u8(), reader.u32()])
+}
+
 /** Returns the hints of the optimized kernels. They are the only custom section of a module without checkpoints. */
 function readBranchHints(bytes: Uint8Array): BranchHints | null {
-  const section = [...iterateSections(bytes)].find(({ id }) => id === SECTION_ID.custom)
-  if (section === undefined) return null
-  const reader = new ByteReader(bytes, section.start, section.end)
+  const reader = openSection(bytes, SECTION_ID.custom)
+  if (reader.atEnd) return null
   const nameLength = reader.u32()
   reader.skip(nameLength)
-  return { count: reader.u32(), entries: bytes.subarray(reader.pos, section.end) }
+  return { count: reader.u32(), entries: bytes.subarray(reader.pos, reader.end) }
 }
 
 /** Returns the first `count` function bodies, each with its length. */
 function readFirstBodies(bytes: Uint8Array, count: number): Uint8Array {
-  const section = [...iterateSections(bytes)].find(({ id }) => id === SECTION_ID.code)
-  const reader = new ByteReader(bytes, section?.start ?? 0, section?.end ?? 0)
+  const reader = openSection(bytes, SECTION_ID.code)
   reader.u32()
   const start = reader.pos
   for (let left = count; left > 0; left--) reader.skip(reader.u32())
