@@ -1,5 +1,5 @@
 /**
- * `npx node test/bench/idle-versions.ts [--minutes N]`: runs the idle app of this checkout beside that of 0.5.0, each with one
+ * `npx node test/bench/idle-versions.ts [--minutes N]`: runs the idle app of this checkout beside that of 0.6.0, each with one
  * project, with its window open and closed. Prints their CPU time and private memory.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
@@ -17,14 +17,14 @@ import { waitForCondition } from '../fixtures/mesh.ts'
 import {
   buildReleasedVersion,
   installReleasedDependencies,
-  RECENT_RELEASES,
+  RELEASE_0_6_0,
   shareNativeSandbox,
 } from '../fixtures/released.ts'
 import { type AppUsage, BenchApp } from './desktop-app.ts'
 import { formatMarkdownTable } from './documentation.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-const RELEASE = '0.5.0'
+const RELEASE = '0.6.0'
 const SETTLE_MS = 1.5 * MINUTE
 
 const { values } = parseArgs({ options: { minutes: { type: 'string', default: '15' } } })
@@ -32,7 +32,7 @@ const minutes = Number(values.minutes)
 
 /** Returns the root of the release, built with its window and its app. */
 function buildReleasedApp(): string {
-  const commit = RECENT_RELEASES[RELEASE]
+  const commit = RELEASE_0_6_0
   const version = buildReleasedVersion(commit)
   const root = join(version.main, '../../../..')
   const archive = ['-C', ROOT, 'archive', commit, 'docs', 'README.md', 'tsconfig.json']
