@@ -17,14 +17,19 @@ const HARMLESS = /^ *(?:[-+]?(?:[\d.,]+(?:e[-+]?\d+)?|inf(?:inity)?|nan)|[-+][-+
 /** Separators, and what Askee's reader would take for a comment or padding. */
 const NEEDS_QUOTES = /[",;\t\r\n]|^[#\s]|\s$/
 
+/** Adds an apostrophe wherever a formula could start. */
+export function protectCsvCell(value: string): string {
+  const isHarmless = value.split(';').every((part) => HARMLESS.test(part))
+  return isHarmless ? value : value.replace(UNPROTECTED, "'")
+}
+
 /** Returns a cell as it stands in a comma-separated file. */
 export function formatCsvCell(value: string): string {
-  const isHarmless = value.split(';').every((part) => HARMLESS.test(part))
-  const text = isHarmless ? value : value.replace(UNPROTECTED, "'")
+  const text = protectCsvCell(value)
   return NEEDS_QUOTES.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }
 
-/** Removes the apostrophes that {@link formatCsvCell} has added, from a cell that a CSV parser returned. */
+/** Removes the apostrophes that {@link protectCsvCell} has added, from a cell that a CSV parser returned. */
 export function unprotectCsvCell(cell: string): string {
   return cell.replace(PROTECTED, '')
 }

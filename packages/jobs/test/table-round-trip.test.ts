@@ -1,8 +1,11 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { parseTable } from '../src/parameters/table.ts'
-import { formatResultsTable } from '../src/results/table.ts'
+import { formatResultsTable, writeTable } from '../src/results/table.ts'
 import { emit } from './context.ts'
 
 const PIECES = [...'\'"=+-@;,|#\t\r\n x1./é＝\ufeff', 'inf', 'status', 'sep=', '=1+1']
@@ -71,4 +74,15 @@ it.each([
   ['a user', "n,status\n'-O2,ok\n'tis,ok\n", ["'-O2", "'tis"]],
 ])('CMP-9 reads the values that were meant from a table of %s', (_, content, values) => {
   expect(read(content, 1).slice(1).flat()).toEqual(values)
+})
+
+it.each([
+  ['-O2', [expect.stringContaining('text such as -O2 has an apostrophe')]],
+  ['-2', []],
+])('CMP-9 reports an apostrophe only if the table has one: %s', (value, messages) => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-table-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const notices: unknown[] = []
+  writeTable(folder, [['n'], [value], [value]], (event) => notices.push('message' in event && event.message))
+  expect(notices).toEqual(messages)
 })

@@ -1,8 +1,8 @@
 import { appendFileSync, closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import { digestOf, formatCsvCell, orUndefined, renameWithRetrySync } from '@askee/core'
+import { digestOf, formatCsvCell, orUndefined, protectCsvCell, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
-import { type Emit, type JobContext, warning } from '../events.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
 import { ignoreAcceptedExitCode, PART_FILE, writeResultFile } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
@@ -154,6 +154,14 @@ export function writeTable(
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)} ${kind}\n`, { flush: true })
   writeResultFile(part, bytes, { flush: true })
   renameWithRetrySync(part, path)
+  const protectedCell = lines.flat().find((cell) => protectCsvCell(cell) !== cell)
+  if (protectedCell !== undefined) emit(note('table-apostrophe', explainApostrophe(path, protectedCell)))
+}
+
+/** A plain CSV reader keeps the apostrophe, and no spelling serves both it and a spreadsheet. */
+function explainApostrophe(path: string, cell: string): string {
+  const example = escapeTerminalText([...cell].slice(0, 30).join(''))
+  return `in ${escapeTerminalText(path)}, text such as ${example} has an apostrophe, so that no spreadsheet runs it. --params and Python's askee.read_table remove it, but other readers do not`
 }
 
 /** False on Windows while a spreadsheet has the file open. */

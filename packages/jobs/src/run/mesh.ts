@@ -71,7 +71,7 @@ export async function runOnMesh(
   const record = new RunRecord(outputDir)
   const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
   const run = new MeshRun(client, plan, record, tasks, context.emit)
-  const writeTable = (folder: string): void => {
+  const writeTable = (folder: string, emit: Emit = () => {}): void => {
     // The agent builds the table of its own jobs on request.
     if (plan.options.isStaging) return
     const rows = tasks.map((task) => ({
@@ -79,7 +79,7 @@ export async function runOnMesh(
       entry: run.entryOf(task),
       abortReason: run.aborted.get(task.name),
     }))
-    writeResultsTable(folder, invocation.parameters, rows, okExit, context)
+    writeResultsTable(folder, invocation.parameters, rows, okExit, { root: context.root, emit })
   }
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
@@ -99,7 +99,7 @@ export async function runOnMesh(
   await run.resendIncomplete(() => invocation.common.assertUnchanged())
   const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
-  if (outputDir !== undefined) writeTable(outputDir)
+  if (outputDir !== undefined) writeTable(outputDir, context.emit)
   const isSuccess = await run.conclude(context)
   if (plan.options.isStaging) await record.sync(tasks.map(({ name }) => name))
   else if (outputDir !== undefined && run.changed.size === 0)

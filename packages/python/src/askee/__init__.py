@@ -6,6 +6,7 @@ from ._client.record import record, verify
 from ._client.record_listing import RecordListing
 from ._client.results import Results
 from ._client.stored import StoredResults, results
+from ._client.table import read_table
 from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
 from ._guest.model import Model
 from ._map import dry_run, map, starmap
@@ -27,6 +28,7 @@ __all__ = [
     "TaskFailed",
     "dry_run",
     "map",
+    "read_table",
     "record",
     "results",
     "starmap",
