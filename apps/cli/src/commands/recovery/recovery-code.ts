@@ -11,7 +11,7 @@ import { hideExcessArguments, printCopyWarnings, readSecretFile } from '../copie
 import { readShareFile, writeNewPrivateFile } from '../keys/shares.ts'
 import { collectOptionValues } from '../options.ts'
 import { describeStorage, listCodeWarnings } from './holders.ts'
-import { formatSheetFile, identifyComputer } from './sheet.ts'
+import { CODE_VALIDITY, formatSheetFile, identifyComputer } from './sheet.ts'
 
 export interface RecoverySecretOptions extends ClientOptions {
   code?: string
@@ -77,6 +77,7 @@ export function createRecoveryCodeCommand(): Command {
             'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
           )
         for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printNote(note)
+        if (fragment.upToDate) printNote(`The code ${CODE_VALIDITY}`)
         printNote(
           'Keep the code secret, and away from this computer: anyone with it can take your place in your projects.',
         )

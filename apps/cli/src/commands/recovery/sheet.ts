@@ -4,6 +4,10 @@ import { shortNodeId } from '@askee/core/text'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 
+/** Completes a sentence about the code. A computer that is off cannot announce that its copies expire. */
+export const CODE_VALIDITY =
+  'restores your projects and rules for 30 days after this computer was last online, and your reputation even later.'
+
 interface SheetFacts extends Pick<LastingFragmentView, 'names' | 'dependsOn'> {
   readonly code: string
   readonly computer: { readonly node: string; readonly name: string }
@@ -33,7 +37,7 @@ export function formatSheetFile({ code, computer, names = {}, dependsOn, now }: 
       items: [
         'Store it away from this computer. Anyone who has it can take your place in your projects.',
         'It also covers projects that you join later.',
-        'It restores your projects and rules for 30 days after this computer was last online, and your reputation even later.',
+        `It ${CODE_VALIDITY}`,
         ...(dependsOn
           ? [`It finds your projects and rules only while the computer at ${dependsOn.host} is on.`]
           : []),
