@@ -39,6 +39,7 @@ import {
   recoverIssuerState,
 } from './revocation-lists.ts'
 
+export { listCurrentCertificates, recordCertificate } from './issued.ts'
 export type { IssuedCertificate, UnlockedAuthority } from './issuer.ts'
 export { withAuthorityKeys } from './keys.ts'
 export { verifyIssuedCertificate } from './verify.ts'

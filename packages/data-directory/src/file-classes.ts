@@ -68,7 +68,9 @@ export const STATE_FILES = {
   'held-fragments': replaceable('the recovery fragments of other computers'),
   'key-use': replaceable('statistics of key use'),
   'metered-modules': replaceable('the list of programs that are prepared for checking results'),
-  'signed-codes': replaceable("when announcements and the inbox's code were signed"),
+  'signed-codes': replaceable(
+    "when announcements, the inbox's code, invitation files and requested certificates expire",
+  ),
   'suspicion-reports': replaceable("volunteers' reports that the project's key may be stolen"),
   partners: replaceable('the partners’ usual behavior'),
   'project-cache': replaceable('the projects’ profiles and news'),

@@ -1,6 +1,6 @@
 /** What expires in the folder of a fleet or an authority, as sentences with the remedy. */
-import { readAuthorityValidity } from '@askee/authority'
-import { formatExpiry, isNearExpiry, type Validity } from '@askee/client/renewal'
+import { listCurrentCertificates, readAuthorityValidity } from '@askee/authority'
+import { formatExpiry, isNearExpiry, noticePeriodOf, type Validity } from '@askee/client/renewal'
 import { verifyConsentManifest } from '@askee/consent'
 import { orUndefined, shellQuote, type Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
@@ -23,6 +23,15 @@ export async function listAuthorityExpiries(directory: string, now: Timestamp): 
       `The intermediate certificate ${formatExpiry(intermediate.until, now)}. Replace it: askee authority renew-intermediate ${shellQuote(directory)}`,
     ]
   return []
+}
+
+/** The notice is a day longer than usual, because `askee authority lists` runs only once a day. */
+export async function listNodeCertificateExpiries(directory: string, now: Timestamp): Promise<string[]> {
+  return (await listCurrentCertificates(directory)).flatMap(({ node, capabilities, ...validity }) => {
+    const [left, notice] = [validity.until - now, noticePeriodOf(validity)]
+    if (left <= -notice || left >= notice + DAY) return []
+    return `The certificate of ${node} ${formatExpiry(validity.until, now)}. Issue a new one, after this command on that computer: askee keys request FILE --capabilities ${shellQuote(capabilities.join())}`
+  })
 }
 
 /** @throws AskeeError `fleet/none` */

@@ -1,6 +1,6 @@
 /** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
 export { encodeJoinCode, type FleetPolicy, parseJoinCode } from './documents.ts'
-export { listAuthorityExpiries, listFleetExpiries } from './expiries.ts'
+export { listAuthorityExpiries, listFleetExpiries, listNodeCertificateExpiries } from './expiries.ts'
 export { fetchInvitation } from './fetch-invitation.ts'
 export {
   changeFleetAddress,

@@ -11,6 +11,10 @@ export const EXPIRY_KINDS = [
   'restored-consent',
   /** One of this project's invitations, with its links, codes and page. */
   'invitation',
+  /** A manifest that `askee consent offer` signed. */
+  'invitation-file',
+  /** The certificate that `askee keys request` asked for. */
+  'certificate',
   /** The signed record that `askee announce` printed for a domain. */
   'announcement',
   /** The code of this computer's inbox. */

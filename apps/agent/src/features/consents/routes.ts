@@ -34,6 +34,7 @@ type Components = Uses<
   | 'recoveryTerms'
   | 'requesterReputation'
   | 'revocations'
+  | 'signedCodes'
   | 'suspectedProjects'
   | 'worker'
 >
@@ -151,7 +152,11 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
       return toConsentView(grant(id, textDigest))
     },
-    signManifest: ({ body }) => ({ manifest: signOwnManifest(components, body) }),
+    signManifest: ({ body }) => {
+      const manifest = signOwnManifest(components, body)
+      components.signedCodes.recordFile('invitation-file', body.purpose, body.validForMs)
+      return { manifest }
+    },
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
     review: ({ params, body }) => ({
       ...review(params.id, checkedChoices(params.id, body)),

@@ -35,7 +35,8 @@ export function createDomainHandlers(
         .own()
         .find(({ manifest }) => verifyConsentManifest(manifest).manifest.domain === domain)
       // A project's announcement ends with its invitation, and its own server signs one for each visitor.
-      if (invitation === undefined && domain !== components.init.domain) components.signedCodes.record(domain)
+      if (invitation === undefined && domain !== components.init.domain)
+        components.signedCodes.recordPublished('announcement', domain)
       const sign = (link: string | undefined): string =>
         signParticipationLine(identity, {
           domain,

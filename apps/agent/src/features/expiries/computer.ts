@@ -2,11 +2,13 @@
 import { isWaitingInvitation } from '@askee/client'
 import { formatExpiry, isNearExpiry } from '@askee/client/renewal'
 import type { ConsentEntry } from '@askee/consent'
-import type { Timestamp } from '@askee/core'
+import { shellQuote, type Timestamp } from '@askee/core'
 import { shortNodeId } from '@askee/core/text'
+import { HOUR } from '@askee/core/units'
 import type { Uses } from '../../http/components.ts'
 import { toConsentView } from '../../http/views.ts'
 import { isStillOffered, listCurrentConsents } from '../consents/expiry.ts'
+import type { SignedCode } from '../invitations/signed-codes.ts'
 import type { Expiry } from './list.ts'
 
 type Components = Uses<'consents' | 'dismissedExpiries' | 'inbox' | 'membership' | 'signedCodes'>
@@ -61,15 +63,29 @@ function describeProject({ manifest: { name, requester } }: ConsentEntry): strin
 }
 
 function listSignedCodes({ signedCodes, inbox }: Components, now: Timestamp): Expiry[] {
-  return signedCodes.list().flatMap(({ domain, ...validity }): Expiry[] => {
-    if (!isNearExpiry(validity, now)) return []
-    const { until: at } = validity
-    const expiry = formatExpiry(at, now)
-    if (domain !== null) {
-      const message = `An announcement of this computer for ${domain} ${expiry}. If you have published it, replace it: askee announce ${domain}`
-      return [{ kind: 'announcement', subject: domain, at, message }]
-    }
-    const message = `A code of your inbox ${expiry}. If you have published it, replace it: askee inbox open`
-    return inbox.ticket() === null ? [] : [{ kind: 'inbox-code', at, message }]
-  })
+  const list = (kind: SignedCode['kind'], describe: (expiry: string, code: SignedCode) => string): Expiry[] =>
+    signedCodes
+      .list(kind)
+      .filter((code) => isNearExpiry(code, now))
+      .map((code) => {
+        const { subject, until: at } = code
+        return { kind, subject, at, message: describe(formatExpiry(at, now), code) }
+      })
+  return [
+    ...list(
+      'announcement',
+      (expiry, { subject: domain }) =>
+        `An announcement of this computer for ${domain} ${expiry}. If you have published it, replace it: askee announce ${domain}`,
+    ),
+    ...list(
+      'inbox-code',
+      (expiry) => `A code of your inbox ${expiry}. If you have published it, replace it: askee inbox open`,
+    ).filter(() => inbox.ticket() !== null),
+    // The agent never receives the certificate, but an authority must issue it within five minutes of the request.
+    ...list(
+      'certificate',
+      (expiry, { subject, since, until }) =>
+        `The certificate that this computer requested ${expiry} or minutes later, if it was issued. Request the next one for its authority: askee keys request FILE --capabilities ${shellQuote(subject)} --hours ${Math.round((until - since) / HOUR)}`,
+    ),
+  ]
 }

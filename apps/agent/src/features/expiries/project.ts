@@ -2,13 +2,13 @@
 
 import { formatExpiry, isNearExpiry, type Validity } from '@askee/client/renewal'
 import { verifyConsentManifest } from '@askee/consent'
-import type { Timestamp } from '@askee/core'
+import { shellQuote, type Timestamp } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import type { IssuedInvitation } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
 import type { Expiry } from './list.ts'
 
-type Components = Uses<'invitations' | 'requester' | 'roster'>
+type Components = Uses<'invitations' | 'requester' | 'roster' | 'signedCodes'>
 
 /** An invitation or job that lasts no longer, such as the invitation of a pairing code, is meant for immediate use. */
 const MAX_UNANNOUNCED_LIFETIME = HOUR
@@ -17,6 +17,7 @@ export function listProjectExpiries(components: Components, now: Timestamp): Exp
   return [
     ...listVolunteerConsents(components, now),
     ...listInvitations(components, now),
+    ...listInvitationFiles(components, now),
     ...listJobs(components, now),
   ]
 }
@@ -78,17 +79,18 @@ function listInvitations({ invitations, requester, init }: Components, now: Time
     // Most invitations have done their job when they expire. A site and a domain depend on theirs.
     const isStillNeeded = until > now || access === 'site' || domain !== null
     if (isReplaced || isUsedUp || !isStillNeeded) return []
-    const option = { public: '', private: limit?.isOwn ? ' --own' : ' --private', site: ' --site NAME' }[
-      access
-    ]
+    const site = ` --site ${shellQuote(limit?.site?.label ?? 'NAME')}`
+    const option = { public: '', private: limit?.isOwn ? ' --own' : ' --private', site }[access]
     const isPublished = domain !== null && domain !== init.domain
     const message = [
       `The ${access} invitation ${id.slice(0, 8)} for ${JSON.stringify(purpose)} ${formatExpiry(until, now)}, with its links, codes and page.`,
       access === 'site'
         ? "The site's new agents need a valid invitation."
         : 'Computers that have joined are not affected.',
-      `To admit more, publish a new one: askee invite create --purpose TEXT${option}`,
-      ...(isPublished ? ['--domain DOMAIN, and then: askee announce DOMAIN'] : []),
+      `To admit more, publish a new one: askee invite create --purpose ${shellQuote(purpose)}${option}`,
+      ...(isPublished
+        ? [`--domain ${shellQuote(domain)} and then: askee announce ${shellQuote(domain)}`]
+        : []),
     ].join(' ')
     return [{ kind: 'invitation', subject: id, at: until, message }]
   })
@@ -99,6 +101,15 @@ function readInvitation({ id, until, manifest, access }: IssuedInvitation) {
   const { domain, terms } = verifyConsentManifest(manifest).manifest
   const purpose = terms.purposes.join('; ')
   return { id, until, access, domain, purpose, audience: JSON.stringify([access, domain, purpose]) }
+}
+
+function listInvitationFiles({ signedCodes }: Components, now: Timestamp): Expiry[] {
+  return signedCodes.list('invitation-file').flatMap(({ kind, subject, ...validity }): Expiry[] => {
+    const { until: at } = validity
+    if (at <= now || !isAnnounced(validity, now)) return []
+    const message = `The invitation file for ${JSON.stringify(subject)} ${formatExpiry(at, now)}. Computers that have agreed are not affected. To admit more, sign a new one, with the options for your terms: askee consent offer --purpose ${shellQuote(subject)}`
+    return [{ kind, subject, at, message }]
+  })
 }
 
 function listJobs({ requester }: Components, now: Timestamp): Expiry[] {

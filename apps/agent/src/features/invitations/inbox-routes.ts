@@ -40,7 +40,7 @@ export function createInboxHandlers(
   return {
     inbox: view,
     openInbox: () => {
-      components.signedCodes.record(null)
+      components.signedCodes.recordPublished('inbox-code', '')
       return { code: signReadinessCode(identity, inbox.open(), mesh.addresses(), clock.now()) }
     },
     closeInbox: () => {

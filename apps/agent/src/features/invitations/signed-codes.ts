@@ -1,32 +1,56 @@
-import { noticePeriodOf, type Validity } from '@askee/client/renewal'
+import { noticePeriodOf } from '@askee/client/renewal'
+import type { Milliseconds } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
 import { MAX_SIGNAL_AGE_MS } from '@askee/discovery'
 import { z } from 'zod'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
-const MAX_CODES = 64
-const codesSchema = z.array(z.object({ domain: z.string().nullable(), since: z.number(), until: z.number() }))
+const MAX_CODES_PER_KIND = 64
+const codeSchema = z.object({
+  kind: z.enum(['announcement', 'inbox-code', 'invitation-file', 'certificate']),
+  /** The domain, nothing, the purpose or the capabilities, in the order of the kinds. */
+  subject: z.string(),
+  since: z.number(),
+  until: z.number(),
+})
+export type SignedCode = z.output<typeof codeSchema>
 
-/** When this computer signed the codes that its owner may have published: domain announcements, and the inbox's code. */
+/** The validity of what this computer has signed for its owner to pass on, and does not store otherwise. */
 export interface SignedCodes {
-  /** `domain` is null for the inbox's code. */
-  list(): readonly (Validity & { readonly domain: string | null })[]
+  list(kind: SignedCode['kind']): SignedCode[]
   /** It is unknown which code was published, so the oldest counts until its expiry is announced. */
-  record(domain: string | null): void
+  recordPublished(kind: 'announcement' | 'inbox-code', subject: string): void
+  /** Of the files with the same subject, the one that lasts longest counts. */
+  recordFile(kind: 'invitation-file' | 'certificate', subject: string, lifetime: Milliseconds): void
 }
 
 export function openSignedCodes(context: NodeContext): SignedCodes {
-  const file = openDisposableStateFile(context, 'signed-codes', codesSchema)
+  const file = openDisposableStateFile(context, 'signed-codes', z.array(codeSchema))
   let codes = file.read() ?? []
+  const list: SignedCodes['list'] = (kind) => codes.filter((one) => one.kind === kind)
+
+  function record(code: SignedCode, isKept: (known: SignedCode) => boolean): void {
+    const sameKind = list(code.kind)
+    const known = sameKind.find(({ subject }) => subject === code.subject)
+    if (known !== undefined && isKept(known)) return
+    codes = [
+      ...codes.filter(({ kind }) => kind !== code.kind),
+      ...[...sameKind.filter((one) => one !== known), code].slice(-MAX_CODES_PER_KIND),
+    ]
+    file.write(codes)
+  }
+
   return {
-    list: () => codes,
-    record(domain) {
-      const now = context.clock.now()
-      const known = codes.find((one) => one.domain === domain)
-      if (known !== undefined && now < known.until - noticePeriodOf(known)) return
-      const others = codes.filter((one) => one !== known)
-      codes = [...others, { domain, since: now, until: now + MAX_SIGNAL_AGE_MS }].slice(-MAX_CODES)
-      file.write(codes)
+    list,
+    recordPublished(kind, subject) {
+      const since = context.clock.now()
+      const code = { kind, subject, since, until: since + MAX_SIGNAL_AGE_MS }
+      record(code, (known) => since < known.until - noticePeriodOf(known))
+    },
+    recordFile(kind, subject, lifetime) {
+      const since = context.clock.now()
+      const until = since + lifetime
+      record({ kind, subject, since, until }, (known) => known.until >= until)
     },
   }
 }

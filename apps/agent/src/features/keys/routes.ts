@@ -1,5 +1,6 @@
 import type { KeysView, keyRoutes, PeerKeysView } from '@askee/client'
 import { errorCode, type NodeId, toBase64 } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import { computeKeyId, type DeviceKey, publicKeyFromNodeId, ROTATING_KEY_USES, signAlert } from '@askee/keys'
 import { backUpSecrets } from '@askee/recovery/node'
 import type { Uses } from '../../http/components.ts'
@@ -19,7 +20,7 @@ export function toDeviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): Keys
 }
 
 export function createKeyHandlers(
-  components: Uses<'keyUsage' | 'nodeKeys' | 'ownerRoot'>,
+  components: Uses<'keyUsage' | 'nodeKeys' | 'ownerRoot' | 'signedCodes'>,
 ): RouteHandlers<typeof keyRoutes> {
   const { identity, secrets, clock, nodeKeys, ownerRoot } = components
   const { conversations } = nodeKeys
@@ -50,6 +51,7 @@ export function createKeyHandlers(
     certificateRequest: async ({ body }) => {
       // Loaded on demand, because most nodes use no certificate authority.
       const { createCertificateRequest } = await import('@askee/keys/authority')
+      components.signedCodes.recordFile('certificate', body.capabilities.toSorted().join(), body.hours * HOUR)
       return { request: toBase64(createCertificateRequest(identity, { ...body, now: clock.now() })) }
     },
     peerKeys: async (request) => {

@@ -1,5 +1,5 @@
 import type { ControlClient, InvitationRequest } from '@askee/client'
-import { silentLogger } from '@askee/core'
+import { shellQuote, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { DAY, HOUR } from '@askee/core/units'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -64,6 +64,9 @@ it('DSK-4 reports an expired consent after a restart, until it is renewed', asyn
   const restarted = await mesh.host('lab')
   expect(await idsOf(restarted.client)).toEqual(['volunteer-consents-expired'])
   expect(await idsOf(friend.client)).toEqual([`consent-${id}-expired`])
+  const why = await run(friend, 'why')
+  expect(why.match(/askee consent renew/g)).toHaveLength(1)
+  expect(why).toContain('correct the clock')
   await friend.client.renew(id, {})
   await friend.client.dial(restarted.mesh.addresses()[0] as string)
   await expect.poll(() => idsOf(restarted.client), POLL).toEqual([])
@@ -99,6 +102,7 @@ it('DIS-6 announces an invitation until a later one replaces it, but none that l
   setDay(23.1)
   await invite({ purpose: 'another purpose' })
   expect(await idsOf(lab.client)).toEqual([`invitation-${id}`])
+  expect((await lab.client.expiries())[0]?.message).toMatch(/askee invite create --purpose corals$/)
   await invite()
   expect(await idsOf(lab.client)).toEqual([])
 })
@@ -124,6 +128,37 @@ it("DIS-6 announces a site's invitation although another site has a later one", 
   setDay(24)
   await invite({ private: { site: 'south' } })
   expect(await idsOf(lab.client)).toEqual([`invitation-${id}`])
+  expect((await lab.client.expiries())[0]?.message).toMatch(/--purpose corals --site north$/)
+})
+
+it('DIS-6 announces an invitation file until a later one has its purpose, but none that lasts only an hour', async () => {
+  const { lab, setDay } = await createFixture()
+  const purpose = "the reef's corals & fish"
+  const offer = (...args: string[]) => run(lab, 'consent', 'offer', '--purpose', ...args)
+  await offer(purpose)
+  await offer('pairing', '--valid-hours', '1')
+  setDay(0.9 / 24)
+  expect(await idsOf(lab.client)).toEqual([])
+  setDay(5.5)
+  await offer('another purpose')
+  await offer(purpose, '--valid-hours', '2')
+  expect(await lab.client.expiries()).toMatchObject([{ kind: 'invitation-file', hasExpired: false }])
+  expect(await run(lab, 'volunteers')).toContain(` --purpose ${shellQuote(purpose)}\n`)
+  await offer(purpose)
+  expect(await idsOf(lab.client)).toEqual([])
+})
+
+it('KEY-3 announces a requested certificate across a restart, until the next request', async () => {
+  const { mesh, lab, setDay } = await createFixture()
+  await lab.client.certificateRequest({ capabilities: ['witness', 'compute'], hours: 48 })
+  setDay(1.4)
+  expect(await idsOf(lab.client)).toEqual([])
+  await lab.stop()
+  setDay(1.6)
+  const { client } = await mesh.host('lab')
+  expect((await client.expiries())[0]?.message).toContain('--capabilities compute,witness --hours 48')
+  await client.certificateRequest({ capabilities: ['compute', 'witness'], hours: 48 })
+  expect(await idsOf(client)).toEqual([])
 })
 
 it('DSK-4 announces the deadline of a running job', async () => {

@@ -66,7 +66,9 @@ export function createVolunteersCommand(): Command {
       const page = await client.volunteers({ search, state, sort, offset, limit })
       const { volunteerWarnings, expiries = [] } = await client.status(undefined, 0)
       const warnings = formatVolunteerWarnings(volunteerWarnings).map((line) => makeCommandsPasteable(line))
-      const ofProject = expiries.filter(({ kind }) => kind === 'volunteer-consents' || kind === 'invitation')
+      const ofProject = expiries.filter(({ kind }) =>
+        ['volunteer-consents', 'invitation', 'invitation-file'].includes(kind),
+      )
       printResult(options, { ...page, volunteerWarnings, expiries: ofProject }, () =>
         [formatVolunteers(page, offset), ...warnings, ...formatExpiries(ofProject)].join('\n'),
       )

@@ -2,7 +2,7 @@ import type { AuthorityInit } from '@askee/agent/authority'
 import { NODE_CAPABILITIES, type NodeCapability } from '@askee/client'
 import { shellQuote, systemClock } from '@askee/core'
 import { Argument, Command, Option } from 'commander'
-import { printHint } from '../../terminal/hints.ts'
+import { printHint, printNpxHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printResult, printToStdout } from '../../terminal/output.ts'
 import {
   addDeviceKeyOptions,
@@ -79,13 +79,24 @@ function createIssueCertificateCommand(): Command {
       createCommaListParser(NODE_CAPABILITIES),
     )
     .action(async (directory: string, request: string, file: string, options: IssueOptions) => {
-      const { openAuthority, verifyIssuedCertificate } = await import('@askee/agent/authority')
-      const asked = await readFileArgument(request)
-      const { pem, serial } = await openAuthority(toAuthorityInit(directory, options), (authority) =>
-        authority.issue(asked, options.allow),
+      const { openAuthority, recordCertificate, verifyIssuedCertificate } = await import(
+        '@askee/agent/authority'
       )
-      const { node, capabilities, notAfter } = await verifyIssuedCertificate(directory, pem)
-      await writeFileArgument(file, pem)
+      const asked = await readFileArgument(request)
+      const init = toAuthorityInit(directory, options)
+      const {
+        node,
+        serial,
+        capabilities,
+        until: notAfter,
+      } = await openAuthority(init, async (authority) => {
+        const { pem, serial, notAfter: until } = await authority.issue(asked, options.allow)
+        const { node, capabilities } = await verifyIssuedCertificate(directory, pem)
+        await writeFileArgument(file, pem)
+        const record = { node, serial, capabilities, since: systemClock.now(), until }
+        recordCertificate(directory, record)
+        return record
+      })
       await warnOfAuthorityExpiries(directory)
       if (options.json === true) return printJson({ node, serial, capabilities, notAfter, file })
       printToStdout(
@@ -146,6 +157,9 @@ function createRevocationListsCommand(): Command {
       await openAuthority(toAuthorityInit(directory, options), (authority) => authority.publishLists())
       printResult(options, { directory }, `lists written into ${directory}, valid for a day`)
       await warnOfAuthorityExpiries(directory)
+      const { listNodeCertificateExpiries } = await import('@askee/agent/fleet')
+      for (const text of await listNodeCertificateExpiries(directory, systemClock.now()))
+        printNpxHint(`warning: ${text}`)
     })
 }
 

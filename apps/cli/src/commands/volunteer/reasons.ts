@@ -5,12 +5,15 @@ const JOIN = 'Open it with: askee join LINK'
 const RESUME = 'Continue with: askee resume'
 const DOCTOR = 'Check it with: askee doctor'
 const UPDATE = 'Update with: askee update'
+const CORRECT_CLOCK = 'If the date is wrong, correct the clock instead.'
+
+/** Stands for `consent/expired` when the list of expiries follows, which names the remedy for each consent. */
+export const LISTED_EXPIRY = 'consent/listed-expiry'
 
 /** The commands that take the place of the window's buttons. */
 const REMEDIES = {
   'consent/none': 'Open an invitation with: askee join LINK',
-  'consent/expired':
-    'To go on helping: askee consent renew ID. With no renewal left, open a new invitation. If the date is wrong, correct the clock instead. See the ids with: askee consent list',
+  'consent/expired': `To go on helping: askee consent renew ID. With no renewal left, open a new invitation. ${CORRECT_CLOCK} See the ids with: askee consent list`,
   'consent/suspended': 'Resume one with: askee consent resume ID. See them with: askee consent list',
   'stop/paranoid': 'End that paranoid mode with: askee keys paranoid leave',
   'person/paused': RESUME,
@@ -45,5 +48,7 @@ const REMEDIES = {
 
 /** Returns the window's text for a reason, then the given details, then the command that helps. */
 export function formatReason(code: string, ...details: readonly string[]): string {
+  if (code === LISTED_EXPIRY)
+    return `${explainReason('consent/expired')} The remedy is below. ${CORRECT_CLOCK}`
   return [explainReason(code), ...details, findByCode(REMEDIES, code)].filter(Boolean).join(' ')
 }
