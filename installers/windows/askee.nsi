@@ -1,6 +1,6 @@
 ; The Windows installer. It installs for the current user only, so it needs no administrator.
 ; scripts/installer/windows.ts defines APP, OUT, VERSION, NUMERIC_VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON,
-; COMPRESS, SIGN_NODE and SIGN_SCRIPT.
+; COMMAND, COMPRESS, SIGN_NODE and SIGN_SCRIPT.
 
 ; Only some distributions of NSIS have the 64-bit stub. The 32-bit one works on every Windows, but not in a 64-bit Wine.
 !if /FileExists "${NSISDIR}/Stubs/lzma-amd64-unicode"
@@ -108,6 +108,7 @@ LangString NotEnded ${LANG_GERMAN} "Ihre Zustimmungen ließen sich nicht beenden
     Pop $0
   ${EndIf}
   !insertmacro DeleteProgram "$INSTDIR\${NODE}"
+  !insertmacro DeleteProgram "${COMMAND_FOLDER}\askee.exe"
   RMDir /r "$INSTDIR"
 !macroend
 
@@ -171,8 +172,12 @@ Section
   WriteRegStr HKCU "${SCHEME_KEY}\DefaultIcon" "" "$INSTDIR\askee.ico"
   WriteRegStr HKCU "${SCHEME_KEY}\shell\open\command" "" '"${PROGRAM}" ${ARGUMENTS} "%1"'
 
-  ; The variable keeps the file ASCII, whatever the user's name is.
   CreateDirectory "${COMMAND_FOLDER}"
+  ; Windows prefers it to the batch file, whose arguments cmd.exe interprets.
+  !ifdef COMMAND
+    File "/oname=${COMMAND_FOLDER}\askee.exe" "${COMMAND}"
+  !endif
+  ; Users' scripts may name askee.cmd. The variable keeps the file ASCII, whatever the user's name is.
   FileOpen $0 "${COMMAND_FOLDER}\askee.cmd" w
   FileWrite $0 '@"%LOCALAPPDATA%\${FOLDER}\${NODE}" "%LOCALAPPDATA%\${FOLDER}\${SCRIPT}" %*$\r$\n'
   FileClose $0

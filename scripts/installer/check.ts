@@ -40,7 +40,7 @@ const SYSTEMS: Partial<Record<NodeJS.Platform, System>> = {
     remove: () => run(...APT, 'purge', 'askee', 'askee-desktop'),
   },
   win32: {
-    askee: ['cmd', '/c', join(process.env.LOCALAPPDATA ?? '', 'Microsoft/WindowsApps/askee.cmd')],
+    askee: [join(process.env.LOCALAPPDATA ?? '', 'Microsoft/WindowsApps/askee.exe')],
     installed: WINDOWS_FOLDER,
     install: () => run(findFile('*-x64-setup.exe'), '/S'),
     remove: () => run(join(WINDOWS_FOLDER, 'Uninstall.exe'), '/S'),

@@ -5,6 +5,7 @@ import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
 import { ROOT, runTool } from './build.ts'
 
 const WORKSPACE = join(ROOT, 'native-sandbox')
+const WINDOWS_TRIPLE = 'x86_64-pc-windows-gnu'
 
 /**
  * Returns the target's native programs by file name: those in `ASKEE_NATIVE_DIR`, or else a fresh build. Prints a warning if
@@ -39,18 +40,44 @@ function build({ platform, arch }: BuildTarget): string | undefined {
 
 /** Builds the warden and the runner for Windows on another system. Returns their directory, or undefined if the build fails. */
 export function crossBuildForWindows(profile: 'release' | 'dev'): string | undefined {
-  const triple = 'x86_64-pc-windows-gnu'
   // `check-native.ts` uses the same directory and settings, so wasmtime is compiled only once.
   const output = join(WORKSPACE, 'target/check/windows')
-  spawnSync('rustup', ['target', 'add', triple], { cwd: WORKSPACE, stdio: 'ignore' })
   const packages = ['--package', 'askee-warden', '--package', 'askee-runner']
-  const args = ['--profile', profile, '--locked', ...packages, '--target', triple, '--target-dir', output]
+  const args = ['--profile', profile, '--locked', ...packages, ...addWindowsTarget(), '--target-dir', output]
   const { status } = spawnSync('cargo', ['build', ...args], {
     cwd: WORKSPACE,
     env: { ...process.env, CARGO_PROFILE_DEV_DEBUG: '0' },
     stdio: ['ignore', 2, 2],
   })
-  if (status === 0) return join(output, triple, profile === 'dev' ? 'debug' : profile)
+  if (status === 0) return join(output, WINDOWS_TRIPLE, profile === 'dev' ? 'debug' : profile)
   process.stderr.write('Containment for Windows needs rustup and MinGW (Debian: gcc-mingw-w64-x86-64).\n')
   return undefined
+}
+
+/**
+ * Compiles the command `askee.exe`, and returns whether that succeeded. It prints a warning if not.
+ * @param node the Windows path of Node within the app's folder
+ * @param script the same for Askee's script
+ */
+export function buildWindowsCommand(output: string, node: string, script: string): boolean {
+  const target = process.platform === 'win32' && process.arch === 'x64' ? [] : addWindowsTarget()
+  const options = ['opt-level=s', 'lto', 'panic=abort', 'strip=symbols', 'target-feature=+crt-static']
+  const args = ['--edition=2024', ...target, ...options.map((option) => `-C${option}`), '-o', output]
+  const { status } = spawnSync('rustc', [...args, 'installers/windows/command.rs'], {
+    cwd: ROOT,
+    env: { ...process.env, ASKEE_NODE: node, ASKEE_SCRIPT: script },
+    stdio: ['ignore', 2, 2],
+  })
+  if (status === 0) return true
+  process.stderr.write(
+    'This installer lacks askee.exe, so cmd.exe interprets the arguments of its command. ' +
+      'Building it needs Rust, and outside Windows MinGW (Debian: gcc-mingw-w64-x86-64).\n',
+  )
+  return false
+}
+
+/** Installs Rust's standard library for Windows if possible, and returns the options that select it. */
+function addWindowsTarget(): string[] {
+  spawnSync('rustup', ['target', 'add', WINDOWS_TRIPLE], { cwd: WORKSPACE, stdio: 'ignore' })
+  return ['--target', WINDOWS_TRIPLE]
 }

@@ -14,6 +14,7 @@ import {
   installerOutputPath,
   ROOT,
 } from './build.ts'
+import { buildWindowsCommand } from './native.ts'
 import { hasWindowsSigner, signWindowsFile, signWindowsFolder } from './signing.ts'
 import { encodeIco, rebrandExecutable } from './windows-resources.js'
 
@@ -38,9 +39,12 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
   addAppToResources(join(app, 'resources'), build.agent)
   writeFileSync(join(app, 'askee.ico'), encodeIco(icon))
   for (const name of ['LICENSE-APACHE', 'LICENSE-MIT']) cpSync(join(ROOT, name), join(app, name))
-  const [node, script] = locateBundledCommand(join(app, 'resources'), build.target).map((path) =>
+  const [node = '', script = ''] = locateBundledCommand(join(app, 'resources'), build.target).map((path) =>
     relative(app, path).replaceAll(sep, '\\'),
   )
+  // It stays outside the app's folder, where Windows would take it for Askee.exe.
+  const command = join(build.stage, 'askee.exe')
+  const hasCommand = buildWindowsCommand(command, node, script)
   const file = `${installerOutputPath(build)}-setup.exe`
   const isSigned = hasWindowsSigner()
   const definitions = {
@@ -51,6 +55,7 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     APP_ID,
     NODE: node,
     SCRIPT: script,
+    ...(hasCommand ? { COMMAND: command } : {}),
     ...(build.electron === undefined ? {} : { ELECTRON: 1 }),
     ...(build.compress ? { COMPRESS: 1 } : {}),
     ...(isSigned
@@ -66,6 +71,7 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     ...options,
     join(ROOT, 'installers/windows/askee.nsi'),
   ]
+  if (isSigned && hasCommand) signWindowsFile(command)
   if (isSigned) signWindowsFolder(app)
   else process.stderr.write('This installer is not signed, so Smart App Control blocks it.\n')
   const env = isSigned ? { ...process.env, NSISDIR: copyNsisWithSignedPlugins(build.stage) } : process.env

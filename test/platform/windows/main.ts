@@ -5,7 +5,7 @@
  * - `download`: the installer opens the invitation that it was downloaded for.
  * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
- * - `shell`: Python's arguments bypass cmd.exe, the command finds Python, and a starting agent can be stopped.
+ * - `shell`: arguments bypass cmd.exe, the command finds Python, and a starting agent can be stopped.
  * - `signed`: the signatures of a signed installer, and `askee self-test`.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  * - `apps`: the same for the tests in `apps/`.
@@ -15,6 +15,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { prepareEchoInstaller } from './echo-installer.ts'
 import {
   cachePackageMetadata,
   prepareCheckout,
@@ -44,6 +45,7 @@ if (part !== 'signed' && part !== 'download') prepareCheckout()
 if (parts.includes('app') || parts.includes('native')) prepareNativePrograms()
 if (parts.includes('app') || parts.includes('download')) prepareInstaller()
 if (parts.includes('signed')) prepareSignedInstaller()
+if (parts.includes('shell')) await prepareEchoInstaller()
 if (parts.includes('command')) cachePackageMetadata()
 if (parts.includes('command') || parts.includes('shell')) preparePython()
 

@@ -1,8 +1,9 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { AGENT_PROCESS_FILE } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { ECHO_INSTALLER_PATH } from './echo-installer.ts'
 import { WINDOWS_CHECKOUT, WINDOWS_PYTHON_EXECUTABLE } from './prepare.ts'
 import {
   bootWine,
@@ -18,6 +19,8 @@ import {
 
 const WORK = join(WINE_DRIVE_DIRECTORY, 'shell')
 const INSTALLED = join(WINDOWS_HOME, 'AppData/Local/Programs/Shell test')
+const APP = join(WINDOWS_HOME, 'AppData/Local/Programs/Askee')
+const COMMAND = join(WINDOWS_HOME, 'AppData/Local/Microsoft/WindowsApps/askee.exe')
 const ASKEE = [WINDOWS_NODE_EXECUTABLE, toWindowsPath(join(WINDOWS_CHECKOUT, 'apps/cli/bin/askee.js'))]
 const PRINT_ARGUMENTS = '#!/usr/bin/env node\nconsole.log(JSON.stringify(process.argv.slice(2)))'
 const WORDS = [
@@ -27,11 +30,34 @@ const WORDS = [
   'a" & echo>injected & "b',
   'ü^!|\n',
   'C:\\my dir\\',
+  'Zoë 数据 100% ^.csv',
+  '*',
   '',
 ]
 const CALL_ASKEE = `import json, os
 from askee._client.command import run_askee
 print(run_askee(json.loads(os.environ["WORDS"]), None).stdout)`
+
+/** A user's own program, which finds the command as Windows does. */
+const CALL_DIRECTLY = `import json, os, shutil, subprocess
+subprocess.run([shutil.which("askee"), *json.loads(os.environ["WORDS"])])`
+
+/** Runs a Python program in a new folder, and expects it to print {@link WORDS} and run none of them. */
+async function expectUnchangedWords(program: string, variables: Record<string, string> = {}): Promise<void> {
+  const cwd = mkdtempSync(join(WORK, 'call-'))
+  writeFileSync(join(cwd, 'call.py'), program)
+  const env = {
+    PYTHONPATH: toWindowsPath(join(WINDOWS_CHECKOUT, 'packages/python/src')),
+    PYTHONUTF8: '1',
+    WORDS: JSON.stringify(WORDS),
+    ...variables,
+  }
+  // Python cannot use standard streams that Linux opened.
+  const command = `${toWindowsPath(WINDOWS_PYTHON_EXECUTABLE)} call.py < NUL > out 2>&1`
+  await startInWine(['cmd', '/c', command], { cwd, env }).exited
+  expect(existsSync(join(cwd, 'injected'))).toBe(false)
+  expect(readFileSync(join(cwd, 'out'), 'utf8').trim()).toBe(JSON.stringify(WORDS))
+}
 
 /** Writes the batch file of npm or of the installer, for a script that prints its arguments. */
 const BATCH_FILES: Record<string, (path: string) => Promise<void>> = {
@@ -67,23 +93,70 @@ describe('under Wine', () => {
     'CLI-1 Python passes any text unchanged to the command of %s',
     async ([name, writeBatchFile], { skip }) => {
       skip(!existsSync(WINDOWS_PYTHON_EXECUTABLE), 'no Python for Windows: install micromamba')
-      const cwd = join(WORK, name)
-      mkdirSync(cwd)
-      await writeBatchFile(join(cwd, 'askee.cmd'))
-      writeFileSync(join(cwd, 'call.py'), CALL_ASKEE)
-      const env = {
-        PYTHONPATH: toWindowsPath(join(WINDOWS_CHECKOUT, 'packages/python/src')),
-        PYTHONUTF8: '1',
-        ASKEE_COMMAND: toWindowsPath(join(cwd, 'askee.cmd')),
-        WORDS: JSON.stringify(WORDS),
-      }
-      // Python cannot use standard streams that Linux opened.
-      const command = `${toWindowsPath(WINDOWS_PYTHON_EXECUTABLE)} call.py < NUL > out 2>&1`
-      await startInWine(['cmd', '/c', command], { cwd, env }).exited
-      expect(existsSync(join(cwd, 'injected'))).toBe(false)
-      expect(readFileSync(join(cwd, 'out'), 'utf8').trim()).toBe(JSON.stringify(WORDS))
+      const path = join(WORK, name, 'askee.cmd')
+      mkdirSync(dirname(path))
+      await writeBatchFile(path)
+      await expectUnchangedWords(CALL_ASKEE, { ASKEE_COMMAND: toWindowsPath(path) })
     },
   )
+
+  describe('the installer’s askee.exe', () => {
+    const install = () => runInWine([toWindowsPath(ECHO_INSTALLER_PATH), '/S'])
+    const start = (code: string) => startInWine([toWindowsPath(COMMAND)], { cwd: WORK, env: { THEN: code } })
+    /** Code that exits with 7 once the file exists. */
+    const exitAt = (file: string) => `setInterval(() => fs.existsSync('${file}') && process.exit(7), 100)`
+    const isRunning = async (pid: string) => {
+      const args = ['-e', 'process.kill(Number(process.argv[1]), 0)', pid]
+      return (await startInWine([WINDOWS_NODE_EXECUTABLE, ...args]).exited).status === 0
+    }
+
+    beforeAll(async () => {
+      rmSync(APP, { recursive: true, force: true })
+      await install()
+    })
+
+    it.for([
+      ['a user’s program', CALL_DIRECTLY],
+      ['the Python client', CALL_ASKEE],
+    ] as const)('CLI-1 receives any text unchanged from %s', async ([, program], { skip }) => {
+      skip(!existsSync(WINDOWS_PYTHON_EXECUTABLE), 'no Python for Windows: install micromamba')
+      await expectUnchangedWords(program)
+    })
+
+    it('CLI-1 leaves askee.cmd working', async () => {
+      expect(await runInWine(['cmd', '/c', 'askee.cmd status'])).toContain('["status"]')
+    })
+
+    it('CLI-1 waits through Ctrl-C, and returns the exit code', async () => {
+      const command = start(exitAt('interrupted'))
+      await expect.poll(() => command.output().stdout).toContain('[]')
+      // Wine turns the signal into Ctrl-C for this process alone.
+      command.child.kill('SIGINT')
+      writeFileSync(join(WORK, 'interrupted'), '')
+      expect(await command.exited).toMatchObject({ status: 7 })
+    })
+
+    it('CLI-1 ends Node when it is terminated, but not an agent that Node has started', async () => {
+      const command = start(`const options = { detached: true, stdio: 'ignore' }
+        const agent = child_process.spawn(process.execPath, ['-e', "${exitAt('terminated')}"], options)
+        console.log('pids', process.pid, agent.pid)`)
+      await expect.poll(() => command.output().stdout).toMatch(/pids.*\n/)
+      const [node = '', agent = ''] = command.output().stdout.match(/\d+/g) ?? []
+      command.child.kill('SIGKILL')
+      await expect.poll(() => isRunning(node)).toBe(false)
+      expect(await isRunning(agent)).toBe(true)
+      writeFileSync(join(WORK, 'terminated'), '')
+    })
+
+    it('DSK-2 is replaced by an update, and deleted by the uninstaller', async () => {
+      writeFileSync(COMMAND, 'an earlier version')
+      await install()
+      expect(await runInWine([toWindowsPath(COMMAND), 'status'])).toContain('["status"]')
+      await runInWine([toWindowsPath(join(APP, 'Uninstall.exe')), '/S'])
+      // The uninstaller continues in a copy of itself.
+      await expect.poll(() => [APP, COMMAND, COMMAND.replace(/exe$/, 'cmd')].filter(existsSync)).toEqual([])
+    })
+  })
 
   it('CMP-9 finds Python behind a python.exe that fails, as the Store’s placeholder does', async ({
     skip,

@@ -19,6 +19,7 @@ import {
 
 const SCREENSHOTS = fileURLToPath(new URL('../../../dist/screenshots/', import.meta.url))
 const APP = join(WINDOWS_HOME, 'AppData/Local/Programs/Askee')
+const COMMAND = join(WINDOWS_HOME, 'AppData/Local/Microsoft/WindowsApps/askee.exe')
 
 /** Checks a file's digest and signature with sbverify, which shares no Authenticode code with osslsigncode. */
 function verify(file: string): 'ours' | 'foreign' | 'none' {
@@ -45,9 +46,9 @@ describe('the signed Windows app under Wine', () => {
     execFileSync('7z', ['e', '-y', `-o${plugins}`, SIGNED_INSTALLER_PATH, '$PLUGINSDIR/*'], {
       stdio: 'ignore',
     })
-    const files = [SIGNED_INSTALLER_PATH, ...listPrograms(APP), ...listPrograms(plugins)]
+    const files = [SIGNED_INSTALLER_PATH, COMMAND, ...listPrograms(APP), ...listPrograms(plugins)]
     const results = files.map((file) => `${basename(file)} ${verify(file)}`)
-    for (const name of ['Askee.exe', 'Uninstall.exe', 'System.dll', 'koffi.node'])
+    for (const name of ['Askee.exe', 'askee.exe', 'Uninstall.exe', 'System.dll', 'koffi.node'])
       expect(results).toContain(`${name} ours`)
     // Its vendor has signed this one.
     expect(results.filter((result) => !result.endsWith(' ours'))).toEqual(['node.exe foreign'])

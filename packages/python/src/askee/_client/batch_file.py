@@ -1,8 +1,8 @@
 """
 Keeps arguments away from cmd.exe.
 
-On Windows, `askee` is a batch file. Windows runs those with cmd.exe, for which `subprocess` does not escape
-arguments. The text after the `&` in a file's name would run as a command.
+On Windows, `askee` may be a batch file. Windows runs those with cmd.exe, for which `subprocess` does not
+escape arguments. The text after the `&` in a file's name would run as a command.
 """
 
 from __future__ import annotations
