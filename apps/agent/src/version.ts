@@ -1,2 +1,2 @@
 /** The version of this release. `npm version` sets it. */
-export const AGENT_VERSION = '0.6.0'
+export const AGENT_VERSION = '0.7.0'

@@ -6,7 +6,7 @@ import { errorText } from '@askee/core'
 import { isRecord } from './warden-frames.ts'
 
 /** The version that a native platform package must have. `npm version` sets it. */
-export const NATIVE_VERSION = '0.6.0'
+export const NATIVE_VERSION = '0.7.0'
 /** Name of the file that lists the binaries of a native platform package. installers/npm builds those packages. */
 export const PLATFORM_PACKAGE_MANIFEST = 'askee-native.json'
 const SHA256 = /^[0-9a-f]{64}$/
