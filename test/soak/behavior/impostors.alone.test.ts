@@ -1,5 +1,5 @@
 /**
- * The table of thefts and innocent events in docs/operators/behavior.md. `-t NAME` selects cases, and `ASKEE_IMPOSTOR_RUNS`
+ * The table of thefts and innocent events in docs/reference/impostors.md. `-t NAME` selects cases, and `ASKEE_IMPOSTOR_RUNS`
  * sets how often each runs.
  */
 import { afterAll, beforeAll, describe, it } from 'vitest'
