@@ -79,6 +79,30 @@ describe('fetching blocks', () => {
     expect(await store.has(digest)).toBe(true)
   })
 
+  it.each([
+    { what: 'only the start of a block that ends like a stored one', last: 0, compressed: false },
+    { what: 'only the compressed start of a block that ends like a stored one', last: 0, compressed: true },
+    { what: 'all of a block whose end differs from the stored one', last: 1, compressed: true },
+  ])('M-35 downloads $what', async ({ last, compressed }) => {
+    const store = createMemoryBlockStore()
+    const [provider, client] = [await started(), await started(store)]
+    await client.dial(provider.addresses()[0] as string)
+    const similar = await store.put(Buffer.concat([utf8('old'), block, Uint8Array.of(0)]))
+    const wanted = Buffer.concat([utf8('longer'), block, Uint8Array.of(last)])
+    let [received, completed] = [0, 0]
+    const fetched = await client.getBlock(await provider.putBlock(wanted), {
+      providers: [provider.self],
+      compressed,
+      findSimilar: async () => similar,
+      onProgress({ added, bytes }) {
+        received += added
+        completed = bytes
+      },
+    })
+    expect([wanted.equals(fetched), completed]).toEqual([true, wanted.byteLength])
+    expect(received).toBe(BLOCK_CHUNK_BYTES + last * wanted.byteLength)
+  })
+
   it('NET-8 keeps measuring the line with data that compresses to almost nothing', async () => {
     const sent: number[] = []
     const paceServing = async (_peer: unknown, _digest: unknown, bytes: number) => void sent.push(bytes)

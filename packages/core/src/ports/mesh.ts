@@ -89,6 +89,11 @@ export interface GetBlockOptions {
   readonly skipLocal?: boolean
   /** Names the partial file from which an interrupted download continues. Default: the block's digest. */
   readonly partial?: Digest
+  /**
+   * Returns a stored block that may differ from the wanted one, of this size, only in its first MiB. The rest is then copied from
+   * it. If the result has another digest, the whole block is downloaded.
+   */
+  findSimilar?(bytes: number): Promise<Digest | undefined>
   /** Called at the first request, for each piece that arrives, and for each request that must be repeated. */
   onProgress?(progress: BlockProgress): void
   /**

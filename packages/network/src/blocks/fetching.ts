@@ -12,7 +12,12 @@ import {
   MIN_RESUMABLE_BLOCK_BYTES,
   type NodeId,
 } from '@askee/core'
-import { BAD_RESPONSE_PENALTY, DEFAULT_MAX_BLOCK_BYTES, HARD_MAX_BLOCK_BYTES } from '../defaults.ts'
+import {
+  BAD_RESPONSE_PENALTY,
+  BLOCK_CHUNK_BYTES,
+  DEFAULT_MAX_BLOCK_BYTES,
+  HARD_MAX_BLOCK_BYTES,
+} from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 import { ProviderLink, type ProviderLinkComponents } from './provider-link.ts'
@@ -125,6 +130,8 @@ export class BlockFetcher {
       }
       await options.admit?.(length)
       if (into === undefined) return await readIntoMemory(remote, digest, length)
+      const isResumed = into.partialSizeOf?.(partial) !== undefined
+      if (!isResumed && (await copyFromSimilar(remote, { digest, length }, into, options))) return undefined
       await (into.resume?.({ digest, length, partial, read }) ?? into.receive(digest, length, read(0)))
       return undefined
     } catch (error) {
@@ -159,6 +166,41 @@ export class BlockFetcher {
 
 function maxBytesOf({ maxBytes = DEFAULT_MAX_BLOCK_BYTES }: GetBlockOptions): number {
   return Math.min(maxBytes, HARD_MAX_BLOCK_BYTES)
+}
+
+/** Stores the block by downloading only its start, if `findSimilar` names one with the same end. Returns whether that worked. */
+async function copyFromSimilar(
+  remote: RemoteBlock,
+  { digest, length }: { readonly digest: Digest; readonly length: number },
+  into: BlockStore,
+  { findSimilar, signal, onProgress }: GetBlockOptions,
+): Promise<boolean> {
+  const similar = await findSimilar?.(length)
+  const similarLength = similar && (await into.sizeOf(similar))
+  if (similar === undefined || similarLength === undefined) return false
+  const shift = similarLength - length
+  async function* read(source: Digest): AsyncGenerator<Uint8Array> {
+    let offset = 0
+    for await (const piece of remote.read(0)) {
+      offset += piece.byteLength
+      yield piece
+      if (offset >= BLOCK_CHUNK_BYTES) break
+    }
+    for (; offset < length; offset += BLOCK_CHUNK_BYTES) {
+      signal?.throwIfAborted()
+      const piece = await into.readRange(source, offset + shift, BLOCK_CHUNK_BYTES)
+      if (piece === undefined) return
+      yield piece
+    }
+    onProgress?.({ added: 0, bytes: length, totalBytes: length, limit: 'line' })
+  }
+  try {
+    await into.receive(digest, length, read(similar))
+    return true
+  } catch (error) {
+    if (errorCode(error) !== 'blocks/other-bytes') throw error
+    return false
+  }
 }
 
 async function readIntoMemory(remote: RemoteBlock, digest: Digest, length: number): Promise<Uint8Array> {

@@ -14,6 +14,7 @@ import {
   orUndefined,
 } from '@askee/core'
 import { MIN_SPOOLED_BYTES } from '@askee/sandbox'
+import { LARGE_MODULE_BYTES } from '@askee/wasm'
 import { trackDownload } from '../data/track-download.ts'
 import { unverifiedMarkOf } from '../data/unverified-blocks.ts'
 import type { DiskReservation } from '../limits/storage-quota.ts'
@@ -25,6 +26,8 @@ import type { ConsentCheckedOperationsComponents, ConsentGuard, Permit } from '.
 const MAX_COMPRESSED_MBPS = 200
 /** Protocol features that imply that a node can serve compressed blocks. */
 const COMPRESSING_FEATURES = ['shared-data', 'large-modules']
+/** Another memory size changes a few numbers at the start of a module, and so its length by at most this much. */
+const MAX_RESIZE_BYTES = 16
 
 export interface FetchOptions {
   readonly maxBytes: number
@@ -132,6 +135,7 @@ export class ConsentCheckedDownloads {
           // The record must precede the block, so that the block is erased with the consent.
           if (isPartial && progress.bytes === progress.totalBytes) holdings.note(consent, digest)
         },
+        ...(digest === manifest.module && { findSimilar: (bytes) => this.#findResized(permit, bytes) }),
         ...(this.#shouldCompress(permit) && { compressed: true }),
         admit: async (bytes) => {
           const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
@@ -175,6 +179,17 @@ export class ConsentCheckedDownloads {
       if (isPartial) this.#components.partialFiles?.add(partial, { consent, requester, campaign, deadline })
       await this.#guard.eraseIfEnded(permit)
     }
+  }
+
+  /** Returns a block of the consent that is probably the same large module, with another memory size. */
+  async #findResized(permit: Permit, bytes: number): Promise<Digest | undefined> {
+    const { blocks, holdings } = this.#components
+    if (bytes < LARGE_MODULE_BYTES) return undefined
+    for (const digest of holdings.of([permit.consent])) {
+      const difference = ((await blocks.sizeOf(digest)) ?? 0) - bytes
+      if (Math.abs(difference) <= MAX_RESIZE_BYTES && this.owns(permit, digest)) return digest
+    }
+    return undefined
   }
 
   async #pace(
