@@ -3,7 +3,7 @@
 export * from '../compat/index.ts'
 export { type HardwareDescription, readHardware, readHardwareSummary } from './hardware.ts'
 export { readCpuTicks } from './linux/load.ts'
-export { readMemoryPressure } from './linux/pressure.ts'
+export { readCgroupFileCache, readMemoryPressure } from './linux/pressure.ts'
 export { releaseIdleMemory } from './linux/release-memory.ts'
 export { hasSystemTray } from './linux/tray.ts'
 export type { CpuTicks } from './load/cpu.ts'

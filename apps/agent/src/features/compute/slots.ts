@@ -1,7 +1,7 @@
 import { freemem, totalmem } from 'node:os'
 import { calculateSlotLimits } from '@askee/compute'
 import { PRESSURE_THRESHOLDS } from '@askee/governor'
-import { readMemoryPressure } from '@askee/profile'
+import { readCgroupFileCache, readMemoryPressure } from '@askee/profile'
 import type { AgentInit } from '../../runtime/init.ts'
 
 /** Memory is short if less than this share of it is available. */
@@ -29,10 +29,18 @@ export function usableMemoryBytes(): number {
   return Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
 }
 
-/** Whether the machine has little available memory, or its processes stall on memory. */
+/** Whether the machine or the agent's cgroup has little available memory, or processes stall on memory. */
 export function isMemoryShort(): boolean {
   // macOS keeps its memory full by design. There, only the volunteer's rule on memory ends idle runners.
   if (process.platform === 'darwin') return false
   const isStalling = (readMemoryPressure() ?? 0) >= PRESSURE_THRESHOLDS.memory
-  return isStalling || freemem() < MIN_AVAILABLE_MEMORY_SHARE * totalmem()
+  return isStalling || freemem() < MIN_AVAILABLE_MEMORY_SHARE * totalmem() || isCgroupShort()
+}
+
+export function isCgroupShort(readFileCache: () => number | null = readCgroupFileCache): boolean {
+  const limit = usableMemoryBytes()
+  if (limit === totalmem()) return false
+  // `availableMemory` counts cached files as used, and those fill any cgroup in time.
+  const cached = readFileCache()
+  return cached !== null && process.availableMemory() + cached < MIN_AVAILABLE_MEMORY_SHARE * limit
 }

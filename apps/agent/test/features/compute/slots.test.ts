@@ -1,6 +1,10 @@
 import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { countAllowedProcessors, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
+import {
+  countAllowedProcessors,
+  isCgroupShort,
+  usableMemoryBytes,
+} from '../../../src/features/compute/slots.ts'
 
 const GIB = 1024 ** 3
 
@@ -18,6 +22,21 @@ describe('what a machine gives', () => {
     'CON-3 is $allowed of $processors CPUs with a rule of $rule %, tasks at $task % and slots $slots',
     ({ rule, task, allowed, ...machine }) =>
       expect(countAllowedProcessors(machine, rule, task)).toBe(allowed),
+  )
+
+  it.each([
+    { limit: GIB, available: GIB / 20, cached: 0, isShort: true },
+    { limit: GIB, available: GIB / 2, cached: 0, isShort: false },
+    { limit: GIB, available: 0, cached: GIB / 2, isShort: false },
+    { limit: GIB, available: 0, cached: null, isShort: false },
+    { limit: 0, available: 0, cached: 0, isShort: false },
+  ])(
+    'GOV-3 a cgroup with a limit of $limit bytes, $available available and $cached cached is short of memory: $isShort',
+    ({ limit, available, cached, isShort }) => {
+      vi.spyOn(process, 'constrainedMemory').mockReturnValue(limit)
+      vi.spyOn(process, 'availableMemory').mockReturnValue(available)
+      expect(isCgroupShort(() => cached)).toBe(isShort)
+    },
   )
 
   it('GOV-3 uses a container’s memory limit instead of the host’s memory', () => {
