@@ -153,6 +153,13 @@ if __name__ == "__main__":
     expect(run.stdout, run.stderr).toBe(readFileSync(at('package/tests/jitted.txt'), 'utf8'))
   })
 
+  it("WSM-8 runs the README's example, with the values of CPython", async () => {
+    const readme = readFileSync(join(PYTHON_PACKAGE_DIRECTORY, '../../README.md'), 'utf8')
+    const code = `${/```python\n(.*?)```/s.exec(readme)?.[1]}print(medians == list(map(estimate, range(100))))`
+    writeFileSync(at('front_page.py'), code)
+    expect(await python.run('front_page.py')).toBe('True\n')
+  })
+
   it("WSM-8 runs the installation guide's example on one volunteer", async () => {
     await Promise.all([liar, ...honest.slice(1)].map((volunteer) => volunteer.stop()))
     const [, code = ''] =

@@ -19,7 +19,7 @@ function isGroupRunning(leader: number): boolean {
 }
 
 describe.skipIf(process.platform === 'win32')('the README', () => {
-  it('SIM-5 has a first table whose commands work in order, on a mesh that Ctrl-C removes', async () => {
+  it('SIM-5 has a table of mechanisms whose commands work in order, on a mesh that Ctrl-C removes', async () => {
     const terminal = spawn('sh', ['-c', start], { detached: true, stdio: ['pipe', 'pipe', 'inherit'] })
     const group = terminal.pid as number
     onTestFinished(() => void (isGroupRunning(group) && process.kill(-group, 'SIGTERM')))
@@ -31,7 +31,7 @@ describe.skipIf(process.platform === 'win32')('the README', () => {
     await see(/Ctrl-C stops|FAILED/)
     expect(screen).not.toContain('FAILED')
 
-    const expected = [/core/, /quarantined/, /\S/, /tier/i, /5761455/]
+    const expected = [/\S/, /tier/i, /5761455/, /quarantined/, /core/]
     expect(commands).toHaveLength(expected.length)
     for (const [i, command] of commands.entries()) {
       if (command.includes('--data')) expect(screen).toContain(command)
