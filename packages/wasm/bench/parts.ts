@@ -53,7 +53,7 @@ export function instrumentWithout(task: Uint8Array, parts: readonly ('stack' | '
   if (parts.includes('stack')) optimizations.push(removeStackLimit)
   const optimizer = { optimizations, isCheapToSave: () => true }
   const options = { sliceFuel: 2 ** 60, compactFrom: Infinity, optimizer }
-  return joinParts(makeResumable(module, admitModule(module, 'askee'), options))
+  return joinParts(makeResumable(module, admitModule(module, 'askee'), options).parts)
 }
 
 /** Adds the checks for exceptions and `proc_exit` to a WASI program, but not the adapter. */

@@ -42,6 +42,8 @@ export interface InstrumentationOptions {
    * kernels are optimized even without checkpoints. Neither changes a result. Default {@link LARGE_MODULE_BYTES}; tests use 0.
    */
   readonly runtimeFrom?: number
+  /** Whether a conversion also returns its `record`. */
+  readonly keepsRecord?: boolean
 }
 
 export interface InstrumentationResult {
@@ -49,10 +51,13 @@ export interface InstrumentationResult {
   readonly admission: AdmittedModuleInfo
   /** Why the task could not be made resumable although the `checkpoints` option was set. */
   readonly withoutCheckpoints?: string
+  /** What `reuseConvertedCode` needs besides `bytes`. A task with less code than `compactFrom` has none. */
+  readonly record?: Uint8Array
 }
 
-export type InstrumentedParts = Omit<InstrumentationResult, 'bytes'> & {
+export type InstrumentedParts = Omit<InstrumentationResult, 'bytes' | 'record'> & {
   readonly parts: readonly Uint8Array[]
+  readonly record?: readonly Uint8Array[]
 }
 
 /**
@@ -80,15 +85,19 @@ export function checkInterface(bytes: Uint8Array, maxMemoryBytes: number): Admit
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: InstrumentationOptions = {}): InstrumentationResult {
-  const { parts, ...result } = instrumentInParts(bytes, options)
-  return { bytes: joinParts(parts), ...result }
+  const { parts, record, ...result } = instrumentInParts(bytes, options)
+  return { bytes: joinParts(parts), ...result, ...(record && { record: joinParts(record) }) }
 }
 
 /** Like {@link instrument}, but returns the module in pieces, which saves a copy. */
 export function instrumentInParts(bytes: Uint8Array, options: InstrumentationOptions): InstrumentedParts {
   const decoded = decodeModule(bytes)
   const { maxMemoryBytes, abi = 'askee', checkpoints = false } = options
-  const { sliceFuel = FUEL_PER_STEP, compactFrom = COMPACT_CODE_THRESHOLD_BYTES } = options
+  const {
+    sliceFuel = FUEL_PER_STEP,
+    compactFrom = COMPACT_CODE_THRESHOLD_BYTES,
+    keepsRecord = false,
+  } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)
   const isRuntime =
@@ -98,10 +107,8 @@ export function instrumentInParts(bytes: Uint8Array, options: InstrumentationOpt
   const settings = options.optimize === 'stress' ? STRESS_OPTIMIZER : DEFAULT_OPTIMIZER
   const optimizer = options.optimize === false ? null : settings
   try {
-    return {
-      parts: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer, isResettable: isRuntime }),
-      admission,
-    }
+    const conversion = { sliceFuel, compactFrom, optimizer, isResettable: isRuntime, keepsRecord }
+    return { ...makeResumable(module, admission, conversion), admission }
   } catch (error) {
     if (!isAdmissionError(error)) throw error
     return {

@@ -1,12 +1,13 @@
-/** Reuses the metered code of a module for another memory size, which takes a fraction of the time of a pass. */
+/** Reuses the instrumented code of a module for another memory size, which takes a fraction of the time of a pass. */
 import { type Digest, digestOf, utf8 } from '@askee/core'
-import { joinParts } from './binary/chunked-writer.ts'
+import { joinParts, totalLength } from './binary/chunked-writer.ts'
 import { ByteReader } from './binary/reader.ts'
 import { iterateSections, withSections } from './binary/sections.ts'
 import { ByteWriter } from './binary/writer.ts'
 import { LARGE_MODULE_BYTES, RESET_EXPORT } from './constants.ts'
 import { encodeAddedFunction } from './instrument/added-functions.ts'
-import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
+import { maxInstrumentedBytes } from './instrument/meter.ts'
+import { type EncodedModule, partsOf, writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
 import { isResettableMemory, withReset } from './instrument/reset.ts'
 import { ADMISSION_LIMITS as LIMITS } from './limits.ts'
@@ -15,8 +16,11 @@ import { admitModule, withinMemory } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import { SECTION_ID } from './module/model.ts'
 import { surveyModule } from './module/survey.ts'
+import { encodeOptimizedHead, replaceBodies } from './optimize/module.ts'
 import type { InstrumentationResult } from './pass.ts'
 import type { BranchHints } from './resumable/branch-hints.ts'
+import { planConversion } from './resumable/module.ts'
+import { decodeConversionRecord } from './resumable/record.ts'
 
 /** The sections that the key does not hash. It lists those of their properties that affect the metered code. */
 const UNHASHED_SECTIONS: readonly number[] = [
@@ -76,12 +80,14 @@ export function meteringKeyOf(bytes: Uint8Array): Digest {
  * Returns what `instrument(bytes, { maxMemoryBytes })` gives, without reading the function bodies again.
  *
  * @param metered what this machine's own `instrument` gave, without checkpoints, for a task with the same {@link meteringKeyOf}
+ * @param scratch the buffer around `metered`, if that may be overwritten to save memory
  * @throws AskeeError `wasm/*`
  */
 export function reuseMeteredCode(
   metered: Uint8Array,
   bytes: Uint8Array,
   maxMemoryBytes: number,
+  scratch?: Uint8Array,
 ): InstrumentationResult {
   const module = withinMemory(decodeModule(bytes), maxMemoryBytes)
   const admission = admitModule(module, 'askee')
@@ -91,13 +97,50 @@ export function reuseMeteredCode(
   for (const one of plan.functions) added.sized(encodeAddedFunction(one, plan, module))
   const code = [readFirstBodies(metered, module.bodies.length), added.view()]
   const encoded = { ...writeInstrumentedModule(module, plan, code, null), hints: readBranchHints(metered) }
-  const hasReset = surveyModule(metered).exports.includes(RESET_EXPORT)
-  return { bytes: joinParts(partsOf(hasReset ? withReset(encoded, module) : encoded)), admission }
+  return {
+    bytes: joinParts(partsOf(hasReset(metered) ? withReset(encoded, module) : encoded), scratch),
+    admission,
+  }
 }
 
-/** Returns a reader of the first such section, which is empty if there is none. */
+/**
+ * Like {@link reuseMeteredCode}, for a module with checkpoints.
+ *
+ * @param converted what this machine's own `instrument` gave with `keepsRecord`
+ * @returns undefined if the result exceeds the size limit, in which case a new pass must decide
+ * @throws AskeeError `wasm/*`
+ */
+export function reuseConvertedCode(
+  converted: { readonly bytes: Uint8Array; readonly record: Uint8Array },
+  bytes: Uint8Array,
+  maxMemoryBytes: number,
+  scratch?: Uint8Array,
+): InstrumentationResult | undefined {
+  const module = withinMemory(decodeModule(bytes), maxMemoryBytes)
+  const admission = admitModule(module, 'askee')
+  const { plan, additionsFor } = planConversion(module, admission)
+  const { counts, bodies } = decodeConversionRecord(converted.record)
+  const declared = writeInstrumentedModule(module, plan, [], additionsFor(counts))
+  const code = [readFirstBodies(converted.bytes, declared.bodyCount)]
+  const grow = encodeAddedFunction(plan.functions[plan.growWrapper! - plan.firstFunction]!, plan, module)
+  const stored = { ...declared, code, hints: readBranchHints(converted.bytes) }
+  const resize = (others: Iterable<[number, Uint8Array]>): EncodedModule =>
+    replaceBodies(stored, module.importedFunctions, new Map(others).set(plan.growWrapper!, grow))
+  const reference = resize(bodies)
+  const encoded = { ...resize([]), head: encodeOptimizedHead(reference) }
+  const limit = maxInstrumentedBytes(module, plan)
+  if ([reference, encoded].some((one) => totalLength(partsOf(one)) > limit)) return undefined
+  const parts = partsOf(hasReset(converted.bytes) ? withReset(encoded, module) : encoded)
+  return { bytes: joinParts(parts, scratch), admission }
+}
+
+function hasReset(instrumented: Uint8Array): boolean {
+  return surveyModule(instrumented).exports.includes(RESET_EXPORT)
+}
+
+/** Returns a reader of the last such section, which is empty if there is none. */
 function openSection(bytes: Uint8Array, wanted: number): ByteReader {
-  const section = [...iterateSections(bytes)].find(({ id }) => id === wanted)
+  const section = [...iterateSections(bytes)].findLast(({ id }) => id === wanted)
   return new ByteReader(bytes, section?.start ?? 0, section?.end ?? 0)
 }
 
@@ -107,7 +150,7 @@ function readExports(bytes: Uint8Array): [name: string, kind: number, index: num
   return Array.from({ length }, () => [reader.name(LIMITS.nameBytes), reader.u8(), reader.u32()])
 }
 
-/** Returns the hints of the optimized kernels. They are the only custom section of a module without checkpoints. */
+/** Returns the branch hints, which are the last custom section of an instrumented module. */
 function readBranchHints(bytes: Uint8Array): BranchHints | null {
   const reader = openSection(bytes, SECTION_ID.custom)
   if (reader.atEnd) return null

@@ -2,7 +2,15 @@ import { digestOf } from '@askee/core'
 import { expect, it } from 'vitest'
 import { withSections } from '../src/binary/sections.ts'
 import { ByteWriter } from '../src/binary/writer.ts'
-import { instrument, isQuickToDecode, meteringKeyOf, reuseMeteredCode } from '../src/index.ts'
+import {
+  instrument,
+  instrumentInThread,
+  isQuickToDecode,
+  meteringKeyOf,
+  referenceDigestOf,
+  reuseConvertedCode,
+  reuseMeteredCode,
+} from '../src/index.ts'
 import { PAGE_BYTES, SECTION_ID } from '../src/module/model.ts'
 import {
   buildLargeTask,
@@ -41,6 +49,37 @@ it.each(['run', 'step'] as const)('M-35 reused code gives the bytes of a new pas
     expect([digestOf(reused.bytes), reused.admission]).toEqual([digestOf(fresh.bytes), fresh.admission])
   }
 })
+
+it('M-35 reused code with checkpoints gives the bytes of a new pass, and names the same reference module', () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const first = generateModule(seed, { entry: 'run', forOptimizer: seed % 2 === 0 })
+    const second = withMemory(first, 1 + seed, 1000 * seed)
+    const options = { maxMemoryBytes, runtimeFrom: 0, checkpoints: true, compactFrom: 10 * seed }
+    const { bytes, record } = instrument(first, { ...options, keepsRecord: true })
+    // Without a margin, a longer result does not fit into the buffer.
+    const margin = seed % 3 === 0 ? 0 : 64
+    const scratch = new Uint8Array(margin + bytes.byteLength)
+    scratch.set(bytes, margin)
+    const converted = { bytes: scratch.subarray(margin), record: record! }
+    const reused = reuseConvertedCode(converted, second, maxMemoryBytes, scratch)!.bytes
+    expect(digestOf(reused)).toBe(digestOf(instrument(second, options).bytes))
+    expect(referenceDigestOf(reused)).toBe(
+      digestOf(instrument(second, { ...options, optimize: false }).bytes),
+    )
+    if (margin > 0) expect(reused.buffer).toBe(scratch.buffer)
+  }
+})
+
+it('M-35 a conversion that optimizes the wrapper of memory.grow has no record', () => {
+  const options = { checkpoints: true, keepsRecord: true }
+  expect(instrument(generateModule(1, { entry: 'run' }), options).record).toBeUndefined()
+})
+
+it('M-35 the process that converts a large module returns its record', async () => {
+  const [task, options] = [buildLargeTask(), { checkpoints: true, keepsRecord: true, compactFrom: 1 }]
+  const digests = ({ bytes, record }: ReturnType<typeof instrument>) => [digestOf(bytes), digestOf(record!)]
+  expect(digests(await instrumentInThread(task, options))).toEqual(digests(instrument(task, options)))
+}, 60_000)
 
 it('M-35 a changed module has another key, or is metered or refused as by a new pass', () => {
   let shared = 0

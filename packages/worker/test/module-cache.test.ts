@@ -45,14 +45,22 @@ it('CMP-21 adds checkpoints to a large module only for the tasks that need them,
   expect(await hasCheckpoints(restart('browser'), false)).toBe(true)
 }, 120_000)
 
-it('M-35 meters a large module once for all memory sizes, for each consent', async () => {
+it.each([
+  { what: 'meters', checkpoints: false },
+  { what: 'converts', checkpoints: true },
+])('M-35 $what a large module once for all memory sizes, for each consent', async ({ checkpoints }) => {
   const [disk, ledger] = [new Map<Digest, Uint8Array>(), openLedger(':memory:')]
-  const instrument = vi.fn(async (...args: Parameters<typeof instrumentNow>) => instrumentNow(...args))
-  const countPasses = async (consent: string, task: Uint8Array): Promise<number> => {
+  // As in a language runtime, the last functions get the compact form.
+  const instrument = vi.fn(async (bytes: Uint8Array, options: object) =>
+    instrumentNow(bytes, { ...options, compactFrom: 1 }),
+  )
+  /** Prepares the tasks concurrently, after a restart. */
+  const countPasses = async (consent: string, ...tasks: Uint8Array[]): Promise<number> => {
+    const byDigest = new Map(tasks.map((task) => [digestOf(task), task]))
     const gated = {
-      fetch: async () => task,
-      keep: async (_permit: unknown, _lease: unknown, block: Uint8Array) =>
-        disk.set(digestOf(block), block) && (() => {}),
+      fetch: async (_permit: unknown, digest: Digest) => byDigest.get(digest),
+      keep: async (_permit: unknown, _lease: unknown, block: Uint8Array, digest: Digest) =>
+        disk.set(digest, block) && (() => {}),
       kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
     }
     const cache = new ModuleCache({
@@ -63,16 +71,20 @@ it('M-35 meters a large module once for all memory sizes, for each consent', asy
       supports: () => false,
       instrument,
     } as never)
-    const permit = { consent, manifest: { module: digestOf(task), resources: { memoryBytes: 2 ** 25 } } }
-    const { bytes } = await cache.get(permit as never, new AbortController().signal)
-    expect(digestOf(bytes)).toBe(digestOf(instrumentNow(task, { maxMemoryBytes: 2 ** 25 }).bytes))
+    const prepare = async ([module, task]: [Digest, Uint8Array]): Promise<void> => {
+      const permit = { consent, manifest: { module, resources: { memoryBytes: 2 ** 30 } } }
+      const { bytes } = await cache.get(permit as never, new AbortController().signal, checkpoints)
+      const fresh = instrumentNow(task, { maxMemoryBytes: 2 ** 30, checkpoints, compactFrom: 1 })
+      expect(digestOf(bytes)).toBe(digestOf(fresh.bytes))
+    }
+    await Promise.all([...byDigest].map(prepare))
     return instrument.mock.calls.length
   }
-  const larger = buildLargeTask({ min: 400, max: 1000 })
-  expect([await countPasses('a', buildLargeTask()), await countPasses('a', larger)]).toEqual([1, 1])
-  expect([await countPasses('b', larger), await countPasses('b', buildLargeTask({ body: [0x01] }))]).toEqual([
-    2, 3,
-  ])
+  const [usual, larger] = [buildLargeTask(), buildLargeTask({ min: 400, max: 10_000 })]
+  expect(await countPasses('a', usual, buildLargeTask({ max: 1000 }))).toBe(1)
+  expect(await countPasses('a', larger)).toBe(1)
+  expect(await countPasses('b', larger)).toBe(2)
+  expect(await countPasses('b', buildLargeTask({ body: [0x01] }))).toBe(3)
 })
 
 /** Creates a cache that is too small for its one module, and whose passes return at once, except that it awaits `convert`. */

@@ -1,3 +1,4 @@
+import { createCipheriv } from 'node:crypto'
 import { AskeeError, type Digest, digestOf, silentLogger } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { InstrumentedModuleStore } from '../src/data/stored-modules.ts'
@@ -39,6 +40,16 @@ describe('large instrumented modules', () => {
     expect(await start().load(permit, 'another key')).toBeUndefined()
     disk.delete([...disk.keys()][1] as Digest)
     expect(await start().load(permit, 'key')).toBeUndefined()
+  })
+
+  it('M-35 have most blocks in common if one has a few more bytes at its start', async () => {
+    const { disk, start } = machine(100)
+    const zeros = new Uint8Array(12 * 2 ** 20)
+    const code = createCipheriv('aes-128-ctr', zeros.subarray(0, 16), zeros.subarray(0, 16)).update(zeros)
+    await start().save(permit, 'first', { ...module, bytes: code })
+    const before = disk.size
+    await start().save(permit, 'second', { ...module, bytes: Buffer.concat([Uint8Array.of(1, 2), code]) })
+    expect(disk.size).toBe(before + 1)
   })
 
   it('WSM-8 are shared in memory while in use, even when they do not fit on disk', async () => {

@@ -29,7 +29,25 @@ export function totalLength(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0)
 }
 
-export function joinParts(parts: readonly Uint8Array[]): Uint8Array {
+/** @param scratch a whole buffer that may be overwritten. It holds the result if no part within it has to move toward its end */
+export function joinParts(parts: readonly Uint8Array[], scratch?: Uint8Array): Uint8Array {
   if (parts.length === 1) return parts[0]!
+  if (scratch !== undefined && canJoinWithin(parts, scratch)) {
+    let length = 0
+    for (const part of parts) {
+      scratch.set(part, length)
+      length += part.length
+    }
+    return scratch.subarray(0, length)
+  }
   return parts.reduce((out, part) => out.bytes(part), new ByteWriter(totalLength(parts))).view()
+}
+
+function canJoinWithin(parts: readonly Uint8Array[], scratch: Uint8Array): boolean {
+  let length = 0
+  for (const part of parts) {
+    if (part.buffer === scratch.buffer && part.byteOffset < scratch.byteOffset + length) return false
+    length += part.length
+  }
+  return length <= scratch.length
 }

@@ -27,15 +27,19 @@ export function writeOptimizedModule(
   importedFunctions: number,
   bodies: ReadonlyMap<number, Uint8Array>,
 ): EncodedModule {
+  return { ...replaceBodies(reference, importedFunctions, bodies), head: encodeOptimizedHead(reference) }
+}
+
+/** Returns the reference module's `head`, preceded by the digest of that whole module. */
+export function encodeOptimizedHead(reference: EncodedModule): Uint8Array {
   const digest = partsOf(reference)
     .reduce((hash, part) => hash.update(part), createHash('sha256'))
     .digest()
-  const head = new ByteWriter()
+  return new ByteWriter()
     .bytes(PREFIX)
     .bytes(digest)
     .bytes(reference.head.subarray(MODULE_HEADER.length))
     .view()
-  return { ...replaceBodies(reference, importedFunctions, bodies), head }
 }
 
 /** Returns the module with new bodies, which are given by function index, and with their branch hints. */

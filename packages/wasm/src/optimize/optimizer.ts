@@ -89,6 +89,10 @@ export class Optimizer {
     return writeOptimizedModule(reference, this.#context.module.importedFunctions, this.#bodies)
   }
 
+  hasOptimized(index: number): boolean {
+    return this.#bodies.has(index)
+  }
+
   /** A step that exceeds a limit is skipped, so optimization never changes what can be converted. */
   #withinLimits<T>(step: () => T): T | undefined {
     try {

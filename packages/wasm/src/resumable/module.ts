@@ -1,7 +1,7 @@
 import { ChunkedWriter, totalLength } from '../binary/chunked-writer.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { appendBody, maxInstrumentedBytes, meterFunctions, validationContext } from '../instrument/meter.ts'
-import { partsOf, writeInstrumentedModule } from '../instrument/module.ts'
+import { partsOf, type ResumableAdditions, writeInstrumentedModule } from '../instrument/module.ts'
 import { type InstrumentationPlan, internType, planInstrumentation } from '../instrument/plan.ts'
 import { withReset } from '../instrument/reset.ts'
 import type { AdmittedModuleInfo } from '../module/admission.ts'
@@ -15,6 +15,7 @@ import { emitResumeWrapper, VariantEmitter } from './emit.ts'
 import { maxResultWords } from './frames.ts'
 import { analyzeLiveness, createWorkBudget } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
+import { type ConversionCounts, encodeConversionRecord } from './record.ts'
 import {
   encodeDispatchers,
   encodePopFrame,
@@ -30,6 +31,7 @@ interface ConversionOptions {
   readonly optimizer: OptimizerSettings | null
   /** Whether the optimized module gets the export `RESET_EXPORT`. */
   readonly isResettable?: boolean
+  readonly keepsRecord?: boolean
 }
 
 /**
@@ -41,14 +43,23 @@ export function makeResumable(
   module: Module,
   admission: AdmittedModuleInfo,
   options: ConversionOptions,
-): Uint8Array[] {
-  const { reference, optimizer, limit } = writeReference(module, admission, options)
+): { parts: Uint8Array[]; record?: Uint8Array[] } {
+  const { reference, optimizer, limit, counts, isGrowOptimized } = writeReference(module, admission, options)
   const optimized = optimizer?.apply(reference)
-  if (optimized === undefined || totalLength(partsOf(optimized)) > limit) return partsOf(reference)
-  return partsOf(options.isResettable ? withReset(optimized, module) : optimized)
+  if (!optimizer || !optimized || totalLength(partsOf(optimized)) > limit)
+    return { parts: partsOf(reference) }
+  const parts = partsOf(options.isResettable ? withReset(optimized, module) : optimized)
+  // Reuse encodes the wrapper of memory.grow again, without the optimizer.
+  if (!options.keepsRecord || isGrowOptimized) return { parts }
+  const isReplaced = (index: number): boolean => optimizer.hasOptimized(index)
+  return {
+    parts,
+    record: encodeConversionRecord(counts, reference.code, module.importedFunctions, isReplaced),
+  }
 }
 
-function writeReference(module: Module, admission: AdmittedModuleInfo, options: ConversionOptions) {
+/** Decides what the conversion adds. `additionsFor` completes that once the function bodies are known. */
+export function planConversion(module: Module, admission: AdmittedModuleInfo) {
   const basePlan = planInstrumentation(module, admission, true)
   const types = [...basePlan.types]
   const voidType = internType(types, [], [])
@@ -77,8 +88,19 @@ function writeReference(module: Module, admission: AdmittedModuleInfo, options: 
     popFrame,
     dispatch,
   }
+  const additionsFor = ({ copies, leaves, slots, framePages }: ConversionCounts): ResumableAdditions => ({
+    functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves, dispatchType)],
+    globals: [...globals, ...repeat(slots, I64)].map(zeroGlobal),
+    step,
+    framePages,
+  })
+  return { plan, runtime, voidType, firstCopy, additionsFor }
+}
+
+function writeReference(module: Module, admission: AdmittedModuleInfo, options: ConversionOptions) {
+  const { plan, runtime, voidType, firstCopy, additionsFor } = planConversion(module, admission)
   const converted = convertFunctions(module, plan, runtime, { ...options, voidType, firstCopy })
-  const { code, resumeCode, copies, slots, framePages, optimizer } = converted
+  const { code, resumeCode, copies, slots, framePages, optimizer, isGrowOptimized } = converted
 
   const memoryBytes = framePages * PAGE_BYTES
   const { root, leaves } = encodeDispatchers(firstCopy, copies)
@@ -89,13 +111,10 @@ function writeReference(module: Module, admission: AdmittedModuleInfo, options: 
   append(root)
   append(encodeStep(runtime, options.sliceFuel, memoryBytes))
   for (const leaf of leaves) appendBody(resumeCode, leaf, 0, limit)
-  const reference = writeInstrumentedModule(module, plan, [...code.chunks, ...resumeCode.chunks], {
-    functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
-    globals: [...globals, ...repeat(slots, I64)].map(zeroGlobal),
-    step,
-    framePages,
-  })
-  return { reference, optimizer, limit }
+  const counts = { copies, leaves: leaves.length, slots, framePages }
+  const chunks = [...code.chunks, ...resumeCode.chunks]
+  const reference = writeInstrumentedModule(module, plan, chunks, additionsFor(counts))
+  return { reference, optimizer, limit, counts, isGrowOptimized }
 }
 
 /**
@@ -175,7 +194,8 @@ function convertFunctions(
     appendBody(resumeCode, one.view(), offset, limit)
     optimizer?.addResumable(index, lowered, variant, emitContext.ordinal)
   }
-  return { code, resumeCode, copies, slots, framePages, optimizer }
+  const isGrowOptimized = metered[plan.growWrapper! - module.importedFunctions]!.start < compactFrom
+  return { code, resumeCode, copies, slots, framePages, optimizer, isGrowOptimized }
 }
 
 function repeat(count: number, value: number): number[] {

@@ -63,8 +63,8 @@ async function supervisePass(
   try {
     const reply = await promise
     if ('code' in reply) throw new AskeeError(reply.code, reply.message, reply.details)
-    const { parts, ...result } = reply
-    return { bytes: joinParts(parts), ...result }
+    const { parts, record, ...result } = reply
+    return { bytes: joinParts(parts), ...result, ...(record && { record: joinParts(record) }) }
   } finally {
     cancelTimer()
     signal?.removeEventListener('abort', abort)

@@ -1,6 +1,6 @@
 /**
  * The process that instruments a large module for `startProcess`. Its arguments are the module's length and the options. It reads
- * the module from stdin, and writes a line of JSON and then the instrumented module to stdout.
+ * the module from stdin, and writes a line of JSON and then the instrumented module and any record to stdout.
  */
 import { readSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
@@ -23,8 +23,10 @@ for (let at = 0; at < module.byteLength; ) {
 new Worker(WATCHER, { eval: true, execArgv: [] })
 
 try {
-  const { parts, ...fields } = instrumentInParts(module, JSON.parse(options))
-  process.stdout.write(`${JSON.stringify({ ...fields, length: totalLength(parts) })}\n`)
+  const { parts: own, record, ...fields } = instrumentInParts(module, JSON.parse(options))
+  const outputs = record === undefined ? [own] : [own, record]
+  process.stdout.write(`${JSON.stringify({ ...fields, lengths: outputs.map(totalLength) })}\n`)
+  const parts = outputs.flat()
   const lastUses = new Map(parts.map(({ buffer }, i) => [buffer, i]))
   for (const [i, part] of parts.entries()) {
     await new Promise((resolve) => process.stdout.write(part, resolve))

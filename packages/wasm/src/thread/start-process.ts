@@ -43,21 +43,31 @@ function announceHandover(): void {
 /** Parses the output of process.ts. Returns undefined if it is incomplete. */
 async function readReply(output: AsyncIterable<Buffer>): Promise<InstrumentationReply | undefined> {
   let head = Buffer.alloc(0)
-  let reply: (InstrumentedParts & { parts: [Uint8Array] }) | undefined
+  let reply: InstrumentedParts | undefined
+  /** The buffers that are not full yet. */
+  let outputs: Uint8Array[] = []
   let filled = 0
   for await (let chunk of output) {
     if (reply === undefined) {
       head = Buffer.concat([head, chunk])
       const end = head.indexOf('\n')
       if (end < 0) continue
-      const { length, ...fields } = JSON.parse(head.toString('utf8', 0, end))
+      const { lengths, ...fields } = JSON.parse(head.toString('utf8', 0, end))
       if ('code' in fields) return fields
-      reply = { ...fields, parts: [new Uint8Array(length)] } as NonNullable<typeof reply>
+      outputs = lengths.map((length: number) => new Uint8Array(length))
+      const [module, record] = outputs
+      reply = { ...fields, parts: [module], ...(record && { record: [record] }) } as InstrumentedParts
       chunk = head.subarray(end + 1)
     }
-    reply.parts[0].set(chunk, filled)
-    filled += chunk.byteLength
-    if (filled === reply.parts[0].byteLength) return reply
+    while (chunk.byteLength > 0) {
+      const count = chunk.copy(outputs[0]!, filled)
+      chunk = chunk.subarray(count)
+      filled += count
+      if (filled < outputs[0]!.byteLength) continue
+      outputs.shift()
+      filled = 0
+      if (outputs.length === 0) return reply
+    }
   }
   return undefined
 }

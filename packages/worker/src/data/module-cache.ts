@@ -1,11 +1,14 @@
+import { channel } from 'node:diagnostics_channel'
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { BoundedMap, type CampaignId, digestOf, type Milliseconds, utf8 } from '@askee/core'
 import {
+  type InstrumentationResult,
   instrumentInThread,
   isQuickToDecode,
   LARGE_MODULE_BYTES,
   meteringKeyOf,
+  reuseConvertedCode,
   reuseMeteredCode,
   surveyModule,
 } from '@askee/wasm'
@@ -22,6 +25,9 @@ import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modul
 const CONCURRENT_PASSES = 1
 /** After this many long tasks in a row, the next one is expected to be long too. */
 const LONG_TASKS_TO_EXPECT_MORE = 2
+
+/** Fires when a large module's original bytes can be collected. */
+const handovers = channel('askee:module-handover')
 
 /** A large module without and with checkpoints. A small one has only one form, with checkpoints. */
 type Form = 'provisional' | 'converted'
@@ -73,7 +79,7 @@ export class ModuleCache {
     this.#idleTime = 0
     const key = keyOf(permit)
     // A browser can throttle and stop a task only between its steps.
-    const isBrowser = this.#context.executor.describe().name === 'browser'
+    const isBrowser = this.#isBrowser()
     // A mere expectation starts no conversion, which could fail for lack of memory.
     const isExpected = this.#expectsLongTask(permit) && this.#forms.has(`${key}/converted`)
     const form = needsCheckpoints || isBrowser || isExpected ? 'converted' : 'provisional'
@@ -126,38 +132,68 @@ export class ModuleCache {
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const hasForms = fetched.byteLength >= LARGE_MODULE_BYTES && surveyModule(fetched).exports.includes('run')
     const isProvisional = hasForms && form === 'provisional'
-    const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: !isProvisional } as const
-    // Modules that differ only in their memory size share the code that this node has metered.
-    const sharesCode = isProvisional && isQuickToDecode(fetched)
-    const codeKey = sharesCode ? `${permit.consent}/code/${meteringKeyOf(fetched)}` : undefined
-    // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
-    const pass = async () => {
-      const metered = codeKey === undefined ? undefined : await this.#stored.load(permit, codeKey)
-      if (metered !== undefined) return reuseMeteredCode(metered.bytes, fetched, memoryBytes)
-      const running = instrument(fetched, options, signal)
-      // The original can be freed before the result arrives.
+    // Modules that differ only in their memory size share the code that this node has instrumented.
+    const sharesCode = hasForms && !this.#isBrowser() && isQuickToDecode(fetched)
+    const codeKey = sharesCode ? `${permit.consent}/code/${meteringKeyOf(fetched)}/${form}` : undefined
+    const options = {
+      abi: 'askee',
+      maxMemoryBytes: memoryBytes,
+      checkpoints: !isProvisional,
+      keepsRecord: sharesCode,
+    } as const
+    let isReused = false
+    // This function ends before the pass does, so that the original can be freed.
+    const startPass = async (): Promise<InstrumentationResult> => {
+      const reused =
+        codeKey === undefined ? undefined : await this.#reuse(permit, codeKey, fetched, memoryBytes)
+      const running = reused ?? instrument(fetched, options, signal)
       fetched = new Uint8Array()
+      isReused = reused !== undefined
+      if (isReused) handovers.publish(undefined)
       return running
     }
-    const isSlow = fetched.byteLength >= LARGE_MODULE_BYTES
-    const instrumented = this.#passes.use(1, pass, signal)
-    if (isSlow) this.#downloadSharedDataDuring(instrumented, permit)
-    const { bytes, admission, withoutCheckpoints: reason } = await instrumented
-    if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
-    const common = {
-      bytes,
-      memoryBytes,
-      entry: admission.entry ?? 'step',
-      ...(isProvisional && { isProvisional }),
-      ...(reason !== undefined && { lacksCheckpoints: true as const }),
+    const prepare = async (): Promise<InstrumentedModule> => {
+      const { bytes, admission, withoutCheckpoints: reason, record } = await startPass()
+      if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
+      const common = {
+        bytes,
+        memoryBytes,
+        entry: admission.entry ?? 'step',
+        ...(isProvisional && { isProvisional }),
+        ...(reason !== undefined && { lacksCheckpoints: true as const }),
+      }
+      if (hasForms) this.#forms.set(formKey, true)
+      if (bytes.byteLength < LARGE_MODULE_BYTES) return { ...common, digest: digestOf(bytes) }
+      const name = hasForms ? formKey : key
+      // No executor caches the compiled code of a large module, so any unique digest serves, and hashing it takes long.
+      const large = { ...common, digest: digestOf(utf8(name)) }
+      const isNewCode = codeKey !== undefined && !isReused && (isProvisional || record !== undefined)
+      await this.#stored.save(permit, name, large, isNewCode ? { key: codeKey, record } : undefined)
+      return large
     }
-    if (hasForms) this.#forms.set(formKey, true)
-    if (bytes.byteLength < LARGE_MODULE_BYTES) return { ...common, digest: digestOf(bytes) }
-    const name = hasForms ? formKey : key
-    // No executor caches the compiled code of a large module, so any unique digest serves, and hashing it takes long.
-    const large = { ...common, digest: digestOf(utf8(name)) }
-    await this.#stored.save(permit, name, large, codeKey)
-    return large
+    const isSlow = fetched.byteLength >= LARGE_MODULE_BYTES
+    // The download is not serialized, because a requester can make it arbitrarily slow. Saving is, so that the next pass finds the code.
+    const prepared = this.#passes.use(1, prepare, signal)
+    if (isSlow) this.#downloadSharedDataDuring(prepared, permit)
+    return prepared
+  }
+
+  async #reuse(
+    permit: Permit,
+    codeKey: string,
+    task: Uint8Array,
+    memoryBytes: number,
+  ): Promise<InstrumentationResult | undefined> {
+    const shared = await this.#stored.loadSharedCode(permit, codeKey)
+    if (shared === undefined) return undefined
+    const { bytes, record, scratch } = shared
+    return record === undefined
+      ? reuseMeteredCode(bytes, task, memoryBytes, scratch)
+      : reuseConvertedCode({ bytes, record }, task, memoryBytes, scratch)
+  }
+
+  #isBrowser(): boolean {
+    return this.#context.executor.describe().name === 'browser'
   }
 
   /** The line is free during a pass. The task joins this download afterwards, or repeats it and reports its failure. */

@@ -2,9 +2,9 @@ import {
   type Chunk,
   decodeChunkIndex,
   encodeChunkIndex,
-  joinCheckpoint,
-  MAX_CHUNK_BYTES,
   MAX_CHUNK_INDEX_BYTES,
+  splitCheckpoint,
+  totalBytes,
 } from '@askee/compute-protocol/checkpoint-index'
 import { boundedBytesField, digestField } from '@askee/compute-protocol/fields'
 import { type Digest, decode, digestOf, encode, errorText, utf8 } from '@askee/core'
@@ -30,6 +30,18 @@ export interface InstrumentedModule {
 
 type Context = Pick<WorkerContext, 'gated' | 'logger' | 'ledger'>
 
+/** The saved code of a module, from which the same module with another memory size is made. */
+export interface SharedCode {
+  readonly bytes: Uint8Array
+  /** The buffer around `bytes`. No task uses it, so it may be overwritten. */
+  readonly scratch: Uint8Array
+  /** The record of a conversion for checkpoints. */
+  readonly record: Uint8Array | undefined
+}
+
+/** The space before shared code in its buffer, into which the new module's longer numbers can expand. */
+const SCRATCH_MARGIN_BYTES = 4096
+
 const recordSchema = z.strictObject({
   index: boundedBytesField(MAX_CHUNK_INDEX_BYTES),
   digest: digestField,
@@ -37,6 +49,10 @@ const recordSchema = z.strictObject({
   entry: z.enum(['run', 'step']),
   isProvisional: z.literal(true).optional(),
   lacksCheckpoints: z.literal(true).optional(),
+})
+const sharedCodeSchema = z.strictObject({
+  index: boundedBytesField(MAX_CHUNK_INDEX_BYTES),
+  record: boundedBytesField(MAX_CHUNK_INDEX_BYTES).optional(),
 })
 
 /**
@@ -57,16 +73,28 @@ export class InstrumentedModuleStore {
 
   /** Loads a saved module. Returns undefined if it was never saved, or if any of its blocks is missing or damaged. */
   async load(permit: Permit, key: string): Promise<InstrumentedModule | undefined> {
-    const { gated, ledger } = this.#context
     const held = this.#inUse.get(key)
     const bytes = held?.bytes.deref()
     if (held !== undefined && bytes !== undefined) return { ...held, bytes }
     try {
-      const record = ledger()?.savedModule(rowOf(key))
-      if (record === undefined) return undefined
-      const { index, ...rest } = decode(record, recordSchema, 2 * MAX_CHUNK_INDEX_BYTES)
-      const bytes = await joinCheckpoint(decodeChunkIndex(index), ({ digest }) => gated.kept(permit, digest))
-      return this.#remember(key, { ...rest, bytes })
+      const row = this.#context.ledger()?.savedModule(rowOf(key))
+      if (row === undefined) return undefined
+      const { index, ...rest } = decode(row, recordSchema, 2 * MAX_CHUNK_INDEX_BYTES)
+      return this.#remember(key, { ...rest, bytes: await this.#read(permit, index) })
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Like `load`, for the key of shared code. */
+  async loadSharedCode(permit: Permit, key: string): Promise<SharedCode | undefined> {
+    try {
+      const row = this.#context.ledger()?.savedModule(rowOf(key))
+      if (row === undefined) return undefined
+      const { index, record } = decode(row, sharedCodeSchema, 3 * MAX_CHUNK_INDEX_BYTES)
+      const scratch = await this.#read(permit, index, SCRATCH_MARGIN_BYTES)
+      const bytes = scratch.subarray(SCRATCH_MARGIN_BYTES)
+      return { bytes, scratch, record: record && (await this.#read(permit, record)) }
     } catch {
       return undefined
     }
@@ -74,29 +102,52 @@ export class InstrumentedModuleStore {
 
   /**
    * Saves a module to disk. Never rejects: if the write fails, the module is instrumented again when next needed.
-   * @param alias a second key, which refers to the same blocks
+   * @param shared saves the same blocks as shared code too
    */
-  async save(permit: Permit, key: string, module: InstrumentedModule, alias?: string): Promise<void> {
+  async save(
+    permit: Permit,
+    key: string,
+    module: InstrumentedModule,
+    shared?: { readonly key: string; readonly record: Uint8Array | undefined },
+  ): Promise<void> {
     const { gated, ledger, logger } = this.#context
     const { bytes, ...rest } = this.#remember(key, module)
-    if (alias !== undefined) this.#remember(alias, module)
-    const chunks: Chunk[] = []
     const releases: (() => void)[] = []
-    try {
-      for (let at = 0; at < bytes.byteLength; at += MAX_CHUNK_BYTES) {
-        const chunk = bytes.subarray(at, at + MAX_CHUNK_BYTES)
+    const write = async (content: Uint8Array): Promise<Uint8Array> => {
+      const chunks: Chunk[] = []
+      // The boundaries depend on the content, so modules that differ in their memory size have most chunks in common.
+      for (const chunk of splitCheckpoint(content)) {
         const digest = digestOf(chunk)
         releases.push(await gated.keep(permit, null, chunk, digest))
         chunks.push({ digest, bytes: chunk.byteLength })
       }
-      const record = encode({ ...rest, index: encodeChunkIndex(chunks) })
-      ledger()?.saveModule(rowOf(key), record)
-      if (alias !== undefined) ledger()?.saveModule(rowOf(alias), record)
+      return encodeChunkIndex(chunks)
+    }
+    try {
+      const index = await write(bytes)
+      ledger()?.saveModule(rowOf(key), encode({ ...rest, index }))
+      if (shared === undefined) return
+      const record = shared.record && { record: await write(shared.record) }
+      ledger()?.saveModule(rowOf(shared.key), encode({ index, ...record }))
     } catch (error) {
       logger.warn({ error: errorText(error) }, 'a prepared program could not be saved')
     } finally {
       for (const release of releases) release()
     }
+  }
+
+  /** Returns `margin` zeros, followed by the chunks that an index lists. @throws if one is missing */
+  async #read(permit: Permit, index: Uint8Array, margin = 0): Promise<Uint8Array> {
+    const chunks = decodeChunkIndex(index)
+    const content = new Uint8Array(margin + totalBytes(chunks))
+    let offset = margin
+    for (const { digest, bytes } of chunks) {
+      const chunk = await this.#context.gated.kept(permit, digest)
+      if (chunk?.byteLength !== bytes) throw new Error(`chunk ${digest} is missing or damaged`)
+      content.set(chunk, offset)
+      offset += bytes
+    }
+    return content
   }
 
   #remember(key: string, module: InstrumentedModule): InstrumentedModule {
