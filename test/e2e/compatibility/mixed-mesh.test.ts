@@ -50,7 +50,7 @@ it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== un
     await expect
       .poll(() => holdersOf(current), PATIENCE)
       .toEqual(expect.arrayContaining([project.node, older.node, old.node]))
-    // A released agent's core fragment reaches the project only by chance (docs/reference/compatibility.md).
+    // A released agent's core fragment reaches the project only by chance.
     expect((await old.client.recoveryCode()).holders).toContain(project.node)
   },
 )
