@@ -8,12 +8,13 @@
  * `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). If the variable is not set, `askee
  * update` asks the user for a root of trust.
  */
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { renameWithRetrySync } from '@askee/core'
 import { create } from 'tar'
 import { ROOT, SQLITE_PACKAGE } from './bundling.ts'
+import { relinkPage, TOP_PAGES } from './packed-pages.ts'
 import { compressSqliteSource, keepSqliteFor, SQLITE_PLATFORMS } from './sqlite.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
@@ -49,8 +50,10 @@ for (const file of ['package-lock.json', 'npm-shrinkwrap.json'])
   writeFileSync(join(FOLDER, file), `${JSON.stringify(createShrinkwrap(published), null, 2)}\n`)
 const root = process.env.ASKEE_RELEASE_ROOT
 if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.json'))
-for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
+for (const file of [...TOP_PAGES, 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
+for (const page of TOP_PAGES)
+  writeFileSync(join(FOLDER, page), relinkPage(readFileSync(join(ROOT, page), 'utf8'), locatePackedFile))
 
 const name = `askee-${version}.tgz`
 const [path = join(ROOT, 'dist', name)] = positionals
@@ -78,6 +81,12 @@ await create(
 )
 renameWithRetrySync(draft, path)
 process.stdout.write(`${path}\n`)
+
+function locatePackedFile(path: string): string | undefined {
+  return [path, `lib/${path}`].find((each) =>
+    statSync(join(FOLDER, each), { throwIfNoEntry: false })?.isFile(),
+  )
+}
 
 function manifestOf(folder: string): Record<string, unknown> {
   return JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8'))

@@ -3,11 +3,11 @@
  * they reference as `new URL('…', import.meta.url)`, the manual, the Python package's wheel, the dependencies that
  * cannot be bundled, and this system's native-sandbox binaries.
  */
-import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path'
 import { collectLicenseNotices, findOwningPackages } from '@askee/build-tools'
 import { pathOf } from '@askee/manual'
-import { readSources } from '@askee/manual/files'
+import { listTopics } from '@askee/manual/files'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import {
@@ -40,7 +40,7 @@ const programs = listProgramEntryFiles().map((path) => [bundled(path).replace(/\
 const output = await bundleWithPlugins(Object.fromEntries(programs), [externalizeUnbundled(), relocatable()])
 const chunks = output.filter((file) => file.type === 'chunk')
 for (const { fileName, code } of chunks) write(`program/${fileName}`, code)
-for (const path of [...assets, ...(await listManualFiles())]) copy(path)
+for (const path of [...assets, ...listManualFiles()]) copy(path)
 const [wheelName, wheel] = await buildWheel()
 write(`${PYTHON_PACKAGE}/${wheelName}`, wheel)
 const dependencies = addTransitiveDependencies(
@@ -88,12 +88,13 @@ function relocatable(): Plugin {
   }
 }
 
-/** The users' pages, and the pictures that they show. */
-async function listManualFiles(): Promise<string[]> {
-  return Object.entries(await readSources()).flatMap(([topic, markdown]) => [
-    pathOf(topic),
-    ...(markdown.match(/\bpictures\/[\w.-]+(?=\))/g) ?? []).map((picture) => `docs/${picture}`),
-  ])
+/** The users' pages, and the pictures that they and the README show. */
+function listManualFiles(): string[] {
+  const pages = listTopics().map(pathOf)
+  const pictures = [...pages, 'README.md'].flatMap(
+    (page) => readFileSync(join(ROOT, page), 'utf8').match(/\bpictures\/[\w.-]+(?=\))/g) ?? [],
+  )
+  return [...pages, ...pictures.map((picture) => `docs/${picture}`)]
 }
 
 /** A path relative to the checkout, with forward slashes on every system. */

@@ -1,18 +1,18 @@
-/** Reads the manual from `docs`. The installed package has that folder at the same place relative to this file. */
+/** Reads the manual's files. The installed package has them at the same places relative to this file. */
 import { readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { pathOf, type Sources, topicOf } from './topics.ts'
+import { NAMED_PAGES, pathOf, type Sources, topicOf } from './topics.ts'
 
 export { findTopics } from './topics.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 export function listTopics(): string[] {
-  return readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-    .flatMap((name) => topicOf(`docs/${name.replaceAll('\\', '/')}`) ?? [])
-    .sort()
+  const names = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+  const topics = names.flatMap((name) => topicOf(`docs/${name.replaceAll('\\', '/')}`) ?? [])
+  return [...new Set([...NAMED_PAGES.keys(), ...topics])].sort()
 }
 
 export async function readSources(): Promise<Sources> {

@@ -1,5 +1,12 @@
-/** The topic of `docs/README.md`. Every other topic is its page's path under `docs`, without `.md`. */
+/** The topic of `docs/README.md`. */
 export const INDEX_TOPIC = 'manual'
+
+/** The pages with a name of their own. Every other topic is its page's path under `docs`, without `.md`. */
+export const NAMED_PAGES: ReadonlyMap<string, string> = new Map([
+  [INDEX_TOPIC, 'docs/README.md'],
+  ['changelog', 'CHANGELOG.md'],
+  ['security', 'SECURITY.md'],
+])
 
 /** The pages for contributors. All other pages under `docs` belong to the manual. */
 const FOR_CONTRIBUTORS = /^(?:internals\/.*|design|requirements|reference\/dependencies)$/
@@ -12,14 +19,14 @@ export type Sources = Readonly<Record<string, string>>
 
 /** Returns the topic of a file, given by its path in the repository, or undefined if it is no page of the manual. */
 export function topicOf(path: string): string | undefined {
+  for (const [topic, page] of NAMED_PAGES) if (page === path) return topic
   const name = /^docs\/(.+)\.md$/.exec(path)?.[1]
-  if (name === undefined || FOR_CONTRIBUTORS.test(name)) return undefined
-  return name === 'README' ? INDEX_TOPIC : name
+  return name === undefined || FOR_CONTRIBUTORS.test(name) ? undefined : name
 }
 
 /** Returns the path of a topic's page in the repository. */
 export function pathOf(topic: string): string {
-  return `docs/${topic === INDEX_TOPIC ? 'README' : topic}.md`
+  return NAMED_PAGES.get(topic) ?? `docs/${topic}.md`
 }
 
 /** Returns the `TOPIC#ANCHOR` that replaces a removed page's path. Any other name is returned unchanged. */

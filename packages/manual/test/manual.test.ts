@@ -7,6 +7,8 @@ it.each([
   ['../researchers/trust.md#limits', 'researchers/trust#limits'],
   ['#sleep', 'volunteers/rules#sleep'],
   ['../README.md', 'manual'],
+  ['../../CHANGELOG.md', 'changelog'],
+  ['../../SECURITY.md#privacy', 'security#privacy'],
   ['https://example.org/a.md', 'https://example.org/a.md'],
 ])('OPS-8 resolves the link %s to %s', (href, target) => {
   expect(bodyOf(`[text](${href})`)).toEqual([
@@ -16,7 +18,7 @@ it.each([
 
 it.each([
   ['../internals/benchmarks.md#lines', 'docs/internals/benchmarks.md'],
-  ['../../SECURITY.md', 'SECURITY.md'],
+  ['../../CONTRIBUTING.md', 'CONTRIBUTING.md'],
 ])('OPS-8 replaces the link %s, whose file does not ship, with its path', (href, path) => {
   expect(textOf(bodyOf(`[More](${href})`))).toBe(`More (${path} in Askee's source code)`)
 })

@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -41,6 +41,21 @@ describe.skipIf(process.platform === 'win32')('the manual of the installed packa
   it("OPS-8 lacks the contributors' pages", () => {
     const has = (path: string): boolean => existsSync(join(prefix, 'lib/node_modules/askee/lib/docs', path))
     expect([has('README.md'), has('internals')]).toEqual([true, false])
+  })
+
+  it.each(['README.md', 'CHANGELOG.md', 'SECURITY.md'])('OPS-8 has all links and pictures of %s', (page) => {
+    const folder = join(prefix, 'lib/node_modules/askee')
+    const prose = readFileSync(join(folder, page), 'utf8').replace(/```[\s\S]*?```|`[^`\n]*`/g, '')
+    const paths = [...prose.matchAll(/(?:\]\(|(?:src|href)=")(?![a-z]+:)([^)"#\s]+)/g)].map(
+      ([, path = '']) => path,
+    )
+    expect(paths.length).toBeGreaterThan(5)
+    expect(paths.filter((path) => !existsSync(join(folder, path)))).toEqual([])
+  })
+
+  it('OPS-8 askee help shows the changelog and the security policy', () => {
+    expect(askee('help', 'changelog')).toMatch(/^Changelog.*Update relays and servers first/s)
+    expect(askee('help', 'security')).toMatch(/^Security.*If you find a vulnerability/s)
   })
 
   it.each(SEARCHES)('OPS-8 askee help finds "%s", and shows that section', (words, topic, heading) => {
