@@ -2,9 +2,11 @@
  * The maintainers' release tool: manages signing keys and the repository that `askee update` reads (docs/operators/updates.md).
  * `npm run release -- keys|passphrase|root|outdated|publish|sign …`
  */
+import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { readSecretFile, unlockWithPassphraseFile } from '@askee/agent'
 import { errorText, systemClock, systemRandom } from '@askee/core'
+import { listUpgradeSteps } from '@askee/manual'
 import {
   changeKeysPassphrase,
   generateReleaseKeyFiles,
@@ -16,6 +18,7 @@ import {
 } from '@askee/updates/maintain'
 import { checkPinnedDependencies } from './outdated.ts'
 
+const CHANGELOG = new URL('../CHANGELOG.md', import.meta.url)
 const USAGE = `npm run release -- keys FOLDER --passphrase-file FILE
 npm run release -- passphrase FOLDER --passphrase-file FILE --new-passphrase-file FILE
 npm run release -- root REPOSITORY --keys FOLDER [--keys FOLDER-OF-BEFORE] --passphrase-file FILE [--place ADDRESS]
@@ -76,7 +79,8 @@ async function main(): Promise<void> {
   if (first === undefined) return usage()
   const workshop = { folder, keys: rings.flatMap(({ keys }) => keys), now: systemClock.now() }
   if (command === 'root') proposeRoot(workshop, first.publicKeys, values.place)
-  else if (command === 'publish') proposeRelease(workshop, files, values.notes)
+  else if (command === 'publish')
+    proposeRelease(workshop, files, values.notes, listUpgradeSteps(readFileSync(CHANGELOG, 'utf8')))
   else if (command !== 'sign') return usage()
   const waiting = signAndPublish(workshop)
   for (const text of listReleaseExpiries(workshop)) process.stderr.write(`warning: ${text}\n`)

@@ -29,7 +29,7 @@ const update = (...args: string[]) => {
 }
 
 describe('askee update', () => {
-  it('UPD-1 reports the newest version and its release notes, both on the command line and to the dashboard', async () => {
+  it('UPD-1 reports the newest version with its notes and upgrade steps, both on the command line and to the dashboard', async () => {
     const folder = join(home, 'repository')
     const keys = generateRoleKeys()
     const workshop = { folder, keys, now: systemClock.now() }
@@ -37,7 +37,13 @@ describe('askee update', () => {
     expect(signAndPublish(workshop)).toEqual([])
     const file = join(home, 'askee-99.0.0.tgz')
     writeFileSync(file, 'a package')
-    proposeRelease(workshop, [file], 'It is faster')
+    proposeRelease(workshop, [file], 'It is faster', [
+      { version: '99.0.0', text: '- Stop\u001b[2J it.' },
+      { version: '98.0.0', text: '- Save it.' },
+      { version: '0.1.0', text: '- Already done.' },
+    ])
+    const steps =
+      'Before you upgrade to 98.0.0:\n- Save it.\n\nBefore you upgrade to 99.0.0:\n- Stop\u001b[2J it.'
     expect(signAndPublish(workshop)).toEqual([])
 
     expect(update()).toMatchObject({ error: { code: 'update/no-root' } })
@@ -46,7 +52,12 @@ describe('askee update', () => {
       newest: '99.0.0',
       isNewer: true,
       notes: 'It is faster',
+      steps,
     })
+    const shown = spawnSync(process.execPath, [MAIN, 'update', '--data', join(home, 'data')], {
+      encoding: 'utf8',
+    })
+    expect(shown.stdout).toMatch(/It is faster.*98.0.0:\n {2}- Save it.*- Stop\\u\{1b\}\[2J it.*Install it/s)
     expect(update('--from', home, ...root)).toMatchObject({ error: { code: 'update/unreachable' } })
     // The root is remembered, and a file that verifies nothing does not replace it.
     expect(update('--check', '--root', file)).toHaveProperty('error')
@@ -68,7 +79,7 @@ describe('askee update', () => {
     try {
       const client = createControlClient(agent.socket)
       expect(await client.lookForUpdates('daily')).toMatchObject({ look: 'daily', newest: null })
-      const newest = { version: '99.0.0', notes: 'It is faster', installs: false }
+      const newest = { version: '99.0.0', notes: `It is faster\n\n${steps}`, installs: false }
       await expect.poll(async () => (await client.updates()).newest, { timeout: 60_000 }).toEqual(newest)
       expect(await client.lookForUpdates('never')).toMatchObject({ look: 'never', newest: null })
 

@@ -13,3 +13,4 @@ export {
   type ReleaseClientInit,
   type ReleaseFile,
 } from './releases.ts'
+export { describeUpgradeSteps } from './upgrade-steps.ts'

@@ -8,6 +8,13 @@ import { createUpdateError } from './errors.ts'
 import { parseMetadata } from './metadata.ts'
 import { initialTrustedMetadata, refreshMetadata, type TrustedMetadata, trustedSchema } from './refresh.ts'
 import { openRepository } from './repository.ts'
+import {
+  MAX_NOTES_LENGTH,
+  UPGRADE_FIELD,
+  type UpgradeSteps,
+  upgradeSchema,
+  versionSchema,
+} from './upgrade-steps.ts'
 
 /** Maximum size of a release file: about four times the size of the desktop package. */
 const MAX_FILE_BYTES = 1024 ** 3
@@ -17,9 +24,9 @@ export const REPOSITORY_LOCATION_FIELD = 'x-askee-place'
 
 /** The custom metadata of a release file. */
 export const releaseSchema = z.strictObject({
-  version: z.string().regex(/^\d{1,6}(\.\d{1,6}){2}$/),
+  version: versionSchema,
   /** Release notes in plain text. */
-  notes: z.string().max(2000),
+  notes: z.string().max(MAX_NOTES_LENGTH),
 })
 
 export interface ReleaseFile {
@@ -29,6 +36,8 @@ export interface ReleaseFile {
 
 export interface Release extends z.output<typeof releaseSchema> {
   readonly files: readonly ReleaseFile[]
+  /** The upgrade steps of this release and of earlier ones. */
+  readonly steps?: readonly UpgradeSteps[]
 }
 
 export interface ReleaseClient {
@@ -79,7 +88,9 @@ export function openReleaseClient(
         writeDurably(memory, Buffer.from(JSON.stringify(trusted))),
       )
       targets = signed.targets
-      return newestOf(Object.values(targets))
+      // An unreadable field must not block an update. The files' own notes then point to the steps.
+      const upgrade = upgradeSchema.safeParse(signed.unrecognizedFields[UPGRADE_FIELD]).data
+      return { ...newestOf(Object.values(targets)), ...upgrade }
     },
     async read({ name }) {
       const target = targets[name]

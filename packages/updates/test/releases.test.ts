@@ -36,6 +36,7 @@ describe('releases', () => {
     expect(release).toEqual({
       version: '0.10.0',
       notes: 'brings 0.10.0',
+      steps: [],
       files: [{ name: 'askee-0.10.0.tgz', bytes: 12 }],
     })
     expect((await look.read(release!.files[0]!)).toString()).toBe('askee 0.10.0')

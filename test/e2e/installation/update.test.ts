@@ -4,12 +4,13 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AGENT_VERSION } from '@askee/agent'
-import { systemClock, systemRandom } from '@askee/core'
+import { shellQuote, systemClock, systemRandom } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { waitForCommandExit } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -17,7 +18,7 @@ import {
   TEST_CONSENT_PURPOSE,
   waitForCondition,
 } from '../../fixtures/mesh.ts'
-import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
@@ -80,7 +81,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       const file = join(home, `askee-${version}.tgz`)
       await run('tar', ['--use-compress-program=gzip -1', '-cf', file, '-C', dirname(folder), 'package'])
       const workshop = { folder: repository, keys, now: systemClock.now() }
-      proposeRelease(workshop, [file], 'more of everything')
+      proposeRelease(workshop, [file], 'more of everything', [{ version, text: '- Finish your jobs.' }])
       expect(signAndPublish(workshop)).toEqual([])
     }
 
@@ -193,6 +194,40 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         })
         expect(await agent.client.status()).toMatchObject({ version, node: agent.node })
         expect(existsSync(join(modules, '.askee-next'))).toBe(false)
+      },
+      TIMEOUT_MS,
+    )
+
+    // The next two tests use the release that the previous one published but did not install.
+    it(
+      'UPD-1 the command of 0.6.0 accepts a release with upgrade steps, and shows them',
+      async () => {
+        const root = join(repository, 'metadata/1.root.json')
+        const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
+        const { stdout } = await run(process.execPath, [buildReleasedVersion(RELEASE_0_6_0).main, ...args])
+        expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
+      },
+      TIMEOUT_MS,
+    )
+
+    // Needs `script` of util-linux.
+    it.runIf(process.platform === 'linux')(
+      'UPD-1 shows the upgrade steps in a terminal, and installs nothing if the user declines',
+      async () => {
+        const before = (await askee('--version')).stdout
+        const command = [program, 'update', '--data', join(home, 'asked')].map((word) => shellQuote(word))
+        const terminal = spawn('script', ['-qec', command.join(' '), '/dev/null'], {
+          env: { ...process.env, CI: '' },
+        })
+        let shown = ''
+        terminal.stdout.on('data', (text) => {
+          shown += text
+          if (shown.includes('[Y/n]') && terminal.stdin.writable) terminal.stdin.end('n\n')
+        })
+        const { code, stdout } = await waitForCommandExit(terminal)
+        expect(stdout).toMatch(/Finish your jobs.*Install it now.*Nothing was installed/s)
+        expect(code).toBe(1)
+        expect((await askee('--version')).stdout).toBe(before)
       },
       TIMEOUT_MS,
     )

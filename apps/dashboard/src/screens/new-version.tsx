@@ -8,7 +8,7 @@ import { messages } from '../i18n/index.ts'
 /** Polling interval during an installation. */
 const POLL_PERIOD_MS = 2000
 
-/** Announces a new version with its release notes. The version is installed only when the user asks. */
+/** Announces a new version with its release notes and upgrade steps. The version is installed only when the user asks. */
 export function NewVersionNotice(): JSX.Element | null {
   const { value, reload } = useAgentQuery((agent) => agent.updates())
   const act = useActionRunner()
@@ -23,7 +23,12 @@ export function NewVersionNotice(): JSX.Element | null {
   if (newest === undefined || newest === null) return null
   return (
     <Section title={messages.now.newVersion(newest.version)}>
-      {newest.notes !== '' && <p class="notes">{newest.notes}</p>}
+      {newest.notes !== '' && (
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it
+        <p class="notes" lang="en" tabIndex={0}>
+          {newest.notes}
+        </p>
+      )}
       {problem !== null && <p class="error">{messages.now.notInstalled(problem)}</p>}
       {isInstalling && <p role="status">{messages.now.installing}</p>}
       {!isInstalling && newest.installs && (

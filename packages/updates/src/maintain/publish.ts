@@ -6,6 +6,7 @@ import { writeDurably } from '@askee/store'
 import { Metadata, Root, Snapshot, Targets, Timestamp } from '@tufjs/models'
 import { assertSigned, parseMetadata, type RoleMetadata, type RoleName } from '../metadata.ts'
 import { isFileName, REPOSITORY_LOCATION_FIELD, releaseSchema } from '../releases.ts'
+import { notesForOldAgents, UPGRADE_FIELD, type UpgradeSteps, upgradeSchema } from '../upgrade-steps.ts'
 import { type RoleKey, signMetadata, toTufKey } from './role-key.ts'
 
 /**
@@ -57,11 +58,13 @@ export function proposeRoot(
  * Proposes a release that replaces the previous one. If `files` is empty, proposes to renew the current release for another year.
  * @param files paths of packages, with the version in their names
  * @param notes release notes in plain text
+ * @param changelog the upgrade steps of all releases
  */
 export function proposeRelease(
   { folder, now }: PublishingContext,
   files: readonly string[],
   notes: string,
+  changelog: readonly UpgradeSteps[] = [],
 ): void {
   const before = latest(folder, 'targets')?.signed
   const versions = new Set(files.map((path) => /[-_](\d+\.\d+\.\d+)/.exec(basename(path))?.[1]))
@@ -76,7 +79,9 @@ export function proposeRelease(
     const text = `Version ${taken.version} is published already: ${version} has to be newer.`
     throw new AskeeError('update/version', text)
   }
-  const custom = version === undefined ? undefined : parse({ version, notes }, releaseSchema)
+  const steps = changelog.filter((one) => version !== undefined && compareVersions(one.version, version) <= 0)
+  const upgrade = parse({ notes, steps }, upgradeSchema)
+  const custom = version && parse({ version, notes: notesForOldAgents(notes, steps) }, releaseSchema)
   const targets = files.map((path) => {
     const name = basename(path)
     if (!isFileName(name))
@@ -86,9 +91,10 @@ export function proposeRelease(
     writeDurably(join(folder, 'targets', `${sha256}.${name}`), bytes)
     return [name, { length: bytes.length, hashes: { sha256 }, custom }]
   })
+  const release = { targets: Object.fromEntries(targets), [UPGRADE_FIELD]: upgrade }
   const signed = Targets.fromJSON({
+    ...(files.length === 0 ? (before?.toJSON() ?? { targets: {} }) : release),
     ...common('targets', (before?.version ?? 0) + 1, now),
-    targets: files.length === 0 ? (before?.toJSON().targets ?? {}) : Object.fromEntries(targets),
   })
   propose(folder, 'targets', new Metadata(signed))
 }

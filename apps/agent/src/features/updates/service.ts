@@ -11,16 +11,20 @@ import { readJsonFile } from '../../runtime/state-files.ts'
 
 /** The delay between the agent's start and the first update check, which spawns a process and is not urgent. */
 const FIRST_CHECK_DELAY: Milliseconds = 60_000
-const MAX_ANSWER_BYTES = 64 * 1024
+/** Above the limit of the signed metadata, from which the answer's upgrade steps come. */
+const MAX_ANSWER_BYTES = 8 * 1024 ** 2
 
 type CheckSchedule = NonNullable<UpdateStatusView['look']>
 
-const foundSchema = z.object({
-  newest: z.string().max(32),
-  isNewer: z.boolean(),
-  notes: z.string().max(2000),
-  installs: z.boolean(),
-})
+const foundSchema = z
+  .object({
+    newest: z.string().max(32),
+    isNewer: z.boolean(),
+    notes: z.string().max(2000),
+    steps: z.string().max(MAX_ANSWER_BYTES).default(''),
+    installs: z.boolean(),
+  })
+  .transform(({ notes, steps, ...found }) => ({ ...found, notes: `${notes}\n\n${steps}`.trim() }))
 const problemSchema = z.object({ error: z.object({ message: z.string() }) })
 /** The file that records why the last update failed and the previous version was kept. */
 const failureSchema = z.object({ message: z.string().max(2000) })

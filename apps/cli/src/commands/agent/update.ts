@@ -10,6 +10,7 @@ import {
 import { Command } from 'commander'
 import { actAsOwner } from '../../background/owner.ts'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../../terminal/output.ts'
+import { confirm, isInteractive } from '../../terminal/prompt.ts'
 import {
   canInstallUpdate,
   installVerifiedUpdate,
@@ -30,7 +31,7 @@ interface UpdateOptions extends ClientOptions {
 export function createUpdateCommand(): Command {
   return new Command('update')
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
-    .option('--check', 'only check for a newer version')
+    .option('--check', 'only check for a newer version, and show what to do before you install it')
     .option('--from <place>', 'folder or address with the releases (default: the one that the root names)')
     .option('--root <file>', 'root to trust from now on, if this Askee was built without one')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
@@ -41,7 +42,7 @@ export function createUpdateCommand(): Command {
 
 async function update(options: UpdateOptions): Promise<void> {
   const { AGENT_VERSION, agentPaths } = await import('@askee/agent')
-  const { compareVersions, openReleaseClient } = await import('@askee/updates')
+  const { compareVersions, describeUpgradeSteps, openReleaseClient } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
   const installation = detectInstallation(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
@@ -66,6 +67,7 @@ async function update(options: UpdateOptions): Promise<void> {
     newest: version,
     isNewer,
     notes,
+    steps: describeUpgradeSteps(release.steps ?? [], AGENT_VERSION),
     installs: canInstallUpdate(installation, options.data),
     bytes: file?.bytes ?? null,
   }
@@ -78,7 +80,15 @@ async function update(options: UpdateOptions): Promise<void> {
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
-  if (options.json !== true) printToStdout(newVersion(found))
+  if (options.json !== true) {
+    printToStdout(newVersion(found))
+    const mustAsk = found.installs && found.steps !== '' && isInteractive()
+    if (mustAsk && !(await confirm('Install it now?')))
+      throw new AskeeError(
+        'update/declined',
+        'Nothing was installed. Run askee update again when you are ready.',
+      )
+  }
   // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) {
@@ -98,10 +108,11 @@ async function update(options: UpdateOptions): Promise<void> {
     )
 }
 
-function newVersion(found: { newest: string; bytes: number | null; notes: string }): string {
-  const { newest, bytes, notes } = found
+function newVersion(found: { newest: string; bytes: number | null; notes: string; steps: string }): string {
+  const { newest, bytes } = found
+  const notes = `${found.notes}\n\n${found.steps}`.trim()
   const size = bytes === null ? '' : ` (${(bytes / 1e6).toFixed(1)} MB)`
-  const lines = notes.split('\n').map((line) => `  ${escapeTerminalText(line)}`)
+  const lines = notes.split('\n').map((line) => `  ${escapeTerminalText(line)}`.trimEnd())
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 
