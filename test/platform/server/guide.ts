@@ -23,7 +23,6 @@ export const GUIDE = {
   serve: findCommand('askee serve'),
   ui: findCommand('askee ui'),
   invite: findCommand('askee invite create --host'),
-  agent: findCommand('askee agent'),
   joinProject: findCommand('askee join'),
   run: findCommand('askee run'),
 }

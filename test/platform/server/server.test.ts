@@ -13,7 +13,7 @@ const blocks = (language: string): string[] =>
   [...PAGE.matchAll(/^```(\w+)\n(.*?)\n```$/gms)].flatMap(([, name, text = '']) =>
     name === language ? text : [],
   )
-const { serve, invite, agent, joinProject, run } = GUIDE
+const { serve, invite, joinProject, run } = GUIDE
 
 const TASKS = 12
 /** There are 148,933 primes below 2,000,000. */
@@ -57,7 +57,8 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     expect(firstCertificate).toContain('Pebble')
     expect(await at.run('laptop', invite)).toContain(`https://${DOMAIN}/`)
 
-    await at.start('volunteer', `${agent} wait`).prints(/control socket/)
+    // The guide's `askee start` would detach the agent, so that the fixture could not end it.
+    await at.start('volunteer', 'askee agent').prints(/control socket/)
     const joining = at.start('volunteer', `script -qec '${joinProject}' /dev/null`)
     await joining.prints(/Type yes/)
     joining.child.stdin?.write('yes\n')

@@ -19,7 +19,7 @@ export type LossCause =
   | 'excluded'
   | 'other'
 
-/** A step in a task's life. `docs/researchers/queue.md` explains the types. */
+/** A step in a task's life. `docs/reference/jobs.md` explains the types. */
 export type StoryStep = Readonly<
   | { type: 'assigned'; role: LeaseRole }
   | { type: 'transfer'; kind: TransferKind; bytes: number }
