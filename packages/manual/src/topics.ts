@@ -41,5 +41,7 @@ export function followMove(name: string): string {
 export function findTopics(name: string, topics: readonly string[]): string[] {
   const wanted = topicOf(name) ?? name.toLowerCase()
   if (topics.includes(wanted)) return [wanted]
-  return topics.filter((topic) => topic.replace(/^[^/]+\/(?=[^/]+$)/, '') === wanted)
+  const found = topics.filter((topic) => topic.replace(/^[^/]+\/(?=[^/]+$)/, '') === wanted)
+  // A reference that shares its guide's name needs its full name.
+  return found.length > 1 ? found.filter((topic) => !topic.startsWith('reference/')) : found
 }

@@ -38,8 +38,12 @@ it.each([
   ['docs/b/jobs.md', ['b/jobs']],
   ['Jobs', ['a/jobs', 'b/jobs']],
   ['leases', []],
+  ['python', ['a/python']],
+  ['reference/python', ['reference/python']],
+  ['cli', ['reference/cli']],
 ])('OPS-8 the name %s means the topics %j', (name, topics) => {
-  expect(findTopics(name, ['a/jobs', 'b/jobs', 'reference/protocol/leases'])).toEqual(topics)
+  const references = ['reference/cli', 'reference/protocol/leases', 'reference/python']
+  expect(findTopics(name, ['a/jobs', 'b/jobs', 'a/python', ...references])).toEqual(topics)
 })
 
 const PAGE = '# Title\n## Waiting\nFirst words. A job waits for volunteers.\n## Other\nNothing is waiting.'

@@ -18,9 +18,10 @@ describe.skipIf(reason !== null)(`askee for Python${reason === null ? '' : `: ${
   beforeAll(() => folder.start(), 600_000)
   afterAll(() => folder.stop())
 
-  it('CMP-9 the Python example of the README runs verbatim with only the askee package installed', async () => {
-    const readme = readFileSync(join(PYTHON_PACKAGE_PATH, 'README.md'), 'utf8')
-    const { stdout } = await python(/```python\n(.*?)```/s.exec(readme)?.[1] ?? '')
+  it('CMP-9 the example of a compiled program in the Python guide runs verbatim with only the askee package installed', async () => {
+    const guide = readFileSync(join(PYTHON_PACKAGE_PATH, '../../docs/researchers/python.md'), 'utf8')
+    const [, section = ''] = guide.split('\n## Run a compiled program from Python\n')
+    const { stdout } = await python(/```python\n(.*?)```/s.exec(section)?.[1] ?? '')
     expect(stdout.trimEnd().split('\n').sort()).toEqual([
       '0 2 numbers, mean 2.000000, deviation 0.500000',
       '1 4 numbers, mean 4.500000, deviation 1.118034',
