@@ -71,9 +71,9 @@ function tabulate(results: readonly ScenarioResult[], count: number): Table {
   return [
     [`${count.toLocaleString('en')} volunteers, connected`, ...results.map(({ what }) => what)],
     row("volunteers' time spent on tasks", ({ busy }) => `${busy.toFixed(1)} %`),
-    row("requester's mean CPU use", ({ requester }) => `${requester.cpu.toFixed(1)} % of a core`),
-    row("requester's mean traffic", ({ requester }) => `${(requester.traffic / 1000).toFixed(0)} kB/s`),
-    row("requester's peak memory", ({ requester }) => `${requester.memory.toFixed(0)} MiB`),
+    row("project's mean CPU use", ({ requester }) => `${requester.cpu.toFixed(1)} % of a core`),
+    row("project's mean traffic", ({ requester }) => `${(requester.traffic / 1000).toFixed(0)} kB/s`),
+    row("project's peak memory", ({ requester }) => `${requester.memory.toFixed(0)} MiB`),
     row('slowest answer to a status request', ({ status }) => `${status.toFixed(0)} ms`),
   ]
 }

@@ -19,26 +19,39 @@ export const CONTRIBUTORS_PAGE = 'docs/internals/benchmarks.md'
 const ROOT = join(import.meta.dirname, '../..')
 const COLUMNS = ['measure', 'what', 'limit', 'aim', 'figure', 'measured with']
 
-/** Describes the version and the hardware. Call it before measuring, so that the load is that of other programs. */
-export function describeSetup(): string {
+export interface Setup {
+  /** Askee's version and commit. */
+  readonly version: string
+  /** The CPUs, the memory, the system and Node. The users' page states each once, in the block `<!-- bench hardware -->`. */
+  readonly hardware: string
+  /** The load, and the benchmark's options if it had any. */
+  readonly conditions: string
+}
+
+/** Call it before measuring, so that the load is that of other programs. */
+export function describeSetup(options: readonly string[] = []): Setup {
   const commit = execFileSync('git', ['-C', ROOT, 'rev-parse', '--short', 'HEAD'], {
     encoding: 'utf8',
   }).trim()
-  const hardware = `${availableParallelism()} CPUs (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`
+  const parts = `${availableParallelism()} CPUs (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`
   const system = `${type()} ${release().split('.', 2).join('.')}, Node ${process.versions.node}`
-  return `Askee ${AGENT_VERSION} (${commit}) on ${hardware}, ${system}, load ${loadavg()[0]?.toFixed(1)}`
+  const load = `load ${loadavg()[0]?.toFixed(1)}`
+  return {
+    version: `Askee ${AGENT_VERSION} (${commit})`,
+    hardware: `${parts}, ${system}`,
+    conditions: options.length > 0 ? `${load}, options \`${options.join(' ')}\`` : load,
+  }
 }
 
 /**
  * Replaces the figures of the measure `id`. A missed limit is always listed on the contributors' page.
  * @param reports one for each benchmark of the measure
- * @param setup the version, the hardware and the benchmark's options
  * @throws Error without writing, if a benchmark was skipped or has an invalid result, or a page lacks its block
  */
 export function writeFigures(
   id: string,
   reports: readonly BenchmarkReport[],
-  setup: string,
+  setup: Setup,
   root: string = ROOT,
 ): void {
   if (reports.some(({ results }) => results.length === 0))
@@ -49,51 +62,85 @@ export function writeFigures(
     if (benchmarkVerdict(result) === 'CONTROL NOT FLAGGED')
       throw new Error(`not written: the control of "${result.what}" met the limit`)
   }
+  const users = new Page(join(root, USERS_PAGE))
+  const contributors = new Page(join(root, CONTRIBUTORS_PAGE))
+  const source = citeSetup(users, setup)
   const rows = results
     .filter((result) => !result.isInUserTable || benchmarkVerdict(result) === 'MISSED')
-    .map((result, index) => [id, ...formatRating(result), index === 0 ? setup : ''])
-  const path = join(root, CONTRIBUTORS_PAGE)
-  const page = replaceBlock(path, 'all', (table) => replaceRows(table, id, rows))
+    .map((result, index) => [id, ...formatRating(result), index === 0 ? source : ''])
+  contributors.replaceBlock('all', (table) => replaceRows(table, id, rows))
   const shown = results.filter((result) => result.isInUserTable)
   if (shown.length > 0) {
     const plain = [
       ['what', 'measured'],
       ...shown.map(({ what, value, unit }) => [what, withUnit(value, unit)]),
     ]
-    writeUserTable(id, reports.find(({ userTable }) => userTable)?.userTable ?? plain, setup, root)
+    replaceUserTable(users, id, reports.find(({ userTable }) => userTable)?.userTable ?? plain, source)
   }
-  writeFileSync(path, page)
+  users.save()
+  contributors.save()
 }
 
 /** @throws Error if the users' page has no block for `id` */
-export function writeUserTable(id: string, table: Table, setup: string, root: string = ROOT): void {
-  const path = join(root, USERS_PAGE)
-  const content = `${formatMarkdownTable(table)}\n\nBenchmark ${id}, with ${setup}.`
-  writeFileSync(
-    path,
-    replaceBlock(path, id, () => content),
-  )
+export function writeUserTable(id: string, table: Table, setup: Setup): void {
+  const users = new Page(join(ROOT, USERS_PAGE))
+  replaceUserTable(users, id, table, citeSetup(users, setup))
+  users.save()
 }
 
 export function formatMarkdownTable([titles = [], ...rows]: Table): string {
   return [titles, titles.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-/** Returns the page's text with new content in the block `id`. */
-function replaceBlock(path: string, id: string, replace: (content: string) => string): string {
-  const page = readFileSync(path, 'utf8')
-  const block = new RegExp(`(?<=<!-- bench ${id} -->)(?:(?!<!--).)*(?=<!-- /bench -->)`, 's')
-  if (!block.test(page)) throw new Error(`not written: ${path} has no block for ${id}`)
-  return page.replace(block, (content) => `\n${replace(content.trim())}\n`)
+/** A page whose changes reach the disk only with `save`. */
+class Page {
+  readonly #path: string
+  #text: string
+
+  constructor(path: string) {
+    this.#path = path
+    this.#text = readFileSync(path, 'utf8')
+  }
+
+  replaceBlock(id: string, replace: (content: string) => string): void {
+    const block = new RegExp(`(?<=<!-- bench ${id} -->)(?:(?!<!--).)*(?=<!-- /bench -->)`, 's')
+    if (!block.test(this.#text)) throw new Error(`not written: ${this.#path} has no block for ${id}`)
+    this.#text = this.#text.replace(block, (content) => `\n${replace(content.trim())}\n`)
+  }
+
+  save(): void {
+    writeFileSync(this.#path, this.#text)
+  }
+}
+
+/** Returns the note that goes with a figure. It names the hardware by a number, and adds new hardware to the users' page. */
+function citeSetup(users: Page, { version, hardware, conditions }: Setup): string {
+  let computer = ''
+  users.replaceBlock('hardware', (table) => {
+    const rows = parseRows(table)
+    const known = rows.find((row) => row[1] === hardware)?.[0]
+    computer = known ?? String(Math.max(0, ...rows.map(([number]) => Number(number))) + 1)
+    const added = known === undefined ? [[computer, hardware]] : []
+    return formatMarkdownTable([['computer', 'hardware'], ...rows, ...added])
+  })
+  return `${version} on computer ${computer}, ${conditions}`
+}
+
+function replaceUserTable(users: Page, id: string, table: Table, source: string): void {
+  users.replaceBlock(id, () => `${formatMarkdownTable(table)}\n\nBenchmark ${id}, with ${source}.`)
+}
+
+/** Returns the rows of a Markdown table, without its titles. */
+function parseRows(table: string): Table {
+  return table
+    .split('\n')
+    .slice(2)
+    .map((line) => line.slice('| '.length, -' |'.length).split(' | '))
 }
 
 /** Replaces the rows of the measure `id`, and keeps the table sorted by id. */
 function replaceRows(table: string, id: string, rows: Table): string {
-  const others = table
-    .split('\n')
-    .slice(2)
-    .map((line) => line.slice('| '.length, -' |'.length).split(' | '))
-    .filter(([measure]) => measure !== id)
+  const others = parseRows(table).filter(([measure]) => measure !== id)
   const sorted = [...others, ...rows].sort(([a = ''], [b = '']) =>
     a.localeCompare(b, 'en', { numeric: true }),
   )

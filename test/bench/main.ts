@@ -172,10 +172,10 @@ if (load > availableParallelism())
     `The machine is busy (load ${load.toFixed(1)}): timings are unreliable, and tasks run at idle priority.`,
   )
 
-const setup = values.write ? describeSetup() : ''
 const options = tokens.flatMap((token) =>
   token.kind === 'option' && token.value !== undefined ? [token.rawName, token.value] : [],
 )
+const setup = values.write ? describeSetup(options) : undefined
 const finished = new Map<Benchmark, BenchmarkReport>()
 const errors: string[] = []
 
@@ -206,9 +206,9 @@ for (const [id, benchmarks] of Object.entries(BENCHMARKS)) {
       recordError(id, error)
     }
   }
-  if (!values.write || reports.length < benchmarks.length) continue
+  if (setup === undefined || reports.length < benchmarks.length) continue
   try {
-    writeFigures(id, reports, options.length > 0 ? `${setup}, options \`${options.join(' ')}\`` : setup)
+    writeFigures(id, reports, setup)
     log(`${id}: written to the documentation`)
   } catch (error) {
     recordError(id, error)

@@ -44,7 +44,7 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
     const results = [
       {
         ...common,
-        what: `computations for each result of a first job on ${MACHINES} own machines (${TASKS} tasks)`,
+        what: `computations for each result of a first job on ${MACHINES} own computers (${TASKS} tasks)`,
         value: healthy.cost,
         least: 1.1,
         aim: 1.03,
@@ -53,7 +53,7 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
       },
       {
         ...common,
-        what: `wrong results left by a machine that corrupts one in ${CORRUPTION_INTERVAL} (job ${jobs}: ${faulty.corrupted} corrupted)`,
+        what: `wrong results left by a computer that corrupts one in ${CORRUPTION_INTERVAL} (job ${jobs}: ${faulty.corrupted} corrupted)`,
         value: faulty.wrong,
         least: 0,
         aim: 0,
@@ -61,7 +61,7 @@ export async function measureOwnMachines(log: ProgressLogger): Promise<Benchmark
       },
     ]
     const userTable = [
-      ['own machines', 'computations for each result'],
+      ['own computers', 'computations for each result'],
       ['all are healthy', healthy.cost.toFixed(2)],
       [`one corrupts a result in ${CORRUPTION_INTERVAL}`, faulty.cost.toFixed(2)],
     ]
