@@ -37,11 +37,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: lab, kind: project-impostor }
             exp_annotations:
-              summary: An impostor may use the keys of lab or of a node that it works with
+              summary: An impostor may use the keys of lab or of a computer that it works with
               description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
           - exp_labels: { severity: critical, instance: released }
             exp_annotations:
-              summary: An impostor may use the keys of released or of a node that it works with
+              summary: An impostor may use the keys of released or of a computer that it works with
               description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
       - { eval_time: 115m, alertname: AskeeImpostor, exp_alerts: [] }
       - { eval_time: 30m, alertname: AskeeBackup, exp_alerts: [] }

@@ -9,7 +9,7 @@ groups:
           or (increase(askee_behavior_alarms_total[1h]) > 0 unless ignoring (kind) askee_alarms)
         labels: { severity: critical }
         annotations:
-          summary: An impostor may use the keys of {{ $labels.instance }} or of a node that it works with
+          summary: An impostor may use the keys of {{ $labels.instance }} or of a computer that it works with
           description: "'askee alarms' explains it, and takes your answer. Up to 0.6.0, use 'askee monitor partners'."
       # The kinds that have no rule of their own.
       - alert: AskeeAlarm

@@ -36,10 +36,10 @@ function verified(change: Partial<AuditVerificationView>): string {
 describe('the output of askee audit verify', () => {
   it('AUD-1 explains what could not be verified when there are no peers', () => {
     const text = verified({})
-    expect(text).toContain('NONE REACHED: this node has no peers')
-    expect(text).toContain('Verified on this machine alone: all entries, hashes, checkpoints and contents')
+    expect(text).toContain('NONE REACHED: this computer has no peers')
+    expect(text).toContain('Verified on this computer alone: all entries, hashes, checkpoints and contents')
     expect(text).toMatch(/NOT CONFIRMED: no witness could be reached/)
-    expect(text).toContain('Connect to other nodes')
+    expect(text).toContain('Connect to other computers')
     expect(text).not.toContain('nothing was changed')
   })
 
@@ -48,19 +48,19 @@ describe('the output of askee audit verify', () => {
     const text = verified({ verdict: 'whole', cosigned })
     expect(text).toContain('the first 10 entries cosigned by 2, last on 2026-11-20')
     expect(text).toMatch(
-      /NOT VERIFIED NOW: other nodes may know a newer state .* no witness could be reached/,
+      /NOT VERIFIED NOW: other computers may know a newer state .* no witness could be reached/,
     )
-    expect(text).toContain('Nothing outside of this machine confirms the last 2 entries yet.')
+    expect(text).toContain('Nothing outside of this computer confirms the last 2 entries yet.')
     expect(text).toContain('verify again')
     expect(text).not.toContain('nothing was changed')
   })
 
   it.each([
-    [{ asked: 2 }, 'NONE REACHED: 2 nodes connected, none answered'],
-    [{ asked: 2, answered: 1 }, '1 node answered, none had kept a checkpoint'],
+    [{ asked: 2 }, 'NONE REACHED: 2 computers connected, none answered'],
+    [{ asked: 2, answered: 1 }, '1 computer answered, none had kept a checkpoint'],
     [
       { asked: 3, answered: 3, witnesses: ['a'] },
-      'compared with the checkpoints kept by 1 node of 3 that answered',
+      'compared with the checkpoints kept by 1 computer of 3 that answered',
     ],
   ])('AUD-1 distinguishes unreachable witnesses from witnesses without a checkpoint: %j', (change, line) => {
     expect(verified(change)).toContain(line)
@@ -83,7 +83,7 @@ describe('the output of askee audit verify', () => {
       'The first 10 entries match the seals of the key that you noted and of its successors',
     )
     expect(text).toContain('2026-11-20')
-    expect(text).toContain('Nothing outside of this machine confirms the last 2 entries yet.')
+    expect(text).toContain('Nothing outside of this computer confirms the last 2 entries yet.')
     expect(text).not.toMatch(/NOT CONFIRMED|cosigned earlier/)
     const [next, cosigned] = ['b'.repeat(32), { size: 12, at: AT, by: ['a'] }]
     const ending = verified({ cosigned, witnesses: ['a'], sealed: { size: 10, at: AT, next } })

@@ -40,7 +40,7 @@ describe('the output of askee fleet', () => {
       summarizeMachines([machine('a', 0, 7), machine('b', 590_000, 7), machine('c', 590_000, 6)]),
     ).toEqual([
       'lab-1 (c): It has not received policy 3.',
-      '3 machines: 2 working, 1 offline; 1 departs from the policy',
+      '3 computers: 2 working, 1 offline; 1 departs from the policy',
     ])
   })
 

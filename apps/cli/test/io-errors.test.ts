@@ -76,7 +76,7 @@ describe('a command that hits an I/O error', () => {
       .finally(() => agent.kill())
     expect(status.listenProblems).toEqual([expect.stringContaining('192.0.2.77')])
     const { stderr } = await ending
-    expect(stderr).toMatch(/^warning: .*this machine has no address 192\.0\.2\.77.* --listen/m)
+    expect(stderr).toMatch(/^warning: .*this computer has no address 192\.0\.2\.77.* --listen/m)
   })
 
   it.skipIf(process.platform !== 'linux' || process.geteuid?.() !== 0)(

@@ -33,7 +33,7 @@ it('CMP-18 sends the unfinished tasks of another agent only with --resend', asyn
   agent.isStalled = true
   await expect(run(['a'])).rejects.toThrow('interrupted')
   Object.assign(agent, { node: 'second', requests: [], isStalled: false })
-  await expect(run(['a'])).rejects.toThrow('another agent (node first)')
+  await expect(run(['a'])).rejects.toThrow('another agent (ID first)')
   expect(agent.requests).toEqual([])
   expect((await run(['a'], '--resend')).code).toBe(0)
 })

@@ -29,6 +29,6 @@ it.each(['', '\uFEFF \r\n', '# metered: work\n'])('OPS-1 warns of the empty rule
 })
 
 it('OPS-1 warns of a policy without an invitation, unless --nobody asks for one', async () => {
-  expect(await sign('metered: work')).toContain('the machines work for nobody')
+  expect(await sign('metered: work')).toContain('the computers work for nobody')
   expect(await sign('metered: work', '--nobody')).toBe('')
 })

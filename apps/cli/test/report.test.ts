@@ -95,7 +95,7 @@ describe("the simulation's report", () => {
     expect(text).toMatch(/^x{8} {2}honest +12345678901$/m)
     expect(text).toMatch(/^y{8} {2}liar, colluder, silent +0 {2}proven wrong$/m)
     expect(text).not.toContain('outvoted')
-    expect(formatReport({ ...reportOf(), honestAccused: 1 })).toContain('✗ 1 honest node outvoted')
+    expect(formatReport({ ...reportOf(), honestAccused: 1 })).toContain('✗ 1 honest computer outvoted')
   })
 
   it('CLI-1 adapts its columns to the outputs and traps of a user’s module', () => {

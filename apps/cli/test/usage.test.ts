@@ -106,7 +106,7 @@ it('SIM-2 a virtual simulation warns if too few nodes are honest', () => {
     '0.01',
   ]
   const { stderr } = spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
-  expect(stderr).toContain('only 1 of 3 nodes are honest')
+  expect(stderr).toContain('only 1 of 3 computers are honest')
 })
 
 it.each([

@@ -106,7 +106,7 @@ export function verifyAuditCheckpoint(note: string): SignedCheckpoint {
   if (extensions.length > MAX_EXTENSIONS || extensions.includes('')) throw malformed('extensions')
   const [, owner = '', log = ''] = /^([^/]*\/[^/]*\/[^/]*)(?:\/([0-9a-f]{32}))?$/.exec(origin) ?? []
   const node = nodeOf(owner)
-  if (node === undefined) throw malformed(`an origin ${ORIGIN_PREFIX}<node id>/<log>`)
+  if (node === undefined) throw malformed(`an origin ${ORIGIN_PREFIX}<computer ID>/<log>`)
   const lines = note.slice(end + 2, -1).split('\n')
   if (lines.length > MAX_SIGNATURES) throw malformed(`at most ${MAX_SIGNATURES} signatures`)
   const signatures = lines.map(parseSignature)

@@ -59,7 +59,7 @@ describe('the rollback detector', () => {
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/rolled-back', witness }])
     expect(raised).toEqual(['audit/rolled-back'])
     expect(() => own.standing.assertGood()).toThrow(
-      /seen 7 entries.* has 1: either a copy .* or an older copy .*each machine needs its own/,
+      /seen 7 entries.* has 1: either a copy .* or an older copy .*each computer needs its own/,
     )
     await own.inquiry.stop()
   })

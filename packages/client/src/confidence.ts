@@ -29,7 +29,7 @@ function summarize(figures: Figures, conclusion: string): ConfidenceView {
   const basis =
     own === 0
       ? ''
-      : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own machines alone, which is trusted not to cheat.`
+      : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own computers alone, which is trusted not to cheat.`
   const hosts = faultyHosts ? ` ${describeFaultyHosts(faultyHosts)}` : ''
   return { ...figures, summary: `${done}${changed}${conclusion}.${basis}${hosts}` }
 }

@@ -3,6 +3,8 @@ const SHORT_FORMS: readonly (readonly [full: RegExp, short: string])[] = [
   [/^campaign ([\da-f]{12})[\da-f]{52}: (.+), f = \d+$/gm, 'job $1: $2'],
   [/^cancelled \(campaign ([\da-f]{12})[\da-f]{52}\)/gm, 'cancelled job $1'],
   [/^campaign {2}/gm, 'job       '],
+  [/^node {6}(?=12D3)/gm, 'computer  '],
+  [/^node (?=12D3)/gm, 'computer '],
   [/^no campaigns yet$/g, 'no jobs yet'],
   [/^campaigns (?=\d+ (?:running|frozen))/gm, 'jobs      '],
   [/\n(?:executor {2}|credit {4}).*/g, ''],

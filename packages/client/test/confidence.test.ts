@@ -31,7 +31,7 @@ it.each([
 )
 
 it.each([
-  [459, 'remain. 918 results rest on one of your own machines alone'],
+  [459, 'remain. 918 results rest on one of your own computers alone'],
   [200, 'remain, even if half of the other volunteers collude. 400 results rest on'],
 ])(
   'CMP-17 the summary of a job counts the results that rest on own machines (%i a campaign)',

@@ -22,7 +22,8 @@ export function verifyBrokenCommitment(documents: readonly Uint8Array[]): {
   const node = readDocumentSigner(first)
   const commitment = verifyCommitment(first, node).value
   const { v, campaign, module, receipts } = verifyReceipts(second, node).value
-  if (v !== 1) throw new AskeeError('compute/no-proof', 'the results came from checkpoints of other nodes')
+  if (v !== 1)
+    throw new AskeeError('compute/no-proof', 'the results came from checkpoints of other computers')
   if (commitment.v !== 2) {
     throw new AskeeError('compute/no-proof', 'a commitment of version 1 does not name its task')
   }

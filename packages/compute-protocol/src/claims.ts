@@ -42,12 +42,12 @@ export function verifySoftwareClaims(
 ): void {
   const { challenge, version, offered } = expected
   const claims = verifyDocument(bytes, DOMAIN, claimsSchema, { maxBytes: MAX_CLAIMS_BYTES, signer }).value
-  if (!bytesEqual(claims.challenge, challenge)) refuse('the node gave an old answer')
+  if (!bytesEqual(claims.challenge, challenge)) refuse('the computer gave an old answer')
   if (claims.engine !== offered.engine || claims.tier !== offered.tier)
-    refuse('the node offered something else')
-  if (claims.tier !== 'contained') refuse('the node has no native containment')
+    refuse('the computer offered something else')
+  if (claims.tier !== 'contained') refuse('the computer has no native containment')
   if (compareVersions(claims.version, version) < 0)
-    refuse(`the node runs version ${claims.version}, but ${version} is required`)
+    refuse(`the computer runs version ${claims.version}, but ${version} is required`)
 }
 
 function refuse(text: string): never {

@@ -24,7 +24,7 @@ export const trapCodeField = z.custom<TrapCode | null>(
   'expected a trap code or null',
 )
 export const errorCodeField = z.string().refine(isErrorCode, 'expected a code')
-export const nodeIdField = z.custom<NodeId>(isNodeId, 'expected a node id')
+export const nodeIdField = z.custom<NodeId>(isNodeId, "expected a computer's ID")
 
 /** A fuel amount. dag-cbor decodes small integers as numbers and large ones as bigints; both become a bigint. */
 export const fuelField = z

@@ -65,7 +65,7 @@ export const STATE_FILES = {
   clock: irreplaceable('the last known time'),
   'dismissed-expiries': replaceable('dismissed reminders'),
   'dismissed-warnings': replaceable('dismissed warnings about volunteers'),
-  'held-fragments': replaceable('the recovery fragments of other computers'),
+  'held-fragments': replaceable('the backups of other volunteers'),
   'key-use': replaceable('statistics of key use'),
   'metered-modules': replaceable('the list of programs that are prepared for checking results'),
   'signed-codes': replaceable(

@@ -60,11 +60,11 @@ function row<const T extends Treatment>(name: string, treatment: T, stored: Stor
 export const DATA_ENTRIES = {
   keys: row('keys', { ...MIGRATED, backup: 'secrets' }, irreplaceable('identities and other keys')),
   keysDraft: row('keys.restoring', LOCAL, replaceable('keys that are being restored')),
-  generations: row('generations', MIGRATED, irreplaceable('the record of each file’s newest version')),
+  generations: row('generations', MIGRATED, irreplaceable('the list of each file’s newest version')),
   audit: row('audit.db', DATABASE, { class: 'audit', content: 'the audit log' }),
   witness: row('witness.db', DATABASE, {
     class: 'audit',
-    content: 'checkpoints of other nodes’ audit logs, and reports of copied identities',
+    content: 'checkpoints of other computers’ audit logs, and reports of copied identities',
   }),
   consents: row('consents.db', DATABASE, restriction('consents and revocations', 'suspend-consents')),
   journal: row(
@@ -81,7 +81,7 @@ export const DATA_ENTRIES = {
   personality: row(
     'personality.db',
     DATABASE,
-    replaceable('the history with partners, and volunteers’ recovery fragments'),
+    replaceable('the history with partners, and volunteers’ backups'),
   ),
   // Its files have their own classes, in `STATE_FILES`.
   remembered: row('remembered', SEALED_FILES, irreplaceable('rules, settings and other small state')),
@@ -91,12 +91,12 @@ export const DATA_ENTRIES = {
   compiled: row('compiled', LOCAL, replaceable('compiled programs')),
   proofs: row('proofs', LOCAL, replaceable('the library and cache for proofs')),
   jobs: row('window-jobs', LOCAL, replaceable('files of the window’s jobs')),
-  kept: row('kept', LOCAL, replaceable('backups of other nodes')),
+  kept: row('kept', LOCAL, replaceable('full backups of other computers')),
   drill: row('drill', LOCAL, replaceable('a trial restore')),
   // Every start removes it, so no user's folder may have its name. A longer name would not leave space for its sockets.
   practice: row('.askee-try', LOCAL, replaceable('the temporary agents of the practice project')),
   setAside: row('set-aside', LOCAL, replaceable('damaged files and their report')),
-  cloned: row('cloned', MACHINE, replaceable('the data of a node that was cloned')),
+  cloned: row('cloned', MACHINE, replaceable('the data of a computer that was cloned')),
   updates: row('updates', MACHINE, replaceable('downloaded updates and their metadata')),
   server: row('server', MACHINE, replaceable('the settings and certificates of askee serve')),
   log: row(AGENT_LOG_FILE, MACHINE, replaceable('warnings and errors')),

@@ -175,7 +175,7 @@ async function setAsideUnreadable(
 }
 
 function keysMissing(paths: AgentPaths, missing: readonly string[]): AskeeError {
-  const text = `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start as a new node, use another data directory.`
+  const text = `${paths.keys} lacks the keys ${missing.join(', ')} for the data in ${paths.directory}. Put them back, or restore them from a backup with askee keys restore. To start with a new ID, use another data directory.`
   return new AskeeError('agent/keys-missing', text, { missing })
 }
 

@@ -242,7 +242,7 @@ export function createInvitationService(components: InvitationServiceComponents)
   const findManifest = (digest: Uint8Array): Uint8Array => {
     const found = offered().find(({ manifest }) => hasDigest(utf8(manifest), digest))
     if (found !== undefined) return utf8(found.manifest)
-    throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
+    throw new AskeeError('invitation/unknown', 'this computer has no such open invitation')
   }
 
   const peersOf = (invitation: string): string[] =>
@@ -354,7 +354,7 @@ export function createInvitationService(components: InvitationServiceComponents)
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()
-      abort.abort(new AskeeError('mesh/stopped', 'the node has stopped'))
+      abort.abort(new AskeeError('mesh/stopped', 'the agent has stopped'))
     },
     add({ id, manifest, until, secret }) {
       const one = { id, manifest, until, created: clock.now(), ...(secret && { secret }) }

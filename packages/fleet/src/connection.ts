@@ -99,7 +99,7 @@ async function open(to: FleetServerConnection, signal: AbortSignal): Promise<TLS
   socket.destroy()
   throw new AskeeError(
     'fleet/impostor',
-    `The server at ${at} is not the fleet that this machine joined: it presents a different key. Nothing was sent.`,
+    `The server at ${at} is not the fleet that this computer joined: it presents a different key. Nothing was sent.`,
   )
 }
 

@@ -16,7 +16,7 @@ export async function listAuthorityExpiries(directory: string, now: Timestamp): 
   const isDue = (validity: Validity): boolean => validity.until <= now || isNearExpiry(validity, now)
   if (isDue(root))
     return [
-      `The root certificate ${formatExpiry(root.until, now)}, and cannot be renewed. Create a new fleet or authority in another directory, and move every machine to it.`,
+      `The root certificate ${formatExpiry(root.until, now)}, and cannot be renewed. Create a new fleet or authority in another directory, and move every computer to it.`,
     ]
   if (isDue(intermediate))
     return [
@@ -52,7 +52,7 @@ function listExpiringInvitations(directory: string, now: Timestamp): string[] {
     if (manifest === undefined || !isNearExpiry({ since: manifest.issuedAt, until: manifest.until }, now))
       return []
     const id = manifest.id.slice(0, 8)
-    return `The policy's invitation ${id} ${formatExpiry(manifest.until, now)}. Machines that accepted it in time keep working. For later ones, get a new invitation, and run: askee fleet policy ${shellQuote(directory)} --remove-invitation ${id} --add-invitation LINK`
+    return `The policy's invitation ${id} ${formatExpiry(manifest.until, now)}. Computers that accepted it in time keep working. For later ones, get a new invitation, and run: askee fleet policy ${shellQuote(directory)} --remove-invitation ${id} --add-invitation LINK`
   })
 }
 
@@ -64,6 +64,6 @@ function listExpiringCodes(directory: string, now: Timestamp): string[] {
   const since = readJoinCodeCreation(directory, id) ?? until - DEFAULT_CODE_LIFETIME
   if (!isNearExpiry({ since, until }, now)) return []
   return [
-    `The join code ${id.slice(0, 8)} ${formatExpiry(until, now)}. Machines that have joined stay. For further ones: askee fleet code ${shellQuote(directory)}`,
+    `The join code ${id.slice(0, 8)} ${formatExpiry(until, now)}. Computers that have joined stay. For further ones: askee fleet code ${shellQuote(directory)}`,
   ]
 }

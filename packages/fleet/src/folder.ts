@@ -314,7 +314,7 @@ export async function publishPolicy(
     try {
       verifyFleetPolicy(bytes, fleet.service)
     } catch (cause) {
-      const message = `No machine would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`
+      const message = `No computer would accept this policy: ${errorText(cause)}. Name fewer invitations or peers, or shorten the rules.`
       throw new AskeeError('fleet/too-large', message, {}, { cause })
     }
     writeDurably(fleetPaths(init.directory).policy, bytes)
@@ -381,7 +381,7 @@ export function removeMachine(directory: string, node: string): FleetMachine {
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
       'fleet/unknown-machine',
-      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the name or id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
+      `${found.length === 0 ? 'No computer' : 'More than one computer'} of this fleet has the name or id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
     )
   }
   writeJson(fleetPaths(directory).removal(machine.node), { at: systemClock.now() })

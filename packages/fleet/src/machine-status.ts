@@ -30,12 +30,12 @@ export function assessMachine(
     departures.push(`It has not received policy ${policy.number}.`)
   if (report.alertAt === undefined) {
     if (alert?.action === 'enter')
-      departures.push('Its version ignores alerts. At the machine: askee keys paranoid enter --reason TEXT')
+      departures.push('Its version ignores alerts. At the computer: askee keys paranoid enter --reason TEXT')
   } else if (alert !== undefined && report.alertAt !== alert.at)
     departures.push(`It has not received the alert to ${alert.action} paranoid mode.`)
   if (copy !== undefined && now - copy.at < STALE_AFTER) {
     departures.push(
-      `Copies of it recently ran on ${copy.hosts.toSorted().join(' and ')}. They become separate machines if their agents have a valid code in --fleet-code-file, and no rules, consents or work of their own.`,
+      `Copies of it recently ran on ${copy.hosts.toSorted().join(' and ')}. They become separate computers if their agents have a valid code in --fleet-code-file, and no rules, consents or work of their own.`,
     )
   }
   return { ...machine, state: now - (seen ?? 0) < STALE_AFTER ? reported : 'offline', departures }

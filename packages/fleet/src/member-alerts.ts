@@ -78,7 +78,7 @@ export function openMemberAlerts(
       return [
         isOrdered
           ? 'Somebody ended paranoid mode during the alert. The next alert restores it.'
-          : 'Somebody put it into paranoid mode. At the machine: askee keys paranoid leave --reason TEXT',
+          : 'Somebody put it into paranoid mode. At the computer: askee keys paranoid leave --reason TEXT',
       ]
     },
   }

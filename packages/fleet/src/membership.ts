@@ -38,9 +38,9 @@ const CERTIFICATE_HOURS = 72
 
 /** The departures that a user's override causes, by the code of the governor's reason. */
 const OVERRIDES: Readonly<Record<string, string>> = {
-  'person/paused': 'Somebody paused it. At the machine: askee resume',
-  'person/finishing': 'Somebody told it to take no more tasks. At the machine: askee resume',
-  'person/finished': 'Somebody told it to take no more tasks. At the machine: askee resume',
+  'person/paused': 'Somebody paused it. At the computer: askee resume',
+  'person/finishing': 'Somebody told it to take no more tasks. At the computer: askee resume',
+  'person/finished': 'Somebody told it to take no more tasks. At the computer: askee resume',
   'person/run-anyway': 'Somebody told it to work regardless of the rules.',
 } satisfies Record<Extract<GovernorReasonCode, `person/${string}`>, string>
 
@@ -219,7 +219,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       await sendReport(moved)
       return moved
     } catch (error) {
-      const problem = `The fleet has moved to ${at}, and this machine still asks at ${fleet.at}. ${errorText(error)}`
+      const problem = `The fleet has moved to ${at}, and this computer still asks at ${fleet.at}. ${errorText(error)}`
       return { ...fleet, problems: [...fleet.problems, problem] }
     }
   }
@@ -276,7 +276,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     } catch {
       logger.warn(
         { copyOn },
-        'a copy of this node is running; a valid code in --fleet-code-file separates them',
+        'a copy of this agent is running; a valid code in --fleet-code-file separates them',
       )
       return false
     }
@@ -285,7 +285,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const separate = async (fleet: Membership): Promise<void> => {
     logger.warn(
       { folder: base.paths.cloned },
-      'this machine is a clone; it sets its data aside and becomes a new node',
+      'this computer is a clone; it sets its data aside and gets a new ID',
     )
     await sendReport(fleet, { ...report(fleet), state: 'cloned' })
     markAsCloned(base.paths)
@@ -296,7 +296,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     await policyConsents.leave(fleet, await codeInFile().catch(() => null))
     save(null)
     await sendReport(fleet, { ...report(fleet), state: 'left' }).catch((error: unknown) => {
-      logger.info({ error: errorText(error) }, 'the fleet was not notified that this machine has left')
+      logger.info({ error: errorText(error) }, 'the fleet was not notified that this computer has left')
     })
     await record('fleet.left', { fleet: fleet.service, name: fleet.name })
   }
@@ -320,7 +320,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     if (current !== null && current.service !== fleet.service) {
       throw new AskeeError(
         'fleet/other',
-        `This machine belongs to the fleet ${current.name}. Leave it first: askee fleet leave`,
+        `This computer belongs to the fleet ${current.name}. Leave it first: askee fleet leave`,
       )
     }
     const rest = { host: hostname(), policy: null, given: [], seen: null, problems: [] }
@@ -359,7 +359,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     join: (code) => queue.run(() => join(code)),
     sync: () =>
       queue.run(async () => {
-        if (current === null) throw new AskeeError('fleet/none', 'This machine belongs to no fleet.')
+        if (current === null) throw new AskeeError('fleet/none', 'This computer belongs to no fleet.')
         await sync()
       }),
     leave: () => queue.run(async () => (current === null ? undefined : leave(current))),

@@ -109,7 +109,7 @@ export function openPolicyConsents(
         .sort((a, b) => (b.claims?.expires ?? 0) - (a.claims?.expires ?? 0))[0]
       if (last !== undefined && last.terms.maxRenewals > 0 && !history.ended.includes(last.id))
         return reinstate(last)
-      const problem = `The invitation ${invitation.slice(0, 8)} ${formatExpiry(offer.until, clock.now())}, and this machine has no consent for it.`
+      const problem = `The invitation ${invitation.slice(0, 8)} ${formatExpiry(offer.until, clock.now())}, and this computer has no consent for it.`
       throw new AskeeError('invitation/expired', `${problem} ${describeReplacement(invitation)}`)
     }
     const entry = known ?? consents.invite(manifest)
@@ -231,6 +231,6 @@ function suspectedProjectMessage({ manifest: { id, requester } }: ConsentEntry):
 /** Explains to the fleet's operator why a consent is inactive on this machine. */
 function inactiveConsentMessage({ id, phase }: ConsentEntry): string {
   const name = id.slice(0, 8)
-  const remedy = phase === 'suspended' ? ` At the machine: askee consent resume ${name}` : ''
+  const remedy = phase === 'suspended' ? ` At the computer: askee consent resume ${name}` : ''
   return `The consent ${name} does not hold here: it is ${phase}.${remedy}`
 }

@@ -75,7 +75,7 @@ export async function serveFleet(
     schemaController: { compilersFactory: { buildValidator: refuseSchemas, buildSerializer: refuseSchemas } },
   })
   server.setErrorHandler((error, request, reply) => {
-    logger.info({ path: request.routeOptions.url, error: errorText(error) }, 'a machine was refused')
+    logger.info({ path: request.routeOptions.url, error: errorText(error) }, 'a computer was refused')
     return sendProblem(reply, error)
   })
 
@@ -88,7 +88,7 @@ export async function serveFleet(
       fleet.useCode(Buffer.from(secret, 'hex'), use)
       if (use === 'look') return
       fleet.letIn(node)
-      logger.info({ machine: node }, 'a machine has joined')
+      logger.info({ machine: node }, 'a computer has joined')
     }
     // Check before unlocking the keys, or anyone could trigger that expensive step with a signed request.
     admit(readDocumentSigner(request), 'look')
@@ -227,9 +227,9 @@ function sharedAuthority(
 }
 
 function unknownMachine(): AskeeError {
-  return new AskeeError('fleet/unknown-machine', 'This machine is not in the fleet. Join with a code.')
+  return new AskeeError('fleet/unknown-machine', 'This computer is not in the fleet. Join with a code.')
 }
 
 function removedMachine(): AskeeError {
-  return new AskeeError('fleet/removed', 'The operator took this machine out of the fleet.')
+  return new AskeeError('fleet/removed', 'The operator took this computer out of the fleet.')
 }

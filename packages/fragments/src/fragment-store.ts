@@ -38,12 +38,12 @@ export class FragmentStore {
     const before = this.#entries.get(address)?.fragment
     // Reject a replay, which would keep the fragment alive without its owner.
     if (before !== undefined && before.at >= fragment.at) {
-      const message = 'this node already holds the same or a newer fragment of this owner'
+      const message = 'this computer already holds the same or a newer fragment of this owner'
       throw new AskeeError('fragments/stale', message)
     }
     const others = [...this.#entries.values()].filter(({ fragment: { node } }) => node === fragment.node)
     if (before?.node !== fragment.node && others.length >= MAX_PER_NODE) {
-      throw new AskeeError('fragments/too-many', `expected at most ${MAX_PER_NODE} fragments of one node`)
+      throw new AskeeError('fragments/too-many', `expected at most ${MAX_PER_NODE} fragments of one computer`)
     }
     const size = fragment.bytes.byteLength
     this.#evictFor(size, size - (before?.bytes.byteLength ?? 0))

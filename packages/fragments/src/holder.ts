@@ -59,10 +59,10 @@ export function createFragmentHolder(components: FragmentHolderComponents): Frag
         mesh.handle(FRAGMENT_STORAGE_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL_LIMITS, async ({ from, body }) => {
           const isVolunteer = project?.admits(from) === true
           if (!isVolunteer && !mayKeep())
-            throw new AskeeError('fragments/declined', 'this machine keeps nothing for others')
+            throw new AskeeError('fragments/declined', 'this computer keeps nothing for others')
           const fragment = verifyFragment(body)
           if (fragment.node !== from) {
-            const message = `expected a fragment of ${from}, received one of another node`
+            const message = `expected a fragment of ${from}, received one of another computer`
             throw new AskeeError('fragments/foreign', message)
           }
           if (isVolunteer && fragment.kind === 'core') volunteers.keep(fragment, clock.monotonic(), project)

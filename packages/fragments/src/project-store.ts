@@ -22,7 +22,7 @@ export class ProjectFragmentStore {
     this.expire(now)
     const key = toHex(fragmentDhtKey(fragment.owner, 'core'))
     if ((this.#entries.get(key)?.fragment.at ?? -1) >= fragment.at)
-      throw new AskeeError('fragments/stale', 'this node already holds the same or a newer fragment')
+      throw new AskeeError('fragments/stale', 'this computer already holds the same or a newer fragment')
     const charge = { sender: fragment.node, bytes: fragment.bytes.byteLength }
     const replaced = this.#quota.keysOf(charge.sender)
     for (const evicted of [...this.#quota.plan(key, charge, project, replaced), key]) this.#drop(evicted)

@@ -55,7 +55,7 @@ it.for([
 it('GOV-10 a stalled job names the cause at its machines first, and their names stay text', async () => {
   const problems = [{ code: 'blocks/disk-full', count: 1, examples: [{ node: 'anna', name: '\u001b[2J' }] }]
   expect((await textOf(createClient(['retry'], { problems }), {})).split('\n')[1]).toBe(
-    '  1 machine with too little free disk space (\\u{1b}[2J anna)',
+    '  1 computer with too little free disk space (\\u{1b}[2J anna)',
   )
 })
 
@@ -79,7 +79,7 @@ it('GOV-10 an unknown code is shown as it is, once, even while the job advances'
   const reporter = new WaitReporter(createClient(['computing']))
   const poll = (code: string) => reporter.poll([createCampaign({ problems: [{ code, count: 2 }] })], 0)
   expect((await poll('gpu/melted')).map(({ phrase }) => withFlags(phrase))).toEqual([
-    'job has 2 machines with the error gpu/melted. The volunteer sees its message with: askee why',
+    'job has 2 computers with the error gpu/melted. The volunteer sees its message with: askee why',
   ])
   expect(await poll('gpu/frozen')).toEqual([])
 })

@@ -50,7 +50,7 @@ const PATTERNS: readonly (readonly [RegExp, DialFailureCause, string])[] = [
   [
     /UnexpectedPeer|does not match expected|InvalidCryptoExchange/,
     'wrong-peer',
-    'a node with another id answers',
+    'a computer with another ID answers',
   ],
   [/Tried to dial self/, 'wrong-peer', "this is the agent's own id"],
   [

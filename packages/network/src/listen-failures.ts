@@ -26,7 +26,7 @@ export function explainBindFailure(address: string, error: unknown): ListenFailu
     return failed('port-in-use', `another program uses port ${port}. ${remedy}`)
   }
   if (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT') {
-    const reason = `this machine has no address ${host}. 0.0.0.0 listens on all of its addresses`
+    const reason = `this computer has no address ${host}. 0.0.0.0 listens on all of its addresses`
     return host === '::' ? undefined : failed('address-not-local', reason)
   }
   if (code !== 'EACCES') return failed('other', `the system refuses it (${code ?? errorText(error)})`)

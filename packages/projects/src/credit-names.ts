@@ -148,6 +148,6 @@ export class CreditNames implements Startable {
     if (sequence <= choice.sequence) return this.#store(project, { ...choice, isDelivered: true })
     // This node's data was rolled back or lost. The user's latest wish is unknown, and no name is the safe one.
     this.#store(project, { ...choice, name: null, sequence: sequence + 1 })
-    throw new AskeeError('project/superseded', 'the project has a later choice of this node')
+    throw new AskeeError('project/superseded', 'the project has a later choice of this computer')
   }
 }

@@ -183,5 +183,5 @@ function missingDirectories(path: string, existing: ReadonlySet<string>): string
 }
 
 function notHosted(): AskeeError {
-  return new AskeeError('recovery/not-kept', 'no backups of this node are kept here')
+  return new AskeeError('recovery/not-kept', 'no backups of this computer are kept here')
 }

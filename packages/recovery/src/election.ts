@@ -119,7 +119,7 @@ async function contend(init: ElectionInit, machine?: DataDirectoryIdentity): Pro
     }
     if (isMajority(dismissed, terms)) throw new AskeeError('recovery/dismissed', 'the standby was dismissed')
     if (isMajority(dismissed + replaced, terms)) {
-      const message = 'a new standby has been appointed since, maybe by another machine'
+      const message = 'a new standby has been appointed since, maybe by another computer'
       throw new AskeeError('recovery/replaced', message)
     }
     const decision = nextElectionStep(terms, observations, { began, found }, own)
@@ -150,5 +150,5 @@ function assertNoOtherPrimary(
   const isRenewing = before !== undefined && before.mark !== mark
   const { since } = word.machine
   if (since <= machine.since && !isRenewing) return
-  throw new AskeeError('recovery/elsewhere', 'this node now runs on another machine', { since })
+  throw new AskeeError('recovery/elsewhere', 'this agent now runs on another computer', { since })
 }

@@ -51,7 +51,7 @@ export function openPeerTarget(
   signal?: AbortSignal,
 ): BackupTarget {
   const node = getTargetNodeId(target)
-  if (node === undefined) throw backupTargetError(target, 'is neither a node nor its address')
+  if (node === undefined) throw backupTargetError(target, 'is neither a computer’s ID nor its address')
   const ticket = signBackupAccessTicket(key, mesh.self, node)
   const ask = async (act: HostingOperation): Promise<Uint8Array> => {
     try {
@@ -110,10 +110,10 @@ function remoteCode(error: unknown): unknown {
 function refusalText(error: unknown, self: NodeId): string {
   const code = remoteCode(error)
   if (code === 'recovery/not-kept') {
-    return `keeps nothing for this node. Its owner has to agree on that computer: askee recovery keep-for ${self}`
+    return `keeps nothing for this computer. Its owner has to agree on that computer: askee recovery keep-for ${self}`
   }
   if (code === 'recovery/full') {
-    return `has no more room for this node. Its owner can free space on its disk, or allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
+    return `has no more room for this computer. Its owner can free space on its disk, or allow more on that computer: askee recovery keep-for ${self} --storage-gb SIZE`
   }
   if (errorCode(error) === 'mesh/unsupported-protocol') return 'runs an older version, which keeps no backups'
   return `cannot be reached: ${errorText(error)}`

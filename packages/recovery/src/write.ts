@@ -129,7 +129,7 @@ export async function assertNotSuperseded({
   const { since } = head.machine
   throw new AskeeError(
     'recovery/elsewhere',
-    `this node was restored on another machine at ${new Date(since).toISOString()}, and runs there now`,
+    `this agent was restored on another computer at ${new Date(since).toISOString()}, and runs there now`,
     { since },
   )
 }

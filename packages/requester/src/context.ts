@@ -47,7 +47,7 @@ export function handleForRegistered<Schema extends z.ZodType>(
   const limits = PROTOCOL_LIMITS[protocol]
   return mesh.handle(COMPUTE_PROTOCOL_IDS[protocol], limits, async ({ from, body }) => {
     if (!isRegistered(from))
-      throw new AskeeError('compute/not-registered', 'the node has not offered itself for any job')
+      throw new AskeeError('compute/not-registered', 'the computer has not offered itself for any job')
     return encode(respond(from, decode(body, schema, limits.maxRequestBytes)))
   })
 }
@@ -67,5 +67,5 @@ export function requireLease(
   const campaign = find(message.campaign)
   const lease = campaign?.state.leases.get(message.lease)
   if (campaign !== undefined && lease?.node === from) return { campaign, lease }
-  throw new AskeeError('compute/no-lease', 'the node has no such lease')
+  throw new AskeeError('compute/no-lease', 'the computer has no such lease')
 }

@@ -374,7 +374,7 @@ describe('deciding a task', () => {
     feed({ type: 'sweep' })
     expect(state.tasks[0]!.outcome).toEqual({
       kind: 'undecidable',
-      reason: expect.stringContaining('no eligible node is left'),
+      reason: expect.stringContaining('no eligible computer is left'),
     })
     expect(state.accusations).toEqual([])
   })

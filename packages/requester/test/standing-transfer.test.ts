@@ -62,7 +62,7 @@ describe('a standing that the researcher moves after a theft', () => {
     expect(block).toThrow(/It moves back/)
     admission.transfer(STOLEN, NEW)
     expect([STOLEN, THIEF, NEW].map((node) => admission.isTransferred(node))).toEqual([true, true, false])
-    expect(block).toThrow(/you moved its standing to new$/)
+    expect(block).toThrow(/you moved its membership to new$/)
   })
 
   it('BEH-7 is taken from a thief who has replaced the code and moved on', () => {

@@ -71,11 +71,11 @@ describe('the explanation of why a campaign expired', () => {
     both.join('a', 'wasmtime')
     both.join('b', 'v8')
     for (const node of ['a', 'b'] as NodeId[]) both.feed({ type: 'departed', node, reason: 'disconnected' })
-    expect(causeOf(both)).toMatch(/^no eligible node is left: .*; 0 volunteers are here, 2 are gone$/)
+    expect(causeOf(both)).toMatch(/^no eligible computer is left: .*; 0 volunteers are here, 2 are gone$/)
     const any = new CoordinatorDriver()
     any.join('a', 'v8')
     any.feed({ type: 'departed', node: 'a' as NodeId, reason: 'disconnected' })
-    expect(causeOf(any)).toMatch(/^no eligible node is left: /)
+    expect(causeOf(any)).toMatch(/^no eligible computer is left: /)
   })
 
   it('CMP-3 says when a volunteer’s consent ends before a task could finish, instead of counting the volunteer as gone', () => {

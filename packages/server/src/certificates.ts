@@ -106,7 +106,7 @@ export async function renewCertificate(
       use(certificate)
       writeDurably(file, utf8(`${certificate.cert}\n${certificate.key}`))
       if (dueAt <= clock.now())
-        throw new Error("the new certificate is already due for renewal: check this machine's clock")
+        throw new Error("the new certificate is already due for renewal: check this computer's clock")
       failures = 0
     } catch (error) {
       signal.throwIfAborted()

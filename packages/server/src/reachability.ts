@@ -37,7 +37,7 @@ export async function checkReachability(
   const found = await lookup(domain, { all: true }).catch(({ code }: NodeJS.ErrnoException) =>
     code === 'ENOTFOUND'
       ? []
-      : `${domain} could not be looked up (${code}). Check this machine's connection.`,
+      : `${domain} could not be looked up (${code}). Check this computer's connection.`,
   )
   if (typeof found === 'string') return [{ name: 'DNS', state: 'failed', text: found }]
   const addresses = [...new Set(found.map(({ address }) => address))]
@@ -62,7 +62,7 @@ function checkAddresses(domain: string, addresses: readonly string[]): Outcome {
   if (!addresses.some((address) => address.includes('.')))
     return {
       state: 'failed',
-      text: `${domain} has no IPv4 address. Add an A record with this machine's public address.`,
+      text: `${domain} has no IPv4 address. Add an A record with this computer's public address.`,
     }
   const text = `${domain} is ${addresses.join(', ')}`
   if (!addresses.every((address) => isPrivateHost(address))) return { state: 'ok', text }

@@ -114,7 +114,7 @@ describe('the invariant checker', () => {
     const checker = new InvariantChecker(1, 'strict', 0)
     checker.accepted(campaign, 7, right)
     checker.lied(campaign, wrong, 'n1' as NodeId)
-    expect(() => checker.accepted(campaign, 8, wrong)).toThrow('1 nodes were enough')
+    expect(() => checker.accepted(campaign, 8, wrong)).toThrow('1 computers were enough')
     checker.lied(campaign, wrong, 'n2' as NodeId)
     expect(() => checker.accepted(campaign, 8, wrong)).not.toThrow()
   })

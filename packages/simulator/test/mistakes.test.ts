@@ -43,7 +43,7 @@ const MESH: MeshInit = {
 
 describe('a virtual mesh with a bug injected into the product', () => {
   it.each([
-    ['votes', 'CMP-3 accepting f equal results', /1 nodes were enough for a wrong result/],
+    ['votes', 'CMP-3 accepting f equal results', /1 computers were enough for a wrong result/],
     [
       'kill',
       'CON-5 not killing a revoked task',

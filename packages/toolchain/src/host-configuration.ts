@@ -22,7 +22,7 @@ export function describeHostConfiguration(folder: string): string | undefined {
     // Within askee build, `gcc` is Askee's compiler too, but autoconf records no path for it.
     if (compiler === undefined || compiler.includes('askee') || text.includes('S["host_alias"]="none"'))
       continue
-    return `${path} was made for this machine, with ${compiler.trim()}, so it may record sizes and features that a task does not have. ${REMEDY}`
+    return `${path} was made for this computer, with ${compiler.trim()}, so it may record sizes and features that a task does not have. ${REMEDY}`
   }
   return undefined
 }
@@ -86,6 +86,6 @@ export async function assertNoHostSizes(
   if (given === wanted) return
   throw new AskeeError(
     'cli/usage',
-    `${files[0]} was configured for this machine, and could give wrong results: it depends on ${[...found].join(', ')} being 8, but long and pointers have 4 bytes in a task.\n${REMEDY}\nIf the value is intended, add -Wno-host-sizes`,
+    `${files[0]} was configured for this computer, and could give wrong results: it depends on ${[...found].join(', ')} being 8, but long and pointers have 4 bytes in a task.\n${REMEDY}\nIf the value is intended, add -Wno-host-sizes`,
   )
 }

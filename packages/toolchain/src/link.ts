@@ -37,11 +37,11 @@ const FIBERS: FiberPlan = {
 const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /unknown file type|neither Wasm object|not a WebAssembly/,
-    'a file was compiled for this machine. Run make clean, and build everything with askee build.',
+    'a file was compiled for this computer. Run make clean, and build everything with askee build.',
   ],
   [
     /unable to find library/,
-    'libraries of this machine cannot be used. Build the library from source with askee build, and pass its folder with -L.',
+    'libraries of this computer cannot be used. Build the library from source with askee build, and pass its folder with -L.',
   ],
   [
     /duplicate symbol/,

@@ -457,10 +457,10 @@ function createTableTrustStore<Reports extends { snapshot(): Pick<ReportSnapshot
       const found = nodes.read(id as NodeId) ? [id as NodeId] : nodes.search(id)
       const [first, second] = found
       const known = first && nodes.read(first)
-      if (!known) throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
+      if (!known) throw new AskeeError('trust/unknown-node', `no computer ${id} has computed for this one`)
       if (!second) return { ...known, standing: stateOf(known.node) }
       const examples = `${first}, ${second}${found.length > 2 ? ' …' : ''}`
-      throw new AskeeError('trust/ambiguous-node', `${id} matches ${found.length} nodes: ${examples}`)
+      throw new AskeeError('trust/ambiguous-node', `${id} matches ${found.length} computers: ${examples}`)
     },
 
     history(node) {

@@ -47,7 +47,7 @@ const TOOLCHAINS: readonly {
   },
 ]
 
-const OTHERS = 'It needs functions that no node provides'
+const OTHERS = 'It needs functions that no computer provides'
 
 /** Lists the problems in a module's format, imports and memory that prevent it from running, each with a remedy. */
 export function reasonsToRefuse({ form, imports, exports, sharedMemory }: ModuleSurvey): readonly string[] {

@@ -48,7 +48,7 @@ describe('a private project', () => {
 
   it('CMP-16 admits as many machines as its invitation allows, and gives the next one the reason', async () => {
     const created = await invite('--max-machines', '1', '--domain', 'lab.example.org')
-    expect(created.stderr).toContain('Only machines with a private invitation')
+    expect(created.stderr).toContain('Only computers with a private invitation')
     link = created.stdout.trim()
     expect(await joinAs('first', link, '--name', NAME)).toMatchObject({ code: 0 })
     const refused = await joinAs('second', link)
@@ -83,7 +83,7 @@ describe('a private project', () => {
     await untilAnswer(second, 'waiting')
     const submit = ['submit', modules.path('echo'), '--input', path('input'), '--f', '0', '--wait']
     const { stderr } = await runAskeeAndInterrupt([...submit, '--data', path('lab')], 'Still waiting')
-    expect(stderr).toContain('1 machine not admitted to this job')
+    expect(stderr).toContain('1 computer not admitted to this job')
     expect(stderr).toContain('askee jobs why')
     expect((await at('lab', 'jobs', 'why')).stdout).toContain(`${second.node.slice(-8)})\n      To admit one`)
     await at('lab', 'volunteers', 'approve', second.node)

@@ -43,7 +43,7 @@ describe('a researcher with 2,000 volunteers', () => {
 
   it('NET-7 askee trust and askee status summarize, and their JSON is complete', async () => {
     const trust = await askee('trust', 'list')
-    expect(trust).toMatch(/^2000 nodes: \d+ trusted, \d+ monitored, 10 quarantined, 0 isolated$/m)
+    expect(trust).toMatch(/^2000 computers: \d+ trusted, \d+ monitored, 10 quarantined, 0 isolated$/m)
     expect(trust.match(/^12D3KooW\w+ +quarantined/gm)).toHaveLength(10)
     expect(trust).toContain('and 1950 more: askee trust list')
     expect((await askee('trust', 'list', '--all')).match(/^12D3KooW/gm)).toHaveLength(2000)

@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
         'f.c': FACTORIAL,
       })
       shell('autoconf; autoheader; ./configure')
-      expect(askee('build', 'make').stderr).toMatch(/made for this machine.*askee build \.\/configure/s)
+      expect(askee('build', 'make').stderr).toMatch(/made for this computer.*askee build \.\/configure/s)
       expect(build('./configure')).toMatch(/size of long... 4.*mlock... yes.*pipe2... no/s)
       // The recorded compiler also works without askee build.
       expect(shell('make').status).toBe(0)

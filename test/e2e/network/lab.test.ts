@@ -49,7 +49,7 @@ it.skipIf(SimulatedInternet.skipReason())(
     execSync(`${install} --prefer-offline --prefix ${at.path('prefix')}`, { cwd: at.folder })
 
     await at.start('researcher', ownAgent).prints(/control socket/)
-    expect(await at.run('researcher', invite)).toContain('Only machines with a private invitation')
+    expect(await at.run('researcher', invite)).toContain('Only computers with a private invitation')
     for (const machine of OWN) {
       await at.start(machine, agent).prints(/control socket/)
       cpSync(at.path('researcher/lab.png'), at.path(`${machine}/lab.png`))
@@ -67,7 +67,7 @@ it.skipIf(SimulatedInternet.skipReason())(
     const isRefused = async () => (await client.participation()).projects[0]?.status === 'invitation-needed'
     await waitForCondition('the neighbor is refused', isRefused)
 
-    expect(await at.run('researcher', run)).toMatch(/44 results rest on one of your own machines alone/)
+    expect(await at.run('researcher', run)).toMatch(/44 results rest on one of your own computers alone/)
     for (let i = 0; i < TASKS; i++)
       expect(readFileSync(at.path(`researcher/results/${i}.txt.out`), 'utf8')).toBe(`1 sample${i} 1\n`)
     const completed = await Promise.all(

@@ -112,7 +112,7 @@ it('PER-8 the commands save, check and restore a code, and leave --erase withdra
   const project = await computers.start('project')
   await computers.join(await computers.start('old'), 'project')
   expect((await on('old', 'personality', 'code', '--sheet', file)).stderr).toMatch(
-    /on 1 other computer: project\..*depends on one machine: project at 127.*30 days after this computer was last online/s,
+    /on 1 other computer: project\..*depends on one computer: project at 127.*30 days after this computer was last online/s,
   )
   expect(readFileSync(file, 'utf8')).toMatch(
     /^Askee recovery sheet\nFor .+, made on .+\n\nIts projects\n- "project"\n/,

@@ -58,7 +58,7 @@ describe('askee campaigns', () => {
       gap: null,
     })
     const story = async () => (await runAskeeInReusedProcess(['jobs', 'story', start, '0', ...at])).stdout
-    expect(await story()).toMatch(/this machine +decided: no result .*a wrong input/)
+    expect(await story()).toMatch(/this computer +decided: no result .*a wrong input/)
     expect((await json('jobs', 'story', start, '1')).output.error.code).toBe('compute/unknown-task')
     await kill()
     const { client } = await mesh.host('requester', [], { executor: 'portable' })

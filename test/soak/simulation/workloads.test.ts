@@ -46,7 +46,9 @@ describe('askee simulate with a custom module', () => {
       expect(code).toBe(0)
       expect(report.workloads.map(({ name }) => name)).toEqual(names.map(modules.path))
       // Three nodes decide a task, so the first result does not wait for the fourth node.
-      expect(stderr).toMatch(/computing on 3 nodes.*[1-9]\d* of \d+ tasks accepted.*computing on 4 nodes/s)
+      expect(stderr).toMatch(
+        /computing on 3 computers.*[1-9]\d* of \d+ tasks accepted.*computing on 4 computers/s,
+      )
       const [traps, endless, flood, hungry, echo] = report.workloads.map((workload) => {
         expect(workload).toMatchObject({ expected: null, actual: null, undecided: 0, wrongAccepted: 0 })
         return workload.results ?? []

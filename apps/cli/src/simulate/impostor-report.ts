@@ -6,7 +6,7 @@ const MEANING: Readonly<Record<AttackerKind, string>> = {
   replay: 'sends recorded messages again',
   mimic: 'imitates 1,000 messages that it could read',
   'stolen-key': 'has the identity key',
-  clone: 'has a copy of all files, and both nodes are active',
+  clone: 'has a copy of all files, and both computers are active',
   'changed-workload': 'has everything, and uses it for something else',
 }
 

@@ -83,14 +83,14 @@ export function parseSimulationOptions(
     )
   if (f + 1 > nodes) {
     throw usageError(
-      `f = ${f} needs at least ${f + 1} nodes to agree, and ${2 * f + 1} to vote in full; --nodes is ${nodes}`,
+      `f = ${f} needs at least ${f + 1} computers to agree, and ${2 * f + 1} to vote in full; --nodes is ${nodes}`,
     )
   }
   const { executor = 'best', engines = 'any', assurance = DEFAULT_ASSURANCE, rounds = 1 } = given
-  if (engines === 'diverse' && nodes < 2) throw usageError('--engines diverse needs at least 2 nodes')
+  if (engines === 'diverse' && nodes < 2) throw usageError('--engines diverse needs at least 2 computers')
   if (engines === 'diverse' && executor !== 'best') {
     throw usageError(
-      `--engines diverse needs nodes with different engines, but --executor ${executor} gives them all the same one; leave it out`,
+      `--engines diverse needs computers with different engines, but --executor ${executor} gives them all the same one; leave it out`,
     )
   }
   if (given.module !== undefined && given.workload !== undefined)
@@ -123,7 +123,7 @@ export function honestNodeShortageWarning(
   const { nodes, faulty, f } = options
   if (nodes - faulty > f) return null
   return (
-    `warning: f = ${f} needs ${f + 1} equal answers, but only ${nodes - faulty} of ${nodes} nodes are honest. ` +
+    `warning: f = ${f} needs ${f + 1} equal answers, but only ${nodes - faulty} of ${nodes} computers are honest. ` +
     `Tasks may stay undecided until their deadline. Use --nodes ${faulty + f + 1}, or a smaller --faulty.`
   )
 }

@@ -23,7 +23,7 @@ const COLUMNS: readonly TableColumn[] = [
   { title: 'time', align: 'right' },
 ]
 const NODE_COLUMNS: readonly TableColumn[] = [
-  { title: 'node', align: 'left' },
+  { title: 'computer', align: 'left' },
   { title: 'behavior', align: 'left' },
   { title: 'credit (fuel)', align: 'right' },
   { title: 'verdict', align: 'left' },
@@ -41,7 +41,7 @@ const EXECUTORS: Readonly<Record<string, string>> = {
   native: 'tasks ran on wasmtime, contained by the operating system',
   portable: `tasks ran on V8 in Node processes; ${PROTECTION_HINT}`,
   v8: 'tasks ran on V8, contained by the operating system',
-  mixed: 'tasks did not run on the same engine on all nodes',
+  mixed: 'tasks did not run on the same engine on all computers',
 }
 
 export function formatReport(report: SimulationReport, isDetailed = showsDetails('stdout')): string {
@@ -73,7 +73,7 @@ export function formatReport(report: SimulationReport, isDetailed = showsDetails
     ...report.workloads.flatMap((w) => faultLines(w, report.engines)),
     '',
     ...report.workloads.flatMap((w) => resultLines(w, isDetailed)),
-    `${formatCount(report.nodes, 'node')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
+    `${formatCount(report.nodes, 'computer')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
     ...(isDetailed ? [EXECUTORS[report.executor] ?? `executor: ${report.executor}`] : []),
     ...(!isDetailed && report.executor === 'portable' ? [PROTECTION_HINT] : []),
     `${formatCount(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
@@ -84,7 +84,7 @@ export function formatReport(report: SimulationReport, isDetailed = showsDetails
     '',
     formatTailoredTable(NODE_COLUMNS, nodeRows, isDetailed),
     ...(report.honestAccused > 0
-      ? [`✗ ${formatCount(report.honestAccused, 'honest node')} outvoted by more cheats than f allows`]
+      ? [`✗ ${formatCount(report.honestAccused, 'honest computer')} outvoted by more cheats than f allows`]
       : []),
     '',
     conclusion(report),
@@ -100,7 +100,7 @@ function formatTailoredTable(columns: readonly TableColumn[], rows: string[][], 
 /** Describes the rule by which the simulation's campaigns accept a result. */
 function decisionRule({ f, engines, assurance }: SimulationReport): string {
   const answers = `${formatCount(f + 1, 'equal answer')}${engines === 'diverse' ? ' of two engines' : ''}`
-  return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted node' : ''}`
+  return `${answers} decide${f === 0 ? 's' : ''} a task (f = ${f})${assurance === 'adaptive' ? ', or one answer from a trusted computer' : ''}`
 }
 
 function conclusion(report: SimulationReport): string {
@@ -108,17 +108,17 @@ function conclusion(report: SimulationReport): string {
   const results = report.workloads.flatMap((workload) => workload.results ?? [])
   const trapped = results.filter((result) => (result?.trap ?? null) !== null).length
   if (trapped === 0) return 'Every accepted result is right.'
-  return `${trapped} of ${formatCount(results.length, 'task')} did not finish: the reason is above. The nodes agree on that${trapped < results.length ? ', and every other result is right' : ''}.`
+  return `${trapped} of ${formatCount(results.length, 'task')} did not finish: the reason is above. The computers agree on that${trapped < results.length ? ', and every other result is right' : ''}.`
 }
 
 function flaw(report: SimulationReport): string {
   if (report.faulty > report.f)
-    return 'NOT sound: see the rows marked ✗. This is expected with more faulty nodes than f.'
+    return 'NOT sound: see the rows marked ✗. This is expected with more faulty computers than f.'
   const decided = report.workloads.map((w) =>
     w.undecided > 0 ? { ...w, undecided: 0, actual: w.expected } : w,
   )
   if (!isSimulationCorrect({ ...report, workloads: decided })) return 'NOT sound: see the rows marked ✗.'
-  return 'Every accepted result is right, but not all tasks were decided in time. Is this machine busy? Fewer agents need less: --nodes 4'
+  return 'Every accepted result is right, but not all tasks were decided in time. Is this computer busy? Fewer agents need less: --nodes 4'
 }
 
 /** Formats a workload's problems as lines below the table, because they are rare and too long for a cell. */

@@ -63,7 +63,9 @@ export async function runSimulation(
       progress.phase('meeting and granting consent')
       await inviteWorkers(requester, joined, options.modules?.limits)
       await waitForWorkers(requester, workers.length, signal)
-      progress.phase(`computing on ${formatCount(workers.length, 'node')}, ${options.faulty} of them faulty`)
+      progress.phase(
+        `computing on ${formatCount(workers.length, 'computer')}, ${options.faulty} of them faulty`,
+      )
       emit({ type: 'workers', nodes: workers.map(({ node }) => node) })
     }
     // For a fast first result, start only the workers that one task needs. With faulty nodes, start all at once.
@@ -123,7 +125,7 @@ async function assertTwoEngines(): Promise<void> {
   try {
     await wasmtime.start()
   } catch (cause) {
-    const message = `--engines diverse needs two engines, but this machine has only v8: ${errorText(cause)}. Build the other one with: npm run build:native`
+    const message = `--engines diverse needs two engines, but this computer has only v8: ${errorText(cause)}. Build the other one with: npm run build:native`
     throw new AskeeError('simulate/engines', message, {}, { cause })
   } finally {
     await wasmtime.stop()
@@ -211,7 +213,7 @@ export async function waitForWorkers(
     const { peers } = await requester.client.status()
     if (peers.length >= nodes) return
     if (performance.now() > deadline)
-      throw new AskeeError('simulate/start', `only ${peers.length} of ${nodes} nodes met the requester`)
+      throw new AskeeError('simulate/start', `only ${peers.length} of ${nodes} computers met the requester`)
     await sleep(MEET_POLL_MS)
   }
 }

@@ -2,7 +2,7 @@ import type { NodeTraffic } from '@askee/simulator/traffic'
 
 /** Formats the traffic per node as a line of a report. */
 export function formatTrafficLine({ messages, bytes, bytesPerTask }: NodeTraffic): string {
-  return `requests and answers: ${messages} a node, ${kilobytes(bytes)}; ${kilobytes(bytesPerTask)} for each task`
+  return `requests and answers: ${messages} a computer, ${kilobytes(bytes)}; ${kilobytes(bytesPerTask)} for each task`
 }
 
 function kilobytes(bytes: number): string {

@@ -18,7 +18,7 @@ export function assertNoLegalHold(database: Database, tag: string): void {
   if (holds.length === 0) return
   throw new AskeeError(
     'audit/legal-hold',
-    `the records of this subject are under legal hold (${formatHolds(holds)}): nothing was erased. End each hold first (askee audit release), then ask again. The request is recorded in the log.`,
+    `the entries of this subject are under legal hold (${formatHolds(holds)}): nothing was erased. End each hold first (askee audit release), then ask again. The request is recorded in the log.`,
     { holds: holds.join(' ') },
   )
 }

@@ -128,7 +128,7 @@ export function createRetentionService(
       if (isReservedAuditSubject(subject)) {
         throw new AskeeError(
           'audit/custody',
-          `${subject} is not a person. It is the log's own record of removals, exports and verifications, and it stays. Nothing was erased.`,
+          `${subject} is not a person. It is the log's own list of removals, exports and verifications, and it stays. Nothing was erased.`,
         )
       }
       return remove(() => eraseSubject(components, tagOf(subject), { subject, reason }))

@@ -244,7 +244,7 @@ function checkCustody(
       throw exportError('custody', `entry ${index} does not say that an export was made`, index)
     }
     const read = () => parse(event.content, exportEventContentSchema)
-    return { index, ...checked('custody', `entry ${index} is not a valid export record`, read, index) }
+    return { index, ...checked('custody', `entry ${index} is not a valid export entry`, read, index) }
   })
   const proven = number - unproven
   for (const [i, record] of events.entries()) {

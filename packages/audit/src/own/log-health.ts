@@ -20,7 +20,7 @@ import { findStoreRollback } from './store-fingerprints.ts'
 
 const STEPS_AFTER_THEFT = 'askee help operators/keys#another-computer-uses-my-identity'
 const ACCEPT = 'askee audit accept --reason WHY'
-const RESTORE_ADVICE = `If you copied the data directory to set up another machine, stop that copy and give it a new, empty data directory: each machine needs its own. If you restored it, put the newest copy back, or accept this state with ${ACCEPT}. If you did neither, treat the keys as stolen: ${STEPS_AFTER_THEFT}`
+const RESTORE_ADVICE = `If you copied the data directory to set up another computer, stop that copy and give it a new, empty data directory: each computer needs its own. If you restored it, put the newest copy back, or accept this state with ${ACCEPT}. If you did neither, treat the keys as stolen: ${STEPS_AFTER_THEFT}`
 const COPY_ADVICE = `If the other computer is not yours, the keys were stolen. Keep this data, and continue with a new identity: ${STEPS_AFTER_THEFT}. If it is yours, stop it for good, and continue here with ${ACCEPT}.`
 
 /** What the owner can do about an alarm. */
@@ -102,14 +102,14 @@ export function createLogHealthTracker(components: LogHealthTrackerComponents): 
       const text =
         witness === null
           ? `the log had ${size} entries and has ${log.size()} now: it was rolled back`
-          : `another node has seen ${size} entries of this log, and this machine has ${log.size()}: ${cloned}, or an older copy was restored here`
+          : `another computer has seen ${size} entries of this log, and this computer has ${log.size()}: ${cloned}, or an older copy was restored here`
       return raise('audit/rolled-back', witness, text, note)
     }
     if (!bytesEqual(log.root(size), root)) {
       const text =
         witness === null
           ? `the log's first ${size} entries have changed`
-          : `the first ${size} entries of this log differ from those that another node has seen: ${cloned}, or the log was changed`
+          : `the first ${size} entries of this log differ from those that another computer has seen: ${cloned}, or the log was changed`
       return raise('audit/forked', witness, text, note)
     }
     const older = findStoreRollback(stores, extensions)
@@ -169,13 +169,16 @@ export function createLogHealthTracker(components: LogHealthTrackerComponents): 
       const checkpoint = verifyAuditCheckpoint(note)
       const { origin, size } = checkpoint
       if (origin !== node) {
-        throw new AskeeError('audit/origin', `${witness} showed a checkpoint of ${origin}, not of this node`)
+        throw new AskeeError(
+          'audit/origin',
+          `${witness} showed a checkpoint of ${origin}, not of this computer`,
+        )
       }
       const rival = rivalLogOf(checkpoint)
       if (rival !== undefined) return rival !== currentLog() || raiseReported(checkpoint.log, witness)
       if (checkpoint.log === currentLog()) return compare(checkpoint, witness)
       if (startRecords.knows(checkpoint.log)) return true
-      const text = `another node has seen a log of ${size} entries with this identity that is not here: either another computer uses the identity, or it was restored here without that log`
+      const text = `another computer has seen a log of ${size} entries with this identity that is not here: either another computer uses the identity, or it was restored here without that log`
       return raise('audit/log-anew', witness, text, note)
     },
     findRivals(notes) {

@@ -30,7 +30,7 @@ export function createCheckpointVerifier(state: VerificationState, witnessed: re
       const checkpoint = verifyAuditCheckpoint(note)
       const { size, origin: signer } = checkpoint
       if (signer === origin) return [checkpoint]
-      refuse(at, `a checkpoint of ${size} entries is signed by ${signer}, but this is another node's log`)
+      refuse(at, `a checkpoint of ${size} entries is signed by ${signer}, but this is another computer's log`)
     } catch (error) {
       refuse(at, errorText(error))
     }

@@ -60,7 +60,7 @@ export function createSealVerifier({ database, origin, tree, findings }: Verific
     since(key: string): SealedLogPrefix {
       const first = good.findIndex((seal) => seal.key === key)
       if (first < 0) {
-        const text = `the log has no seal of the key ${key}: the key was noted wrongly or never belonged to this node, or the log was rewritten`
+        const text = `the log has no seal of the key ${key}: the key was noted wrongly or never belonged to this computer, or the log was rewritten`
         if (!good.some(({ next }) => next === key)) findings.over('audit/unknown-key', 0, 0, text)
         return { size: 0, at: null, next: key }
       }

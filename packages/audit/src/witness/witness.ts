@@ -265,10 +265,10 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
 }
 
 function fullError(): AskeeError {
-  return new AskeeError('audit/witness-full', 'this node accepts no more logs now: ask another witness')
+  return new AskeeError('audit/witness-full', 'this computer accepts no more logs now: ask another witness')
 }
 
 function forkError(node: NodeId): AskeeError {
-  const text = `the log of ${node} has two histories: this node no longer cosigns it`
+  const text = `the log of ${node} has two histories: this computer no longer cosigns it`
   return new AskeeError('audit/contradiction', text)
 }

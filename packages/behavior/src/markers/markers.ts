@@ -281,10 +281,13 @@ export function createMarkerService(
       )
       const [partner] = suspects
       if (partner === undefined)
-        throw new AskeeError('behavior/no-alarm', `there is no alarm about a node ${id}`)
+        throw new AskeeError('behavior/no-alarm', `there is no alarm about a computer ${id}`)
       if (suspects.length > 1) {
         const names = suspects.map(({ peer }) => peer).slice(0, 2)
-        throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${names.join(', ')}`)
+        throw new AskeeError(
+          'behavior/ambiguous-node',
+          `${id} matches several computers: ${names.join(', ')}`,
+        )
       }
       if (isSilentSinceAlarm(partner)) discardPairSecret(partner)
       partner.alarm = null

@@ -89,7 +89,7 @@ export function createSentinel(components: SentinelComponents): Sentinel {
     for (const { source, node } of mapped().filter(({ source }) => source === name)) {
       logger.warn(
         { peer: node, source, score },
-        'a node is demoted, because its telemetry stays anomalous: askee monitor sources',
+        'a computer is demoted, because its telemetry stays anomalous: askee monitor sources',
       )
       components.onDemotion(node as NodeId, score)
     }

@@ -74,9 +74,9 @@ const nameSchema = z.string().trim().min(1).max(MAX_MACHINE_NAME_LENGTH)
 
 const READERS: Readonly<Record<AdmissionModeView, string>> = {
   anyone: 'Anyone who finds this project can volunteer, and so read its programs and data',
-  invited: 'Only machines with a private invitation or your approval can read your programs and data',
-  approved: 'Only machines that you approve can read your programs and data',
-  fleet: 'Only machines of your fleet or with your approval can read your programs and data',
+  invited: 'Only computers with a private invitation or your approval can read your programs and data',
+  approved: 'Only computers that you approve can read your programs and data',
+  fleet: 'Only computers of your fleet or with your approval can read your programs and data',
 }
 
 /** One sentence that states who can read the data, and which command changes that. */
@@ -128,12 +128,12 @@ export type ParticipationView = z.output<typeof participationSchema>
 /** Routes that decide who may work for this node, and that show where this node may work. */
 export const admissionRoutes = {
   admission: get('/v1/admission', {
-    summary: 'Who may take part in this node’s project',
+    summary: 'Who may take part in this computer’s project',
     response: admissionSchema,
   }),
   /** @throws AskeeError `admission/no-fleet`, `certificate/*` */
   setAdmission: post('/v1/admission', {
-    summary: 'Sets who may take part; machines that are no longer admitted stop at once',
+    summary: 'Sets who may take part; computers that are no longer admitted stop at once',
     body: z.strictObject({
       mode: admissionModeSchema.optional(),
       /** A fleet's root certificate in PEM, or null for no fleet. Mode `fleet` needs one. */
@@ -147,7 +147,7 @@ export const admissionRoutes = {
    */
   changeVolunteer: post('/v1/volunteers/:node', {
     summary:
-      'Approves, removes, blocks, readmits, forgets or labels a volunteer, or marks it as this node’s own',
+      'Approves, removes, blocks, readmits, forgets or labels a volunteer, or marks it as this project’s own',
     body: volunteerChangeSchema,
     /** The volunteer after the change. Older agents return only `node`. */
     response: z.object({
@@ -157,11 +157,11 @@ export const admissionRoutes = {
     }),
   }),
   participation: get('/v1/participation', {
-    summary: 'This machine’s name, and whether each project admits it',
+    summary: 'This computer’s name, and whether each project admits it',
     response: participationSchema,
   }),
   setMachineName: post('/v1/participation', {
-    summary: 'Sets the name that this machine gives to its projects',
+    summary: 'Sets the name that this computer gives to its projects',
     body: z.strictObject({ name: nameSchema.nullable() }),
     response: participationSchema,
   }),

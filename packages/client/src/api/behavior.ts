@@ -110,16 +110,16 @@ export const behaviorRoutes = {
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
    */
   acceptBehavior: post('/v1/behavior/:node/accept', {
-    summary: 'Marks the alarm about this node as a false alarm',
+    summary: 'Marks the alarm about this computer as a false alarm',
     response: behaviorListSchema,
   }),
   telemetry: get('/v1/telemetry', {
-    summary: 'The sources of the watched telemetry folder, and the nodes that they demote',
+    summary: 'The sources of the watched telemetry folder, and the computers that they demote',
     response: telemetrySchema,
   }),
   /** Replaces the folder and all mappings. @throws AskeeError `file/*`, `keys/node-id` */
   attachTelemetry: post('/v1/telemetry/attach', {
-    summary: 'Watches a telemetry folder, and maps its sources to nodes',
+    summary: 'Watches a telemetry folder, and maps its sources to computers',
     body: z.strictObject({
       folder: z.string().min(1).max(4096),
       sources: z.array(z.strictObject(mappedSource)).min(1).max(256),

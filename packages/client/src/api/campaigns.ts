@@ -376,13 +376,13 @@ export const campaignRoutes = {
       send({ query: { memoryBytes }, body: program }),
   }),
   submit: post('/v1/campaigns', {
-    summary: 'Runs a module on the machines of volunteers',
+    summary: 'Runs a module on the computers of volunteers',
     body: campaignSubmissionSchema,
     maxBodyBytes: MAX_BLOCK_BYTES,
     response: z.object({ id: z.string() }),
   }),
   campaigns: get('/v1/campaigns', {
-    summary: 'Campaigns of this node, without their tasks',
+    summary: 'Campaigns of this computer, without their tasks',
     query: campaignSelectionSchema,
     response: campaignListSchema,
     client: (send) => (only?: CampaignSelection) => listSelectedCampaigns((query) => send({ query }), only),

@@ -230,7 +230,7 @@ export const consentRoutes = {
     response: consentSchema,
   }),
   signManifest: post('/v1/consents/manifests', {
-    summary: 'Signs a manifest: the terms that this node asks of volunteers',
+    summary: 'Signs a manifest: the terms that this computer asks of volunteers',
     body: manifestRequestSchema,
     response: z.object({ manifest: z.string() }),
     client: (send) => async (request: ManifestRequest) => (await send({ body: request })).manifest,

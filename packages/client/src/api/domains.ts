@@ -79,13 +79,13 @@ export function listFailedLookups({
 /** Routes for discovering nodes by domain name. */
 export const domainRoutes = {
   announce: post('/v1/domains/announce', {
-    summary: 'Signs an announcement that a domain publishes so that others can find this node',
+    summary: 'Signs an announcement that a domain publishes so that others can find this computer',
     body: domainListingRequestSchema,
     response: domainListingSchema,
   }),
   /** Finding no node is not an error: `participants` is then empty. @throws AskeeError `domain/name`, `domain/look-alike` */
   discover: post('/v1/domains/discover', {
-    summary: 'Looks up the nodes of a domain in DNS and on its website',
+    summary: 'Looks up the computers of a domain in DNS and on its website',
     body: domainLookupRequestSchema,
     response: domainLookupResultSchema,
     client: (send) => (domain: string) => send({ body: { domain } }),

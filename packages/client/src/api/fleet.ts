@@ -28,7 +28,7 @@ export type FleetView = z.output<typeof fleetSchema>
 /** Routes for this machine's membership in an organization's fleet. */
 export const fleetRoutes = {
   fleet: get('/v1/fleet', {
-    summary: 'The fleet that this machine belongs to, and its policy',
+    summary: 'The fleet that this computer belongs to, and its policy',
     response: fleetSchema,
   }),
   /** The fleet's operator then sets this machine's rules and accepts invitations on its behalf. @throws AskeeError `fleet/*` */

@@ -3,7 +3,7 @@ import { get } from '../route.ts'
 
 export const hardwareRoutes = {
   hardware: get('/v1/hardware', {
-    summary: "This machine's hardware, and the share of it that the rules allow",
+    summary: "This computer's hardware, and the share of it that the rules allow",
     response: z.object({
       /** `away` and `here` are the CPUs that tasks may keep busy while the user is away or present. */
       processors: z.object({

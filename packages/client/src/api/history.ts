@@ -106,7 +106,7 @@ export const historyRoutes = {
     client: (send) => (id: string, task: number) => send({ params: { id }, query: { task } }),
   }),
   jobTimeline: get('/v1/campaigns/:id/timeline', {
-    summary: "What each machine did over time for a campaign's whole job",
+    summary: "What each computer did over time for a campaign's whole job",
     query: timelineQuerySchema,
     response: timelineSchema,
     client:

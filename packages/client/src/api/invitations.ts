@@ -139,7 +139,7 @@ export const inboxRoutes = {
   }),
   /** @throws AskeeError `invitation/unknown` */
   unblockSender: post('/v1/inbox/senders/:node/unblock', {
-    summary: 'Lets a blocked node send invitations again',
+    summary: 'Lets a blocked computer send invitations again',
     response: inboxSchema,
   }),
 }
@@ -153,7 +153,7 @@ export const invitationRoutes = {
   }),
   /** Lists this node's invitations, newest first. */
   invitations: get('/v1/invitations', {
-    summary: "This node's invitations that are still valid",
+    summary: "This computer's invitations that are still valid",
     /** With `terms`, the last invitation is returned if none is valid, because the consents to it last longer. */
     query: z.object({ which: z.literal('terms').optional().catch(undefined) }),
     response: z.array(ownInvitationSchema),
@@ -165,7 +165,7 @@ export const invitationRoutes = {
     response: z.object({ id: z.string() }),
   }),
   invitationLink: get('/v1/consents/:id/link', {
-    summary: 'The link of an invitation that this node has opened',
+    summary: 'The link of an invitation that this computer has opened',
     response: z.object({ link: z.string() }),
   }),
   /**

@@ -115,7 +115,7 @@ export const jobRoutes = {
     body: z.strictObject({ role }),
   }),
   tryJob: post('/v1/jobs/:id/try', {
-    summary: "Runs a job's first input on this machine while the request lasts",
+    summary: "Runs a job's first input on this computer while the request lasts",
     body: z.strictObject({ args }),
     response: trialSchema,
     client: (send) => (id: string, args: readonly string[], signal?: AbortSignal) =>

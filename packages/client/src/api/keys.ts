@@ -103,12 +103,12 @@ export type PeerKeysView = z.output<typeof peerKeysSchema>
 /** Routes for this node's keys. No route transmits a plaintext secret, except a backup's passphrase. */
 export const keyRoutes = {
   keys: get('/v1/keys', {
-    summary: "This node's keys",
+    summary: "This computer's keys",
     response: keysSchema,
   }),
   /** Returns the peer's cached keys. With `how=ask` instead of `how=known`, the agent first fetches them from the peer. */
   peerKeys: get('/v1/keys/peers/:node', {
-    summary: 'The keys of another node',
+    summary: 'The keys of another computer',
     query: z.object({ how: z.enum(['known', 'ask']).optional() }),
     response: peerKeysSchema,
     client: (send) => (node: string, how: 'known' | 'ask') => send({ params: { node }, query: { how } }),
@@ -150,13 +150,13 @@ export const keyRoutes = {
   }),
   /** Adopts an owner root: returns this node's signed, permanent permission for that root to revoke the node's identity. */
   adoptRoot: post('/v1/keys/root/adoption', {
-    summary: 'Lets an owner root declare this node void',
+    summary: 'Lets an owner root declare this computer void',
     body: rootAdoptionRequestSchema,
     response: z.object({ adoption: z.base64() }),
     client: (send) => async (root: string) => fromBase64((await send({ body: { root } })).adoption),
   }),
   keepRoot: post('/v1/keys/root', {
-    summary: 'Stores the statements that tie this node to its owner root',
+    summary: 'Stores the statements that tie this computer to its owner root',
     body: ownerRootRequestSchema,
     response: ownerRootSchema,
     client: (send) => (link: { certificate: Uint8Array; adoption: Uint8Array }) =>
@@ -167,7 +167,7 @@ export const keyRoutes = {
   }),
   /** Publishes an identity revocation that an owner root signed. */
   publishVoid: post('/v1/keys/void', {
-    summary: 'Tells the mesh that a node is void',
+    summary: 'Tells the mesh that a computer is void',
     body: identityRevocationSchema,
     response: revokedIdentitySchema,
     client: (send) => (document: Uint8Array) => send({ body: { document: toBase64(document) } }),

@@ -192,7 +192,7 @@ export const loginUrlRequestSchema = z.strictObject({ isSeen: z.boolean().defaul
 /** Routes for the agent as a whole: status, events, metrics, peers and life cycle. */
 export const nodeRoutes = {
   status: get('/v1/status', {
-    summary: 'What this node is and does',
+    summary: 'What this agent is and does',
     query: z.object({ peers: queryInteger(0, Number.MAX_SAFE_INTEGER).optional() }),
     response: statusSchema,
     client: (send) => (signal?: AbortSignal, maxPeers?: number) =>
@@ -222,7 +222,7 @@ export const nodeRoutes = {
       },
   }),
   metrics: get('/metrics', {
-    summary: 'Prometheus metrics of this node',
+    summary: 'Prometheus metrics of this agent',
     response: 'text',
     client: (send) => async () => fromUtf8(await (await send({})).bytes()),
   }),

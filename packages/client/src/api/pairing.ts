@@ -29,7 +29,7 @@ export const pairingRoutes = {
     response: z.object({ name: z.string(), offer: offerSchema.nullable() }),
   }),
   startPairing: post('/v1/pairing', {
-    summary: 'Creates a code that admits one computer as this node’s own, and ends the previous code',
+    summary: 'Creates a code that admits one computer as this project’s own, and ends the previous code',
     /** A node that has invited before keeps its purpose, so that its jobs can run on the new computer. */
     body: z.strictObject({ name: name.optional(), purpose: purposeSchema.default('My own jobs') }),
     response: offerSchema,

@@ -182,16 +182,16 @@ export const personalityRoutes = {
   }),
   /** @throws AskeeError `personality/unknown` */
   personalityOf: get('/v1/personality/:node', {
-    summary: 'The personality that another node announced',
+    summary: 'The personality that another computer announced',
     response: announcedPersonalitySchema,
   }),
   exchangeFragments: post('/v1/personality/fragments', {
-    summary: 'Sets whether this machine keeps fragments for others, and others keep its fragments',
+    summary: 'Sets whether this computer keeps fragments for others, and others keep its fragments',
     body: fragmentExchangeSchema,
     response: personalitySchema,
   }),
   placePersonality: post('/v1/personality/place', {
-    summary: 'Sets or clears the continent of this node',
+    summary: 'Sets or clears the continent of this computer',
     body: continentSettingSchema,
     response: personalitySchema,
   }),
@@ -206,7 +206,7 @@ export const personalityRoutes = {
   }),
   /** @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive` */
   restorePersonality: post('/v1/personality/restore', {
-    summary: 'Restores a personality from its shares, on the node that has it or on one without partners',
+    summary: 'Restores a personality from its shares, on the computer that has it or on one without partners',
     body: personalitySharesSchema,
     response: personalitySchema,
     client: (send) => (shares: readonly string[]) => send({ body: { shares: [...shares] } }),

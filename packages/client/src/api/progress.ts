@@ -151,7 +151,7 @@ export const progressRoutes = {
     client: (send) => (id: string, task: number) => send({ params: { id }, query: { task } }),
   }),
   runningProgress: get('/v1/state/progress', {
-    summary: 'How far the tasks that run on this machine and their campaigns are',
+    summary: 'How far the tasks that run on this computer and their campaigns are',
     response: z.array(runningProgressSchema),
   }),
 }

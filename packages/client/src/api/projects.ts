@@ -93,12 +93,12 @@ export type CreditNameView = z.output<typeof creditNameSchema>
 /** Routes for the profile and news of this node's project, and for the projects that this computer helps. */
 export const projectRoutes = {
   ownProject: get('/v1/project', {
-    summary: "The profile and news of this node's project",
+    summary: "The profile and news of this computer's project",
     response: ownProjectSchema,
   }),
   /** An omitted field stays as it is, and null removes it. @throws AskeeError `project/picture` */
   setProfile: post('/v1/project/profile', {
-    summary: "Changes the picture, description or website of this node's project",
+    summary: "Changes the picture, description or website of this computer's project",
     body: z.strictObject({
       about: aboutSchema.optional(),
       website: websiteSchema.nullable().optional(),

@@ -64,7 +64,7 @@ export const recoveryRoutes = {
   }),
   /** @throws AskeeError `recovery/place` */
   useBackupPlace: post('/v1/recovery/places', {
-    summary: 'Backs up to a folder or node now, and automatically from then on',
+    summary: 'Backs up to a folder or computer now, and automatically from then on',
     body: backupTargetSchema,
     response: recoveryStatusSchema,
     client: (send) => (place: string) => send({ body: { place } }),
@@ -83,12 +83,12 @@ export const recoveryRoutes = {
   }),
   /** Restores the backup from every target into a temporary copy. */
   drill: post('/v1/recovery/drill', {
-    summary: 'Tests whether the node can be restored',
+    summary: 'Tests whether the agent can be restored',
     response: recoveryStatusSchema,
   }),
   /** @throws AskeeError `recovery/unknown-node` */
   keepFor: post('/v1/recovery/keeping', {
-    summary: 'Starts or stops keeping backups for another node',
+    summary: 'Starts or stops keeping backups for another computer',
     body: backupHostingSchema,
     response: recoveryStatusSchema,
     client: (send) => (node: string, maxBytes: number) => send({ body: { node, maxBytes } }),
@@ -98,7 +98,7 @@ export const recoveryRoutes = {
    * @throws AskeeError `recovery/place`
    */
   appointStandby: post('/v1/recovery/standby', {
-    summary: 'Appoints a standby machine that takes over this node if this machine is lost',
+    summary: 'Appoints a standby computer that takes over this agent if this computer is lost',
     body: standbySettingsSchema,
     response: recoveryStatusSchema,
     client: (send) => (leaseMs: number) => send({ body: { leaseMs } }),

@@ -52,7 +52,7 @@ export type SignalsView = z.output<typeof signalsSchema>
 /** Routes for the user's rules on when and how hard this machine may work, and for the signals that the rules test. */
 export const rulesRoutes = {
   rules: get('/v1/rules', {
-    summary: 'When and how hard this machine may work',
+    summary: 'When and how hard this computer may work',
     response: rulesViewSchema,
   }),
   /** @throws AskeeError `rules/lines`, which names each invalid line and its error */
@@ -68,7 +68,7 @@ export const rulesRoutes = {
     response: rulesViewSchema,
   }),
   forecast: get('/v1/forecast', {
-    summary: 'When this machine is expected to work in the next 24 hours',
+    summary: 'When this computer is expected to work in the next 24 hours',
     response: forecastSchema,
   }),
   signals: get('/v1/signals', {

@@ -134,7 +134,7 @@ export type VolunteerWarningsView = z.output<typeof volunteerWarningsSchema>
 export const trustRoutes = {
   /** Lists the volunteers, most recently seen first. */
   trust: get('/v1/trust', {
-    summary: 'What this node’s campaigns saw of each volunteer, and its zone',
+    summary: 'What this computer’s campaigns saw of each volunteer, and its zone',
     response: trustListSchema,
   }),
   trustSummary: get('/v1/trust-summary', {
@@ -144,13 +144,13 @@ export const trustRoutes = {
     client: (send) => (limit?: number) => send({ query: { limit } }),
   }),
   zoneNotices: get('/v1/zone-notices', {
-    summary: 'The followed requesters, and the nodes that requesters have excluded for wrong results',
+    summary: 'The followed requesters, and the computers that requesters have excluded for wrong results',
     query: z.strictObject({ limit: queryInteger(0, 100_000).default(200) }),
     response: zoneNoticesSchema,
     client: (send) => (limit?: number) => send({ query: { limit } }),
   }),
   volunteerWarnings: get('/v1/volunteer-warnings', {
-    summary: 'Other requesters’ notices about this node’s volunteers, on which the user has not acted',
+    summary: 'Other requesters’ notices about this computer’s volunteers, on which the user has not acted',
     response: volunteerWarningsSchema,
     client: (send) => (signal?: AbortSignal) => send({ signal }),
   }),
@@ -159,7 +159,8 @@ export const trustRoutes = {
   }),
   /** @throws AskeeError `trust/node-id`, `trust/self` */
   follow: post('/v1/trust/:node/follow', {
-    summary: 'Lets a requester’s notices quarantine nodes here, and fetches its report; needs its whole ID',
+    summary:
+      'Lets a requester’s notices quarantine computers here, and fetches its report; needs its whole ID',
   }),
   /** @throws AskeeError `trust/node-id`, `trust/not-followed`, `trust/fleet` */
   unfollow: post('/v1/trust/:node/unfollow', {

@@ -117,7 +117,7 @@ export const volunteerRoutes = {
     response: jobWaitsSchema,
   }),
   volunteers: get('/v1/volunteers', {
-    summary: 'Totals of this node’s volunteers, and one page of them',
+    summary: 'Totals of this computer’s volunteers, and one page of them',
     query: querySchema,
     response: pageSchema,
     client:

@@ -111,7 +111,7 @@ export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>
 /** Routes for whether this machine works now, and for the user's overrides. */
 export const workRoutes = {
   state: get('/v1/state', {
-    summary: 'Whether this machine works now, for whom, and why not',
+    summary: 'Whether this computer works now, for whom, and why not',
     response: workStateSchema,
   }),
   /** While the sandbox does not start, the state has the reason `task/sandbox`. */
@@ -120,7 +120,7 @@ export const workRoutes = {
     response: z.object({ problem: z.string().nullable() }),
   }),
   activity: get('/v1/activity', {
-    summary: 'What this machine did in the last 24 hours',
+    summary: 'What this computer did in the last 24 hours',
     response: activitySchema,
   }),
   /** The pause survives a restart of the agent. */

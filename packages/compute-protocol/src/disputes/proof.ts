@@ -100,7 +100,7 @@ export async function verifyFraudProof(
     })
     if (!isSameTracePoint(found.point, point)) return { node, campaign, input }
   }
-  throw noFraud('the task does what the node signed')
+  throw noFraud('the task does what the computer signed')
 }
 
 interface ProofSubject {
@@ -115,7 +115,7 @@ interface ProofSubject {
 function startingFuel({ state, trace }: NonNullable<FraudProof['from']>, subject: ProofSubject): bigint {
   const digest = digestOf(state)
   const point = tracePointsOf(trace, subject).find((one) => !one.end && one.digest === digest)
-  if (point === undefined) throw noFraud('the node did not sign the state')
+  if (point === undefined) throw noFraud('the computer did not sign the state')
   return point.reached
 }
 
@@ -132,7 +132,7 @@ function claimedPointsAfter(
     return [next]
   }
   const { value } = verifyReceipts(document, subject.node)
-  if (value.v !== 1) throw noFraud('the result came from a checkpoint of another node')
+  if (value.v !== 1) throw noFraud('the result came from a checkpoint of another computer')
   const isOurs =
     value.campaign === subject.campaign && value.module === subject.module && value.node === subject.node
   const receipts = value.receipts.filter(({ input }) => isOurs && input === subject.input)

@@ -111,7 +111,7 @@ export function createRevocationExchange(
       registry.learn(text)
     } catch (error) {
       const fields = { error: errorText(error) }
-      logger.error(fields, 'a revocation of this node came from the mesh and could not be saved')
+      logger.error(fields, 'a revocation of this computer came from the mesh and could not be saved')
     }
     return verdict
   }
@@ -140,7 +140,7 @@ export function createRevocationExchange(
         if (signal.aborted) return
         logger.debug(
           { error: errorText(error) },
-          'a DHT record of a revocation of this node could not be read',
+          'a DHT entry of a revocation of this computer could not be read',
         )
       }
     }
@@ -173,7 +173,7 @@ export function createRevocationExchange(
     try {
       store.take(certificate)
     } catch (error) {
-      logger.error({ error: errorText(error) }, 'a revocation of this node was not recorded')
+      logger.error({ error: errorText(error) }, 'a revocation of this computer was not recorded')
     }
     rebroadcaster.add(certificate)
   }

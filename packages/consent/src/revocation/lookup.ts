@@ -80,7 +80,7 @@ export function createRevocationLookup(components: RevocationLookupComponents): 
         if (store.take(text) === 'new')
           logger.info({ token: id }, 'a lookup found a revocation that gossip had missed')
       } catch (error) {
-        logger.debug({ token: id, error: errorText(error) }, 'a revocation record is invalid')
+        logger.debug({ token: id, error: errorText(error) }, 'a DHT entry of a revocation is invalid')
       }
     }
   }
@@ -104,7 +104,7 @@ export function createRevocationLookup(components: RevocationLookupComponents): 
           // A failed lookup must not skip the remaining ancestors.
           await lookUp(link).catch((error: unknown) => {
             const fields = { token: link.id, error: errorText(error) }
-            logger.debug(fields, 'no record of a revocation could be read')
+            logger.debug(fields, 'no DHT entry of a revocation could be read')
           })
         }
       } finally {

@@ -115,7 +115,7 @@ export function checkValidityPeriod(claims: ConsentClaims, now: Timestamp): void
     throw consentError('consent/expired', `the consent ended at ${new Date(claims.expires).toISOString()}`)
   }
   if (now < claims.notBefore - MAX_CLOCK_SKEW_MS) {
-    const text = `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this machine's clock right?`
+    const text = `the consent begins at ${new Date(claims.notBefore).toISOString()}; is this computer's clock right?`
     throw consentError('consent/not-yet-valid', text)
   }
 }
@@ -127,7 +127,10 @@ function checkParties(consent: VerifiedConsent, expected: ExpectedTokenParties):
     throw consentError('consent/issuer', `expected a grant of ${issuer}, received one of ${consent.grantor}`)
   }
   if (consent.subject !== subject) {
-    throw consentError('consent/subject', `expected a grant for node ${subject}, received ${consent.subject}`)
+    throw consentError(
+      'consent/subject',
+      `expected a grant for computer ${subject}, received ${consent.subject}`,
+    )
   }
   if (consent.audience !== audience) {
     throw consentError('consent/audience', `expected a grant to ${audience}, received ${consent.audience}`)

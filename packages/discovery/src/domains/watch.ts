@@ -131,7 +131,7 @@ export function createDomainWatcher(components: DomainWatcherComponents): Domain
     },
     async stop() {
       end()
-      abort.abort(domainError('domain/unreachable', 'the node has stopped'))
+      abort.abort(domainError('domain/unreachable', 'the agent has stopped'))
     },
     async watch(name, signal) {
       const domain = parseDomainName(name)

@@ -89,7 +89,7 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
 
   const all = (): Entry[] => [...entries.values()]
   const report = (error: unknown): void =>
-    logger.warn({ error: errorText(error) }, 'the recovery fragments of others could not be maintained')
+    logger.warn({ error: errorText(error) }, 'the backups of others could not be maintained')
 
   function cache(next: readonly Entry[]): void {
     entries = new Map(next.map((entry) => [keyOf(entry.fragment), entry]))
@@ -126,7 +126,7 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
     const isWithdrawal = withdraws(before)
     const isForProject = project?.admits(sender) || withdraws(volunteers?.get(key))
     if (!isWithdrawal && !isForProject && permission() !== 'granted')
-      throw new AskeeError('fragments/declined', 'this machine keeps nothing on disk for others')
+      throw new AskeeError('fragments/declined', 'this computer keeps nothing on disk for others')
     if (!isCurrent(fragment, now))
       throw new AskeeError('fragments/stale', 'the fragment has expired, or a clock is wrong')
     const held = find(key)
@@ -139,7 +139,10 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
       return EMPTY
     }
     if (before === undefined && others.filter((entry) => entry.sender === sender).length >= MAX_PER_SENDER)
-      throw new AskeeError('fragments/too-many', `expected at most ${MAX_PER_SENDER} fragments from one node`)
+      throw new AskeeError(
+        'fragments/too-many',
+        `expected at most ${MAX_PER_SENDER} fragments from one computer`,
+      )
     const replicateAt = clock.monotonic() + REPLICATION_PERIOD
     const next = [...others, { fragment, sender: before?.sender ?? sender, overdueHours: 0, replicateAt }]
     if (totalSize(next) > MAX_HELD_LASTING_BYTES || !(isWithdrawal || mayWrite()) || !trySave(next))

@@ -84,7 +84,7 @@ export class ProjectLastingStore {
     if (before === undefined && !isKnown && this.#quota.keysOf(from).length >= MAX_PER_STRANGER)
       throw new AskeeError(
         'fragments/too-many',
-        `expected at most ${MAX_PER_STRANGER} fragments from one node`,
+        `expected at most ${MAX_PER_STRANGER} fragments from one computer`,
       )
     // The project no longer knows a node that a restore has retired.
     const staysCharged = before !== undefined && (!isKnown || this.#project.knows(before.sender))

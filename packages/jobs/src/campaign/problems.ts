@@ -32,7 +32,7 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
   ],
   crash: [
     "on which a task's process crashed or was killed",
-    'The volunteer sees how with askee why. If that happens on several machines, try the program with askee run --local.',
+    'The volunteer sees how with askee why. If that happens on several computers, try the program with askee run --local.',
   ],
   time: ['on which a task ran out of time', phrase`Allow more with ${option('time')}.`],
   memory: ['on which a task ran out of memory', phrase`Allow more with ${option('memory-mb')}.`],
@@ -42,7 +42,7 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
   ],
   'machine-memory': [
     'with less memory than a task needs',
-    phrase`Lower ${option('memory-mb')}, or invite a larger machine.`,
+    phrase`Lower ${option('memory-mb')}, or invite a larger computer.`,
   ],
   browser: ['in a browser that cannot compute a task', 'The task needs a volunteer who has installed Askee.'],
   proofs: ['unable to prove answers', 'See: askee help researchers/checkers#proofs'],
@@ -57,7 +57,7 @@ const WORDING: Readonly<Record<ProblemCause, readonly [text: string, advice: str
     'Askee tries again. If that lasts, check the date and time on both.',
   ],
   'key-store': ['stopped by a key that cannot be used', ASK_OWNER],
-  rejected: ['turned away by this job', 'The job has enough machines, or does not trust this one.'],
+  rejected: ['turned away by this job', 'The job has enough computers, or does not trust this one.'],
   network: ["unable to transfer a task's data", 'If that lasts, check the connection with askee status.'],
   unknown: ['with an error', 'The volunteer sees its message with: askee why'],
 }

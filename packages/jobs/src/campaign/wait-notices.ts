@@ -97,7 +97,7 @@ export function listObstacleNotices(
     return [
       {
         key: `problem/${cause}`,
-        phrase: phrase`${name} has ${formatCount(count, 'machine')} ${text}. ${advice}`,
+        phrase: phrase`${name} has ${formatCount(count, 'computer')} ${text}. ${advice}`,
       },
     ]
   })
@@ -171,7 +171,7 @@ function adviseOnRecruiting(mode: AdmissionModeView, purpose: string, agentOptio
   return {
     anyone: `To invite volunteers for this purpose: askee invite create ${terms}`,
     invited: `To invite volunteers who may work on this private job: askee invite create --private ${terms}`,
-    approved: `This job admits only machines that you approve. See who has asked: askee volunteers${agentOptions}. Admit one with: ${approve}`,
-    fleet: `This job admits only your fleet. Admit another machine with: ${approve}`,
+    approved: `This job admits only computers that you approve. See who has asked: askee volunteers${agentOptions}. Admit one with: ${approve}`,
+    fleet: `This job admits only your fleet. Admit another computer with: ${approve}`,
   }[mode]
 }

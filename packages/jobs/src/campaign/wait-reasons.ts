@@ -23,40 +23,40 @@ const TASK_WORDING: Readonly<Record<TaskGroup['reason'], Wording>> = {
     'a first answer that the checker accepts',
     'The checker has rejected every answer so far. Is the checker correct?',
   ],
-  'no-machine': ['a suitable machine', 'See the machines below, or invite more', INVITE],
+  'no-machine': ['a suitable computer', 'See the computers below, or invite more', INVITE],
   'another-machine': [
-    'another machine, to confirm an answer',
-    phrase`Invite one more, repeat the command with a lower ${option('f')}, or let a machine of yours work alone`,
+    'another computer, to confirm an answer',
+    phrase`Invite one more, repeat the command with a lower ${option('f')}, or let a computer of yours work alone`,
     'askee volunteers own VOLUNTEER',
   ],
   engine: [
-    'a machine with another WebAssembly engine',
+    'a computer with another WebAssembly engine',
     'Invite one, or repeat the command with --engines any.',
   ],
-  frozen: ['a machine that its owner is using'],
-  paused: ['a paused machine'],
+  frozen: ['a computer that its owner is using'],
+  paused: ['a paused computer'],
   offline: [
-    'a machine that is offline, or no longer offers to work',
-    'If it stays away, another machine takes over.',
+    'a computer that is offline, or no longer offers to work',
+    'If it stays away, another computer takes over.',
   ],
   'other-jobs': [
     'CPUs that your other jobs use',
     'Give this job a higher priority than theirs',
     'askee jobs priority JOB 10',
   ],
-  'other-work': ['a machine that has not started them'],
+  'other-work': ['a computer that has not started them'],
   'referee-busy': [
     'verification on this computer, which is busy with other jobs',
-    'Restart the agent with a higher --referee-cpus, or invite more machines',
+    'Restart the agent with a higher --referee-cpus, or invite more computers',
     INVITE,
   ],
   'referee-queue': [
     'a turn to be verified on this computer',
-    'Restart the agent with a higher --referee-cpus, or invite more machines',
+    'Restart the agent with a higher --referee-cpus, or invite more computers',
     INVITE,
   ],
   retry: ['another attempt, within a minute'],
-  confirmation: ["the confirmation of a machine's other results"],
+  confirmation: ["the confirmation of a computer's other results"],
   referee: ['a verification that is running on this computer'],
   dispute: ['a decision between different answers'],
   checker: ["the verdict of the job's checker"],
@@ -97,11 +97,11 @@ const MACHINE_WORDING: Readonly<Record<MachineGroup['reason'], Wording>> = {
   frozen: ['in use by the owner', 'Its tasks continue when it is idle again.'],
   'no-task': ['idle: no task can be handed out now'],
   'failed-task': ['idle: failed at the remaining tasks', 'See the failure', 'askee jobs list JOB'],
-  'has-replica': ['idle: a machine cannot confirm its own answers'],
+  'has-replica': ['idle: a computer cannot confirm its own answers'],
   'same-site': ['idle: the same cluster has these tasks already, and counts as one volunteer'],
   'same-engine': ['idle: another WebAssembly engine is needed'],
   unproven: ['idle until more results are confirmed'],
-  'no-partner': ['idle until another machine is free to start the same task'],
+  'no-partner': ['idle until another computer is free to start the same task'],
   'backing-off': ['idle for up to a minute, after losing or refusing a task'],
   'other-jobs': ['busy with your other jobs'],
   'other-work': ['holding tasks that have not started', ASK_OWNER],
@@ -132,7 +132,7 @@ export function describeWaits(
     wording: Wording,
   ): Phrase =>
     describe(
-      `${formatCount(count, 'machine')} ${wording[0]}${formatExamples(examples.map(formatMachine), count)}`,
+      `${formatCount(count, 'computer')} ${wording[0]}${formatExamples(examples.map(formatMachine), count)}`,
       wording,
     )
   // A problem names the limit that is too small, so the general line would only repeat it.
@@ -151,7 +151,7 @@ export function describeWaits(
     ),
     ...groups.map((group) => describeMachines(group, MACHINE_WORDING[group.reason])),
   ]
-  if (machines.length === 0) lines.push(['  No machine has answered.'])
+  if (machines.length === 0) lines.push(['  No computer has answered.'])
   if (needs && (machines.length === 0 || machines.some(({ reason }) => reason === 'no-offer')))
     lines.push([formatNeeds(needs)])
   return lines.flatMap((line, i) => (i === 0 ? line : ['\n', ...line]))

@@ -71,7 +71,7 @@ export class NativeCheck implements AsyncDisposable {
     if (compareWith === undefined) return
     if (this.#executable === undefined || compareWith.endsWith('.wasm'))
       throw usageError(
-        `--compare-with: ${escapeTerminalText(compareWith)} is not a program that this machine can run`,
+        `--compare-with: ${escapeTerminalText(compareWith)} is not a program that this computer can run`,
       )
   }
 
@@ -166,7 +166,7 @@ export class NativeCheck implements AsyncDisposable {
     const compared = verdicts.length - reasons.length
     const remedy = this.#isPython
       ? 'there is no python3 on the PATH'
-      : 'name a build for this machine with --compare-with'
+      : 'name a build for this computer with --compare-with'
     const why = reasons[0] ?? (options.compare ? remedy : undefined)
     const agreement = this.reports.hasUnsentPaths
       ? 'not conclusive, because it had only the sent files too'
@@ -250,7 +250,7 @@ export class NativeCheck implements AsyncDisposable {
   ): Promise<string> {
     const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
     if (isFma)
-      return "Likely cause: rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, the native run agrees with the task"
+      return "Likely cause: rounding by fused multiply-add (FMA) in this computer's math library. Without FMA, the native run agrees with the task"
     const integers = this.#isPython
       ? "NumPy's default integer has 32 bits in a task; use dtype=np.int64"
       : 'long and size_t have 32 bits in a task; use int64_t'

@@ -11,7 +11,7 @@ import { type Emit, note } from '../events.ts'
 /** Conversions of modules of at least this size are cached. A smaller module takes only a second or two. */
 export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
 /** The purpose of a conversion that instruments a module. */
-export const FOR_THIS_MACHINE = 'for this machine'
+export const FOR_THIS_MACHINE = 'for this computer'
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 6

@@ -39,7 +39,7 @@ export class OutsideFiles {
     const foreign = canTell ? destinations.filter(({ path }) => this.#isUnknown(resolve(root, path))) : []
     if (foreign.length > 0)
       throw usageError(
-        `a value would overwrite a file outside the working directory that Askee has no record of writing: ${listPaths(foreign)}. Correct the value, or move or delete the file`,
+        `a value would overwrite a file outside the working directory that Askee does not remember writing: ${listPaths(foreign)}. Correct the value, or move or delete the file`,
       )
     const pattern = escapeTerminalText(patterns[0] ?? '')
     const text = `results go outside the working directory, to ${listPaths(destinations)}. To refuse such values, write ./${pattern}`
@@ -57,7 +57,7 @@ export class OutsideFiles {
     while (exists(`${target}.~${number}~`)) number++
     const backup = `${target}.~${number}~`
     renameWithRetrySync(target, backup)
-    const text = `Askee has no record of writing ${target}, so its earlier content is kept as ${backup}`
+    const text = `Askee does not remember writing ${target}, so its earlier content is kept as ${backup}`
     emit(warning('outside-folder', escapeTerminalText(text)))
   }
 

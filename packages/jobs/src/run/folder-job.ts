@@ -228,7 +228,7 @@ export class FolderJob {
     if (isElsewhere && !options.resend)
       throw usageError(
         escapeTerminalText(
-          `another agent (node ${agent}) has ${tasks}. Use the --host or --data of the earlier command, or add --resend to compute them here too. Nothing was sent.`,
+          `another agent (ID ${agent}) has ${tasks}. Use the --host or --data of the earlier command, or add --resend to compute them here too. Nothing was sent.`,
         ),
       )
     this.#emit(

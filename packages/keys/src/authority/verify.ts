@@ -75,7 +75,7 @@ export async function verifyNodeCertificate(
 ): Promise<VerifiedCertificate> {
   const root = parse(trust.root, "the root's certificate")
   const intermediate = parse(chain.intermediate, "the intermediate's certificate")
-  const leaf = parse(chain.node, "the node's certificate")
+  const leaf = parse(chain.node, "the computer's certificate")
   const { now, seen } = trust
   checkTime(root, now)
   checkAuthority(root, 1)
@@ -158,11 +158,11 @@ function checkTime({ subject, notBefore, notAfter }: x509.X509Certificate, now: 
 
 function checkLeaf(leaf: x509.X509Certificate): void {
   if (leaf.getExtension(x509.BasicConstraintsExtension)?.ca !== false) {
-    refuse('certificate/is-an-authority', 'the certificate of a node may not sign others')
+    refuse('certificate/is-an-authority', 'the certificate of a computer may not sign others')
   }
   const usages = leaf.getExtension(x509.KeyUsagesExtension)?.usages
   if (usages !== x509.KeyUsageFlags.digitalSignature) {
-    refuse('certificate/usage', 'the certificate of a node is for signatures only')
+    refuse('certificate/usage', 'the certificate of a computer is for signatures only')
   }
   const life = leaf.notAfter.getTime() - leaf.notBefore.getTime()
   if (life > MAX_NODE_CERTIFICATE_LIFETIME || life <= 0) {
@@ -183,7 +183,7 @@ function subjectOf(leaf: x509.X509Certificate): { node: NodeId; capabilities: Ce
   const isEd25519 = leaf.publicKey.algorithm.name === 'Ed25519' && spki.byteLength === SPKI_BYTES
   const node = isEd25519 ? nodeIdFromPublicKey(spki.subarray(SPKI_BYTES - 32)) : undefined
   if (node === undefined || nodes.length !== 1 || nodes[0] !== node) {
-    refuse('certificate/subject', 'the key in the certificate does not belong to the node that it names')
+    refuse('certificate/subject', 'the key in the certificate does not belong to the computer that it names')
   }
   const named = valuesOf(CAPABILITY_URI_PREFIX)
   return { node, capabilities: CERTIFICATE_CAPABILITIES.filter((one) => named.includes(one)) }

@@ -123,7 +123,10 @@ export function createKeyExchange(components: KeyExchangeComponents): KeyExchang
       records.scheduleNextCheck(node, 'done')
     } catch (error) {
       records.scheduleNextCheck(node, 'failed')
-      logger.debug({ node, error: errorText(error) }, 'the key revocations of a node could not be checked')
+      logger.debug(
+        { node, error: errorText(error) },
+        'the key revocations of a computer could not be checked',
+      )
     }
   }
 

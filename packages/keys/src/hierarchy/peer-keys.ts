@@ -135,7 +135,7 @@ export function createPeerKeyCache(
     if (at <= clock.now() + CLOCK_SKEW) return
     throw new AskeeError(
       'keys/revocation-forged',
-      `it is dated ${new Date(at).toISOString()}, in the future; if that is not so, set this machine's clock`,
+      `it is dated ${new Date(at).toISOString()}, in the future; if that is not so, set this computer's clock`,
     )
   }
 

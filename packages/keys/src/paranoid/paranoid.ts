@@ -103,7 +103,7 @@ export async function openSecureMessaging(
   }
   const assertAllowed = (conv: string): void => {
     if (state.mode === 'normal' || isCriticalConversation(conv, rules)) return
-    throw new AskeeError('paranoid/frozen', `${conv} is frozen while this node is in paranoid mode`)
+    throw new AskeeError('paranoid/frozen', `${conv} is frozen while this computer is in paranoid mode`)
   }
 
   await step({ type: 'loaded' })
@@ -122,7 +122,7 @@ export async function openSecureMessaging(
         assertAllowed(conv)
         // Error replies may have one layer, because the second may be what failed.
         if (state.mode === 'paranoid' && layers === 'single' && typ !== ERROR_MESSAGE_TYPE) {
-          throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
+          throw new AskeeError('paranoid/single-layer', 'this computer accepts only messages with two layers')
         }
       } catch (error) {
         throw withSender(error, opened)

@@ -63,7 +63,7 @@ export class ReplayGuard {
    */
   claim(header: EnvelopeHeader, now: Timestamp): void {
     if (header.ts < this.#startedAt) {
-      throw new AskeeError('envelope/before-start', 'it was made before this node started; send it again')
+      throw new AskeeError('envelope/before-start', 'it was made before this agent started; send it again')
     }
     if (header.exp <= this.#forgottenTo) {
       throw new AskeeError('envelope/replay', 'it is too old to be checked for replay')

@@ -220,7 +220,7 @@ async function answer(
   const { sid, keys, ...theirs } = parseHelloMessage(opened)
   const conv = opened.conv.slice(0, -OPEN.length)
   if (!opened.conv.endsWith(OPEN) || components.windowOf(conv) === undefined) {
-    throw new AskeeError('session/conversation', `${opened.conv} is not a conversation of this node`)
+    throw new AskeeError('session/conversation', `${opened.conv} is not a conversation of this computer`)
   }
   if (keys === 'ask') await exchange.fetch(opened.from)
   const own = createOwnSecrets(components, opened.layers, sid)

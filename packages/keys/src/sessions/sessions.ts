@@ -134,7 +134,7 @@ export function createSessionService(
   /** Stores a new session. Throws if paranoid mode began during the handshake and the session has only one encryption layer. */
   function add(session: Session): Session {
     if (components.conversations().mode() === 'paranoid' && session.layers === 'single') {
-      throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
+      throw new AskeeError('paranoid/single-layer', 'this computer accepts only messages with two layers')
     }
     table.add(session)
     observer?.onUsed(session)
@@ -211,7 +211,7 @@ export function createSessionService(
     },
     async stop() {
       for (const cancel of cancels.splice(0)) cancel()
-      stopped.abort(new AskeeError('session/ended', 'the node is stopping'))
+      stopped.abort(new AskeeError('session/ended', 'the agent is stopping'))
       table.endWhere(() => 'stopped')
     },
     async to(peer, conv, signal) {

@@ -102,7 +102,7 @@ export class ConnectionEvictor {
     if (clock.monotonic() >= this.#nextWarning) {
       this.#nextWarning = clock.monotonic() + FULL_WARNING_INTERVAL_MS
       const { limit, refused, remedy } = this.stats()
-      logger.warn({ limit, refused }, `this node is full and turns peers away. ${remedy}`)
+      logger.warn({ limit, refused }, `this computer is full and turns peers away. ${remedy}`)
     }
     const options = { timeout: CONNECTION_NOTICE_TIMEOUT_MS, maxResponseBytes: 0 }
     await request(peer.node, FULL_PROTOCOL, new Uint8Array(0), options).catch(() => undefined)

@@ -31,10 +31,10 @@ export interface ConnectionStats extends ConnectionLimit {
 const LIMIT_REMEDIES: Readonly<Record<ConnectionLimit['limitedBy'], string>> = {
   option: 'Start the agent with a higher --max-connections.',
   memory:
-    "The limit follows this machine's memory. Use a larger machine, or set a higher limit with --max-connections.",
+    "The limit follows this computer's memory. Use a larger computer, or set a higher limit with --max-connections.",
   'file-descriptors':
     'The limit follows the number of files that the agent may open. Raise it (ulimit -n, or LimitNOFILE for systemd) and restart the agent.',
-  default: 'Divide the project among several nodes, or set a higher limit with --max-connections.',
+  default: 'Divide the project among several computers, or set a higher limit with --max-connections.',
 }
 
 export interface MachineResources {

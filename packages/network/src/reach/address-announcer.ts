@@ -39,7 +39,7 @@ export function startAddressAnnouncer(
     if (addresses.length === 0 || (same && now < announced.at + REPEAT_MS)) return
     announced = { addresses: addresses.join(), at: now }
     await gossip.publish(ADDRESSES_TOPIC, encode({ v: 1, addresses })).catch((error: unknown) => {
-      logger.debug({ error: errorText(error) }, 'the addresses of this node were not published')
+      logger.debug({ error: errorText(error) }, 'the addresses of this computer were not published')
     })
   }
 

@@ -38,7 +38,7 @@ const REASONS: Readonly<Record<PeerPath['reason'], string>> = {
 }
 
 const USE_ASKEE_RELAY =
-  'use an Askee relay, which also carries work: "askee agent --relay" or "askee serve" on a machine with a public address.'
+  'use an Askee relay, which also carries work: "askee agent --relay" or "askee serve" on a computer with a public address.'
 const CHECK_STUN = "check the STUN server's address and that firewalls let UDP through to it"
 
 /** Describes a path as a clause without a final period, and what a user can do about it in full sentences. */

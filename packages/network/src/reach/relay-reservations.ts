@@ -97,7 +97,7 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
         return
       }
       await listenAt(next).catch((error: unknown) =>
-        logger.debug({ relay: next, error: errorText(error) }, 'a relay does not accept this node'),
+        logger.debug({ relay: next, error: errorText(error) }, 'a relay does not accept this computer'),
       )
       addresses = libp2p.getMultiaddrs()
       // Try each relay once per refresh, then fall back to the next best.

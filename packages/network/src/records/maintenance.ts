@@ -81,7 +81,7 @@ export class RecordMaintenance {
       const again = await this.#republish()
       if (swept + again > 0) logger.debug({ swept, again }, 'record upkeep done')
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the upkeep of records failed')
+      logger.warn({ error: errorText(error) }, 'the upkeep of DHT entries failed')
     }
   }
 
@@ -108,7 +108,7 @@ export class RecordMaintenance {
         own.due = this.#nextDue()
         again++
         await put(own.key, own.bytes).catch((error: unknown) =>
-          logger.warn({ error: errorText(error) }, 'a record of this node could not be republished'),
+          logger.warn({ error: errorText(error) }, 'a DHT entry of this computer could not be republished'),
         )
       }
     }

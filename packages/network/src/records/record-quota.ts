@@ -36,7 +36,7 @@ export class RecordQuota {
     if (ownerIsFull || this.#slots.size >= MAX_STORED_RECORDS) {
       evicted = this.#farther(distance, ownerIsFull ? owner : undefined)
       if (evicted === undefined)
-        throw new AskeeError('mesh/full', 'no room: this node holds records with closer keys')
+        throw new AskeeError('mesh/full', 'no room: this computer holds entries with closer keys')
       this.release(evicted)
     }
     this.#slots.set(entry, { owner, distance })

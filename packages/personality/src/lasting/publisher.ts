@@ -228,9 +228,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   function poll(): void {
     queue
       .run(() => (!signal.aborted && isDue() && mesh.peers().length > 0 ? synchronize() : undefined))
-      .catch((error: unknown) =>
-        logger.warn({ error: errorText(error) }, 'the recovery fragment was not published'),
-      )
+      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'the backup was not published'))
   }
 
   function restart(change: Partial<State>): void {
@@ -256,7 +254,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
       if (state.at === null) return
       throw new AskeeError(
         'personality/not-withdrawn',
-        'no holder of your encrypted recovery fragment could be reached. It expires within 35 days',
+        'no holder of your encrypted backup could be reached. It expires within 35 days',
       )
     },
     backup: () => compose(),

@@ -192,13 +192,10 @@ export function createCodeReplacement(components: CodeReplacementComponents): Co
           const [former, previous] = personality.verify(request.former)
           const [next] = personality.verify(request.next)
           if (former.node !== from || next.node !== from)
-            throw new AskeeError('personality/foreign', `${from} sent the announcement of another node`)
+            throw new AskeeError('personality/foreign', `${from} sent the announcement of another computer`)
           const outcome = components.onReplaced?.(former, next, previous) ?? 'refused'
           if (outcome === 'refused')
-            throw new AskeeError(
-              'personality/not-replaced',
-              'another computer has the standing of this personality',
-            )
+            throw new AskeeError('personality/not-replaced', 'another computer has taken this one’s place')
           if (!request.isRepeat) for (const announced of [former, next]) personality.recognize(announced)
           return outcome === 'shared' ? Uint8Array.of(1) : new Uint8Array(0)
         }),

@@ -191,7 +191,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     if (isOff())
       throw new AskeeError(
         'personality/fragments-off',
-        'a recovery code needs fragments. Allow them: askee personality fragments with-consent',
+        'a recovery code needs backups. Allow them: askee personality fragments with-consent',
       )
   }
 
@@ -298,7 +298,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
       if (newest === undefined && !isRemembered && 'code' in request && request.withoutFragment !== true)
         throw new AskeeError(
           'personality/no-fragment',
-          `the code is valid, but its projects and rules were not found, so nothing was changed. ${NO_FRAGMENT_ADVICE[found.missing ?? 'unknown']}. To restore only your standing, use --without-fragment${(code.warnings ?? []).map(({ text }) => `\n${text}`).join('')}`,
+          `the code is valid, but its projects and rules were not found, so nothing was changed. ${NO_FRAGMENT_ADVICE[found.missing ?? 'unknown']}. To restore only your reputation and membership, use --without-fragment${(code.warnings ?? []).map(({ text }) => `\n${text}`).join('')}`,
         )
       let widerRules: RestoredView['widerRules'] = null
       await publisher.exclusively(() =>

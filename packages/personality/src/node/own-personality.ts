@@ -160,7 +160,7 @@ export function createOwnPersonality(
       if (alive !== undefined && alive !== mesh.self) {
         throw new AskeeError(
           'personality/alive',
-          `this personality acted on the node ${alive} within the last minute, and lives on one node. Stop that agent, wait a minute, and restore again.`,
+          `this personality acted on the computer ${alive} within the last minute, and lives on one computer. Stop that agent, wait a minute, and restore again.`,
           { node: alive },
         )
       }

@@ -91,7 +91,7 @@ def map(  # type: ignore[misc]
     :param exclude_modules: packages that are never sent. A job that always imports one is refused
     :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
     :param snapshot: whether tasks start from a snapshot in which the function's libraries are already imported
-    :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
+    :param local: runs the function on this computer, in the sandbox that volunteers use, without an agent
     :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
     :param compare: up to four items of a function also run in your own Python. If a result differs by more than
@@ -113,8 +113,8 @@ def map(  # type: ignore[misc]
     :param f: how many wrong answers are tolerated for each input. A result needs f+1 equal answers
     :param assurance: how many volunteers compute each task. `audited`: f+1, with random audits. `strict`:
         2f+1. `adaptive`: f+1, or a single volunteer whose results have been right so far
-    :param referee: whether this machine settles disputes and audits results by computing tasks itself
-    :param referee_budget: the percentage of the work that this machine may compute as referee
+    :param referee: whether this computer settles disputes and audits results by computing tasks itself
+    :param referee_budget: the percentage of the work that this computer may compute as referee
     :param time: CPU time limit of one run: "2h", "1h30m", seconds or a timedelta. Default: what the
         invitation asks for
     :param memory_mb: memory limit of one run. Default: what the invitation asks for
@@ -125,7 +125,7 @@ def map(  # type: ignore[misc]
     :param deadline_minutes: the deadline for all runs together. Default: the campaign ends only when
         it makes no progress
     :param data: the agent's data directory, if it is not the default one
-    :param host: `user@server`, to use that machine's agent over ssh. Default: `ASKEE_HOST`
+    :param host: `user@server`, to use that computer's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if a problem is found before any work is sent
     """
     options = Options(

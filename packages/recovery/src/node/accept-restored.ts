@@ -236,7 +236,7 @@ export async function suspendAfterRestore(
   try {
     const components = { ...system, database, logger: silentLogger, volunteer: owner, audit }
     const registry = createConsentRegistry(components, { subject: node.id })
-    const suspended = registry.suspendAfterRestore('its record was restored from a copy')
+    const suspended = registry.suspendAfterRestore('it was restored from a copy')
     await registry.history.settled()
     return suspended.map(({ id }) => id)
   } finally {

@@ -28,7 +28,7 @@ export function listStandbyAlarms(standby: RecoveryStatusView['standby'], now: T
   if (seen === null) {
     const targets = standby.places.map(shellQuote).join(' ')
     return [
-      `no standby has been seen yet. Start one on another machine: askee recovery standby ${targets} --key-file FILE`,
+      `no standby has been seen yet. Start one on another computer: askee recovery standby ${targets} --key-file FILE`,
     ]
   }
   const hours = Math.floor((now - seen.at) / MAX_STANDBY_SILENCE)

@@ -19,7 +19,7 @@ const targetStateSchema = z.strictObject({
 })
 const backupStateSchema = z.strictObject({
   machine: dataDirectoryIdentitySchema,
-  /** The time at which this node was restored on another machine, or null if that has not happened. */
+  /** The time at which this agent was restored on another computer, or null if that has not happened. */
   superseded: time.nullable(),
   places: z.array(targetStateSchema).max(MAX_BACKUP_TARGETS),
 })
@@ -53,7 +53,7 @@ export function initialTargetState(place: string, since: Timestamp): BackupTarge
 export function waitingForLeaseError(directory: string): AskeeError {
   return new AskeeError(
     'agent/waits',
-    `A standby is appointed: this machine waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellQuote(directory)}`,
+    `A standby is appointed: this computer waits until it is sure that the standby did not take over. That takes a few minutes and needs access to the backup places. If no standby runs: askee recovery dismiss --alone --data ${shellQuote(directory)}`,
     { directory },
   )
 }
@@ -62,7 +62,7 @@ export function waitingForLeaseError(directory: string): AskeeError {
 export function supersededDataDirectoryError(directory: string, since: Timestamp): AskeeError {
   return new AskeeError(
     'agent/superseded',
-    `The node of ${directory} was restored on another machine at ${new Date(since).toISOString()} and now belongs there. A node never runs on two machines. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,
+    `The agent of ${directory} was restored on another computer at ${new Date(since).toISOString()} and now belongs there. An agent never runs on two computers. To move it back here, stop that agent and restore the newest backup into another folder: askee recovery restore`,
     { directory, since },
   )
 }

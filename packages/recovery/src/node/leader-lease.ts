@@ -112,7 +112,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       hasEnded = true
       logger.error(
         { places: Object.fromEntries(problems) },
-        'the leader lease was not renewed in time at most backup targets. The standby may take over, so this machine stops working until that is settled',
+        'the leader lease was not renewed in time at most backup targets. The standby may take over, so this computer stops working until that is settled',
       )
       end()
     }
@@ -302,7 +302,7 @@ export function openLeaderLease(base: NodeContext, end: () => void): LeaderLease
       ...node,
       sign(message) {
         const refuse = (): never => {
-          throw new AskeeError('agent/not-the-node', 'another machine may be this node now')
+          throw new AskeeError('agent/not-the-node', 'another computer may run this agent now')
         }
         if (!isPrimary()) refuse()
         const signature = node.sign(message)

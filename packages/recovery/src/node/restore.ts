@@ -82,7 +82,7 @@ export async function restoreNode(init: RestoreNodeInit): Promise<RestoredNode> 
       if (!(await target.seesOwner())) continue
       throw new AskeeError(
         'recovery/alive',
-        `${found.generation.node} runs on another machine now: ${target.name} is connected to it. A node never runs on two machines. Stop that agent. If that machine is lost, try again in a few minutes.`,
+        `${found.generation.node} runs on another computer now: ${target.name} is connected to it. An agent never runs on two computers. Stop that agent. If that computer is lost, try again in a few minutes.`,
       )
     }
     // Adopt the appointment, so that this machine competes for the lease with any standby. A host with an older
@@ -123,7 +123,7 @@ export async function restoreFromBackup(
     }
     if (found.generation.entries.some(({ name }) => name === HOSTING_STATE_ENTRY)) {
       problems.add(
-        'the restored node no longer keeps backups for other nodes, because you may have revoked that since the backup. To keep them again: askee recovery keep-for COMPUTER',
+        'the restored agent no longer keeps backups for other computers, because you may have revoked that since the backup. To keep them again: askee recovery keep-for COMPUTER',
       )
     }
     const keys = found.generation.entries.find(({ name }) => name === KEYS_ENTRY_NAME)

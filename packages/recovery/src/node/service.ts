@@ -279,7 +279,7 @@ export function openBackupService(
         const place = await knownSpelling(named, state.places)
         if (getTargetNodeId(place) === place) {
           throw placeError(
-            'by its id alone a new machine could not find it. Name its address, which askee recovery keep-for prints there',
+            'by its ID alone a new computer could not find it. Name its address, which askee recovery keep-for prints there',
           )
         }
         const others = state.places.filter((one) => one.place !== place)
@@ -314,7 +314,7 @@ export function openBackupService(
         const places = all.slice(0, all.length - ((all.length + 1) % 2))
         if (places.length === 0) {
           throw placeError(
-            'a standby needs a place with a backup. First name one that both machines reach: askee recovery use PLACE',
+            'a standby needs a place with a backup. First name one that both computers reach: askee recovery use PLACE',
           )
         }
         await leaderLease.appoint({ id: toHex(random.bytes(16)), at: clock.now(), lease: leaseMs, places })

@@ -56,7 +56,7 @@ export async function runAsStandby(init: RunAsStandbyInit): Promise<RestoredNode
           standBy({ ...init, tell: report }, { ...election, places }),
         )
       }
-      report('no standby is appointed yet. On the node’s machine, run: askee recovery appoint')
+      report('no standby is appointed yet. On the agent’s computer, run: askee recovery appoint')
     } catch (error) {
       signal.throwIfAborted()
       if (errorCode(error) === 'agent/restore-occupied') throw error
@@ -78,13 +78,13 @@ async function standBy(init: RunAsStandbyInit, election: ElectionInit): Promise<
     report(
       isMajority(places.length - failed.length, { lease: appointment.lease, places: places.length })
         ? 'standing by'
-        : `this machine cannot take over, because it cannot write to ${failed.length} of ${places.length} places: ${errorText(failed[0]?.reason)}`,
+        : `this computer cannot take over, because it cannot write to ${failed.length} of ${places.length} places: ${errorText(failed[0]?.reason)}`,
     )
   }
   const stopHeartbeats = systemTimers.every(HEARTBEAT_INTERVAL, sendHeartbeat)
   void sendHeartbeat()
   await awaitLeaseExpiry(election).finally(stopHeartbeats)
-  report('the node is silent: restoring its newest backup')
+  report('the agent is silent: restoring its newest backup')
   const restored = await restoreNode({ ...init, appointment })
   try {
     await takeOver(init, election)

@@ -21,7 +21,10 @@ export function openBackupTarget(
 ): BackupTarget {
   if (getTargetNodeId(name) !== undefined) return openPeerTarget(components, name, key, signal)
   if (isAbsolute(name)) return openFolderTarget(name, key.id)
-  throw new AskeeError('recovery/place', `expected the path of a folder, or a node, received ${name}`)
+  throw new AskeeError(
+    'recovery/place',
+    `expected the path of a folder, or a computer’s ID or address, received ${name}`,
+  )
 }
 
 /** Connections to backup targets, made while no agent is running. Peers are contacted under a temporary identity. */

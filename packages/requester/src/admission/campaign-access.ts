@@ -18,5 +18,6 @@ export function isAdmitted(admission: AdmissionRegistry, campaign: Campaign, nod
 /** @throws AskeeError `admission/STATUS` */
 export function assertAdmitted(admission: AdmissionRegistry, campaign: Campaign, node: NodeId): void {
   const status = admission.statusOf(node, modeOf(admission, campaign))
-  if (status !== 'admitted') throw new AskeeError(`admission/${status}`, 'the job does not admit this node')
+  if (status !== 'admitted')
+    throw new AskeeError(`admission/${status}`, 'the job does not admit this computer')
 }

@@ -165,8 +165,8 @@ export class AdmissionRegistry implements Admission {
       throw new AskeeError(
         'admission/retired',
         this.isTransferred(node)
-          ? `${node} is retired: you moved its standing to ${this.holderOf(node)}`
-          : `${node} is retired: its standing moved to ${before.successor}. It moves back when the volunteer agrees again on the retired computer`,
+          ? `${node} is retired: you moved its membership to ${this.holderOf(node)}`
+          : `${node} is retired: its membership moved to ${before.successor}. It moves back when the volunteer agrees again on the retired computer`,
       )
     const record: MemberRecord = {
       ...(decision === undefined ? before : applyDecision(before, decision, store.invitations.size)),

@@ -135,7 +135,7 @@ export class AdmissionService {
         (node) => !mesh.isConnected(node) && !running.some(({ state }) => Object.hasOwn(state.nodes, node)),
       )
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the records of departed nodes could not be deleted')
+      logger.warn({ error: errorText(error) }, 'the entries of departed computers could not be deleted')
     }
   }
 

@@ -81,9 +81,9 @@ export class StandingMover {
     const holder = this.holderOf(former)
     const [from, to] = [recordOf(holder), recordOf(node)]
     if (from.site || to.site)
-      throw new AskeeError('admission/not-moved', 'the standing of a site cannot move')
+      throw new AskeeError('admission/not-moved', 'the membership of a site cannot move')
     if (holder === node || to.successor !== undefined) {
-      const text = `${node} has this standing already, or is retired. After a theft, name a new identity that has not used the old recovery code`
+      const text = `${node} has this membership already, or is retired. After a theft, name a new identity that has not used the old recovery code`
       throw new AskeeError('admission/not-moved', text)
     }
     const replaced = [...new Set([...(from.replaced ?? []), ...personalitiesOf(from)])]

@@ -16,7 +16,7 @@ export function registerCampaignStatusHandler(ctx: RequesterContext): () => void
   return handleForRegistered(ctx, 'campaignStatus', campaignStatusRequestSchema, (from, request) => {
     const campaign = find(request.campaign)
     if (campaign === undefined || !isActiveWorker(ctx, campaign, from))
-      throw new AskeeError('compute/not-registered', 'the node does not work for this job')
+      throw new AskeeError('compute/not-registered', 'the computer does not work for this job')
     const maxAge = Math.max(MAX_AGE, campaign.state.tasks.length * MAX_AGE_PER_TASK)
     let cached = cache.get(campaign)
     if (cached === undefined || clock.monotonic() - cached.at > maxAge) {

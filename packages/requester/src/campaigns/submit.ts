@@ -107,9 +107,9 @@ export function deriveManifestNonce(secret: string): Uint8Array {
 
 /** Rejects options that conflict with a checker, under which each result comes from a single node. */
 export function assertOptionsAllowChecker({ assurance, engines }: Spec, hasExecutor: boolean): void {
-  if (!hasExecutor) throw invalid('check: this node has no sandbox for checkers')
+  if (!hasExecutor) throw invalid('check: this computer has no sandbox for checkers')
   const other = assurance === 'adaptive' ? 'assurance adaptive' : engines === 'diverse' && 'engines diverse'
-  if (other) throw invalid(`check: one node computes each task; leave out ${other}`)
+  if (other) throw invalid(`check: one computer computes each task; leave out ${other}`)
 }
 
 /**
@@ -120,7 +120,7 @@ export function assertOptionsAllowChecker({ assurance, engines }: Spec, hasExecu
 export function withZkProofVerifier(spec: Spec, prover: Pick<Prover, 'hindrance'> | undefined): Spec {
   if (spec.check !== undefined)
     throw invalid('prove: a checker sees answers, which are not shown; leave out check')
-  const hindrance = prover === undefined ? 'this node has no proof verifier' : prover.hindrance()
+  const hindrance = prover === undefined ? 'this computer has no proof verifier' : prover.hindrance()
   if (hindrance !== null)
     throw new AskeeError('proofs/unavailable', `no proof could be verified here: ${hindrance}`)
   const { resources } = spec

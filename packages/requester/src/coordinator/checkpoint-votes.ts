@@ -37,7 +37,7 @@ export class CheckpointVotes {
   /**
    * Records a replica's checkpoint report as a vote.
    * @param now monotonic time
-   * @param isHandover whether the node is stopping, and so cannot wait for the pause between its uploads
+   * @param isHandover whether the agent is stopping, and so cannot wait for the pause between its uploads
    * @returns the checkpoint if the caller should now download it from the lease's node and then call `downloaded`
    */
   add(

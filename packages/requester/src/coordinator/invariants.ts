@@ -15,7 +15,7 @@ export function findViolation(
       return `task ${effect.task} was accepted without a quorum`
     if (effect.type !== 'assign') continue
     if (state.isHeld) return 'a held campaign assigned a lease'
-    if (event.type === 'assign' && state.nodes[effect.node]?.accused) return 'an accused node got a lease'
+    if (event.type === 'assign' && state.nodes[effect.node]?.accused) return 'an accused computer got a lease'
   }
   for (const key of changes) {
     const task = key.startsWith('task/') ? state.tasks[Number(key.slice('task/'.length))] : undefined
@@ -28,7 +28,7 @@ export function findViolation(
   const held = state.leases
     .values()
     .reduce((sum, { stage, away }) => sum + Number(stage === 'live' && !away), 0)
-  return counted === held ? undefined : `the nodes count ${counted} leases, but hold ${held}`
+  return counted === held ? undefined : `the computers count ${counted} leases, but hold ${held}`
 }
 
 function lacksQuorum({ state, verification }: StepContext, index: number): boolean {
@@ -44,6 +44,6 @@ function lacksQuorum({ state, verification }: StepContext, index: number): boole
 function checkTask({ state }: StepContext, task: TaskRecord): string | undefined {
   const leases = leasesOf(state, task)
   if (leases.length < task.leases.length) return 'lists a lease that does not exist'
-  if (new Set(leases.map(({ node }) => node)).size < leases.length) return 'has two leases on one node'
+  if (new Set(leases.map(({ node }) => node)).size < leases.length) return 'has two leases on one computer'
   return task.status === 'undecidable' && leases.length > 0 ? 'has ended, but has a lease' : undefined
 }

@@ -118,12 +118,12 @@ async function acceptOffer(
   if (isFromFuture(manifest, clock.now()))
     throw new AskeeError('compute/future', 'the job was created in the future: a clock was set back')
   if (capabilities.memoryBytes < required.memoryBytes)
-    throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
+    throw new AskeeError('compute/capability', 'the computer has less memory than a task needs')
   const missing = missingFeatures(requiredFeatures(manifest), features)
   if (missing.length > 0)
     throw new AskeeError(
       'compute/needs',
-      `the node lacks features that the tasks need: ${missing.join(', ')}`,
+      `the computer lacks features that the tasks need: ${missing.join(', ')}`,
     )
   const { predecessors } = ctx.admission.lineageOf(from)
   // A node inherits the accusations of its predecessors.
@@ -133,10 +133,10 @@ async function acceptOffer(
       await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node })
   }
   if (lineage.some((node) => campaign.state.nodes[node]?.accused))
-    throw new AskeeError('compute/excluded', 'the node was proven wrong in this job')
+    throw new AskeeError('compute/excluded', 'the computer was proven wrong in this job')
   const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
   if (ctx.mayWork && !ctx.mayWork(from) && !isAuditable)
-    throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
+    throw new AskeeError('compute/quarantined', 'the computer is in quarantine and gets no new work')
   const checkCapacity = (): NodeId | null =>
     Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, ctx.init.maxNodes)
   checkCapacity()
@@ -153,7 +153,7 @@ async function acceptOffer(
   const reputation = ctx.reputation.of(from)
   if (reputation < minReputation) {
     turnAway(ctx, campaign, from, 'disreputable')
-    const text = `the job needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
+    const text = `the job needs a reputation of ${minReputation}; the computer has ${reputation.toFixed(3)}`
     throw new AskeeError('compute/reputation', text)
   }
   const { minVersion } = campaign.state.config
@@ -219,7 +219,7 @@ async function assertSoftware(
   version: string,
 ): Promise<void> {
   if (!offer.features.includes('claims' satisfies ProtocolFeature))
-    throw new AskeeError('compute/claims', 'the node is too old to report its software')
+    throw new AskeeError('compute/claims', 'the computer is too old to report its software')
   const challenge = random.bytes(CHALLENGE_BYTES)
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims
   const question = encode({ v: 1, challenge })
@@ -232,7 +232,7 @@ function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   if (countNodes(state) < maxNodes) return null
   const gone = state.absent.values().find((id) => canEvictNode(state.nodes[id] as NodeRecord))
   if (gone !== undefined) return gone
-  throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this job already`)
+  throw new AskeeError('compute/enough-nodes', `${maxNodes} computers work for this job already`)
 }
 
 /** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */

@@ -7,7 +7,7 @@ export function registerLostWorkHandler(ctx: RequesterContext): () => void {
   return handleForRegistered(ctx, 'lostWork', lostWorkReportSchema, (from, report) => {
     const campaign = ctx.find(report.campaign)
     if (campaign?.state.phase !== 'running' || campaign.state.nodes[from]?.accused !== false)
-      throw new AskeeError('compute/not-registered', 'the node does not work for this job')
+      throw new AskeeError('compute/not-registered', 'the computer does not work for this job')
     // The report cannot be verified, so it is bounded and only displayed.
     const cpuTime = Math.min(report.cpuTime, campaign.state.config.wallTime)
     const now = ctx.clock.now()

@@ -103,7 +103,7 @@ export class ResultChecker {
 
   async #verify(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
     const { prover, clock, logger } = this.#ctx
-    if (prover === undefined) throw new Error('this node has no proof verifier')
+    if (prover === undefined) throw new Error('this computer has no proof verifier')
     if (clock.now() > claim.deadline) return { verdict: 'wrong', remark: 'the proof came after the deadline' }
     for (let attempt = 1; ; attempt++) {
       try {
@@ -144,7 +144,7 @@ export class ResultChecker {
   /** Returns the requester's own sandbox, starting it on first use. Rejects if none is configured. */
   executor(): Promise<Executor> {
     const { checkExecutor: executor } = this.#ctx
-    if (executor === undefined) return Promise.reject(new Error('this node has no sandbox for checkers'))
+    if (executor === undefined) return Promise.reject(new Error('this computer has no sandbox for checkers'))
     this.#started ??= executor.start().then(() => executor)
     return this.#started
   }

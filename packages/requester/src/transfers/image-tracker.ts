@@ -99,7 +99,7 @@ export function registerImageTracker(
     const now = clock.now()
     const hasData = campaign && (kind === 'program' || sharedImageOf(campaign.signed.manifest))
     if (!hasData || !isActiveWorker(ctx, campaign, from))
-      throw new AskeeError('compute/not-registered', 'the node does not work for a job with such data')
+      throw new AskeeError('compute/not-registered', 'the computer does not work for a job with such data')
     const create = () => new Swarm((node) => isActiveWorker(ctx, campaign, node))
     const swarm = getOrInsert(swarms[kind], campaign, create)
     const before = swarm.report(from, question.missing)

@@ -107,9 +107,9 @@ export function listFailures(report: Omit<RevocationReport, 'passed'>): string[]
     [(report.leftProcesses ?? 0) === 0, 'A task went on computing.'],
     [
       killMs.p99 < limits.killMs,
-      `Killing the work took ${killMs.p99} ms; the limit is ${limits.killMs} ms. All ${nodes + 1} agents share this machine: if they overload it, use fewer --nodes.`,
+      `Killing the work took ${killMs.p99} ms; the limit is ${limits.killMs} ms. All ${nodes + 1} agents share this computer: if they overload it, use fewer --nodes.`,
     ],
-    [meshMs.max < limits.meshMs, `A node accepted a revoked token for ${meshMs.max} ms.`],
+    [meshMs.max < limits.meshMs, `A computer accepted a revoked token for ${meshMs.max} ms.`],
     [report.recorded === report.rounds, 'A revocation is missing from the history.'],
     [report.accused === 0, 'A volunteer was accused.'],
   ]
@@ -123,7 +123,7 @@ export function createInterruptedError(rounds: readonly RevocationRound[], asked
   const seen =
     rounds.length === 0
       ? ''
-      : ` In these: killed after ${kill.p50} ms (median), ${kill.max} ms at most; refused by every node after ${mesh.max} ms at most; files left: ${Math.max(...rounds.map(({ filesAfter }) => filesAfter))}.`
+      : ` In these: killed after ${kill.p50} ms (median), ${kill.max} ms at most; refused by every computer after ${mesh.max} ms at most; files left: ${Math.max(...rounds.map(({ filesAfter }) => filesAfter))}.`
   return new AskeeError(
     'simulate/interrupted',
     `interrupted after ${rounds.length} of ${asked} revocations, so there is no verdict.${seen} Fewer: --rounds N`,

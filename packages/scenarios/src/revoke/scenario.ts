@@ -178,7 +178,7 @@ async function countNodesAcceptingToken(nodes: readonly FleetAgent[], token: str
 
 async function untilRefusedByAll(nodes: readonly FleetAgent[], token: string, signal: AbortSignal) {
   let left = nodes.length
-  const what = () => `every node refuses the token (${left} of ${nodes.length} still take it)`
+  const what = () => `every computer refuses the token (${left} of ${nodes.length} still take it)`
   await poll(what, signal, async () => {
     left = await countNodesAcceptingToken(nodes, token)
     return left === 0 ? true : undefined

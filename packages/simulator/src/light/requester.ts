@@ -117,7 +117,7 @@ export class Requester implements AttackerViewOfRequester {
   describe(): string {
     const { open, retry, nodes, config } = this.#state
     const ready = Object.values(nodes).filter(({ present, accused }) => present && !accused).length
-    return `${config.campaign}: ${open} of ${config.count} tasks undecided, ${retry.size} of them without enough nodes; ${ready} nodes are there`
+    return `${config.campaign}: ${open} of ${config.count} tasks undecided, ${retry.size} of them without enough computers; ${ready} computers are there`
   }
 
   holdersOf(campaign: CampaignId, index: number): readonly NodeId[] {

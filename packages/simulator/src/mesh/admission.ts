@@ -140,6 +140,6 @@ export class SimulatedAdmission {
 
   #violated(node: NodeId | undefined, what: string): void {
     const { world, volunteers } = this.#requester
-    world.violated(`${node === undefined ? 'any node' : volunteers.get(node)?.name} ${what}`)
+    world.violated(`${node === undefined ? 'any computer' : volunteers.get(node)?.name} ${what}`)
   }
 }

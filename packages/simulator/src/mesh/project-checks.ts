@@ -166,7 +166,7 @@ export class ProjectChecks {
     const isOwnFaulty = this.#volunteers.some(({ name, cheater }) => cheater && this.#own.includes(name))
     // Only a sample of an own machine's results is checked.
     if (wrong > 0 && isOwnFaulty && report.accused.length > 0)
-      world.violated(`${wrong} results stay wrong, although the faulty machine was caught`)
+      world.violated(`${wrong} results stay wrong, although the faulty computer was caught`)
     if (wrong > 0 && !isOwnFaulty && liars <= (job.assurance === 'adaptive' ? 0 : job.f))
       world.violated(`${liars} liars were enough for a wrong result`)
     for (const { index, state, reason } of report.tasks) {

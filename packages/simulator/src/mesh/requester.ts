@@ -182,7 +182,7 @@ export class SimulatedRequester extends Computer<Requester> {
       },
     )
     requester.admission.setMoveHandler((from, to) => {
-      this.world.log(this.name, `moves the standing of ${this.volunteers.get(to)?.name}`)
+      this.world.log(this.name, `moves the membership of ${this.volunteers.get(to)?.name}`)
       this.#trust.move(from, to)
       return { tasks: 0, taskTime: 0 }
     })

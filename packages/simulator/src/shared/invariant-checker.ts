@@ -105,7 +105,9 @@ export class InvariantChecker {
     if (output === correctResultDigest(task)) return
     const liars = this.#lies.get(campaign)?.get(output)?.size ?? 0
     if (this.#assurance !== 'adaptive' && liars <= this.#f)
-      this.violated(`${liars} nodes were enough for a wrong result of task ${task} in campaign ${campaign}`)
+      this.violated(
+        `${liars} computers were enough for a wrong result of task ${task} in campaign ${campaign}`,
+      )
   }
 
   /** Records that the requester has reopened a task, after which its result may change. */

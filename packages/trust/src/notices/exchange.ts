@@ -164,13 +164,13 @@ export function createNoticeExchange(components: NoticeExchangeComponents): Noti
     announceProof: (node) => announce(node, true),
     follow(requester) {
       if (requester === identity.id)
-        throw new AskeeError('trust/self', 'that is the id of this node; give the id of another requester')
+        throw new AskeeError('trust/self', 'that is the ID of this computer; give the ID of another project')
       trust.notices.followed.add(requester)
       ask(new Set([...store.refresh(), requester]))
     },
     unfollow(requester) {
       if (!store.following.has(requester))
-        throw new AskeeError('trust/not-followed', `this node does not follow ${requester}`)
+        throw new AskeeError('trust/not-followed', `this computer does not follow ${requester}`)
       if (store.sourceOf(requester) === 'fleet')
         throw new AskeeError('trust/fleet', `${requester} is followed while the fleet's policy names it`)
       trust.notices.followed.delete(requester)

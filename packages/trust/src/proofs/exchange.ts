@@ -104,7 +104,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
   const accept = (bytes: Uint8Array): boolean => {
     const proof = decodeAndVerifyProof(bytes, kinds)
     if (!store.isolate(proof)) return false
-    logger.info({ node: proof.node, kind: proof.kind }, 'a node was proven to contradict itself')
+    logger.info({ node: proof.node, kind: proof.kind }, 'a computer was proven to contradict itself')
     return true
   }
 

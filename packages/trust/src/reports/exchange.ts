@@ -128,7 +128,7 @@ export function createReportExchange(components: ReportExchangeComponents): Repo
       last = clock.monotonic()
       await mesh.publish(REPORTS_TOPIC, report)
     } catch (error) {
-      logger.debug({ error: errorText(error) }, 'the report about other nodes was not published')
+      logger.debug({ error: errorText(error) }, 'the report about other computers was not published')
     }
   }
 

@@ -313,7 +313,7 @@ export class SavedTaskStore {
       return true
     } catch (error) {
       if (!this.#unwritten.has(lease))
-        logger.warn({ error: errorText(error) }, 'the record of a checkpoint could not be updated')
+        logger.warn({ error: errorText(error) }, 'the details of a checkpoint could not be updated')
       this.#unwritten.set(lease, record)
       return false
     }

@@ -180,7 +180,8 @@ export class ImageSwarm {
 
   async #respond({ from, body }: MeshRequest): Promise<Uint8Array> {
     const { clock, blocks, bandwidth } = this.#context
-    if (this.#seeded.size === 0) throw new AskeeError('compute/not-offered', 'this node has no shared data')
+    if (this.#seeded.size === 0)
+      throw new AskeeError('compute/not-offered', 'this computer has no shared data')
     const request = decode(body, imageChunksRequestSchema, PROTOCOL_LIMITS.chunks.maxRequestBytes)
     const { campaign, node, expires, signer } = verifyImageAccessTicket(request.ticket)
     const image = this.#seeded.get(campaign)

@@ -71,7 +71,7 @@ export async function executeLease(
     if (cannotBeSaved && clock.now() + gated.limitsOf(permit).cpuTime > context.init.endsAt)
       throw new AskeeError(
         VOLUNTEER_TIME_LIMIT_CODE,
-        'the task has no checkpoints, and may outlast this node',
+        'the task has no checkpoints, and may outlast this agent',
       )
     const { outcome, spent, ...origin } = await new TaskRun(context, task).run(onStart)
     if (outcome.kind === 'completed') spooled = outcome.spooled

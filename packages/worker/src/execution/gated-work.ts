@@ -212,7 +212,7 @@ export class ConsentCheckedOperations {
   ): Promise<Uint8Array> {
     const { prover, slots, processors } = this.#components
     const { resources } = this.check(permit)
-    if (prover === undefined) throw new AskeeError('proofs/unavailable', 'this node has no prover')
+    if (prover === undefined) throw new AskeeError('proofs/unavailable', 'this computer has no prover')
     const cpuPercent = taskCpuPercent(resources.cpuPercentMax, slots, processors)
     const limits = { wallTime, cpuPercent, processBytes: resources.ramMbMax * MIB }
     return prover.generateZKProof(claim, answer, limits, follow)

@@ -413,7 +413,10 @@ export class TaskRun {
       throw new AskeeError(VOLUNTEER_TIME_LIMIT_CODE, 'the task needs more time than the consent allows')
     }
     if (code === 'fault/host-memory' && own.processBytes < memoryBytes) {
-      throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, 'the task needs more memory than this machine allows')
+      throw new AskeeError(
+        VOLUNTEER_MEMORY_LIMIT_CODE,
+        'the task needs more memory than this computer allows',
+      )
     }
   }
 }

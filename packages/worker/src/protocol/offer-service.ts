@@ -197,7 +197,7 @@ export class OfferService {
   #findObstacle({ id, manifest }: SignedManifest): AskeeError | undefined {
     const { prover, logger, init } = this.#context
     if (getRequiredConsentLimits(manifest).memoryBytes > init.memoryBytes)
-      return new AskeeError('compute/capability', 'the node has less memory than a task needs')
+      return new AskeeError('compute/capability', 'the computer has less memory than a task needs')
     const hindrance = requiresZkProof(manifest) ? prover?.hindrance() : null
     if (hindrance === null) return undefined
     if (this.#unproven !== id) logger.warn({ campaign: id }, `no answers can be proven here: ${hindrance}`)
@@ -227,7 +227,7 @@ export class OfferService {
       if (!CLOCK_SKEW_CODES.test(String((error as { details?: { code?: unknown } }).details?.code))) return
       logger.warn(
         { requester },
-        'no work from this node: its clock and this machine’s differ by more than five minutes',
+        'no work from this project: its clock and this computer’s differ by more than five minutes',
       )
     } finally {
       this.#inFlight.delete(signed.id)

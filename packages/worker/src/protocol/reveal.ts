@@ -22,7 +22,7 @@ export async function revealResults(
   campaign: CampaignId,
   requested: readonly LeaseId[],
 ): Promise<RevealResponseMessage> {
-  if (context.isAwaitingWitness?.()) throw new AskeeError('compute/busy', 'this node is still starting')
+  if (context.isAwaitingWitness?.()) throw new AskeeError('compute/busy', 'this agent is still starting')
   const { clock, leases, leaseData } = context
   const now = clock.now()
   const refused = findEnded(context, from, requested)

@@ -43,7 +43,8 @@ export function createPartnerAlarms(components: Components): AlarmSource {
 
   function listImpostors(node: NodeId, { at, cause }: MarkerAlarm): Alarm[] {
     const holder = admission.holderOf(node)
-    const moved = holder === node ? [] : [`A recovery code has since moved its standing to ${holder}.`]
+    const moved =
+      holder === node ? [] : [`A recovery code has since moved its reputation and membership to ${holder}.`]
     const shared = { node, at, details: [EVIDENCE[cause], ...moved] }
     const isProject =
       suspectedProjects.consentsOf(node).length > 0 ||

@@ -12,7 +12,7 @@ export async function acceptAuditState(
   const { health, checkpointing } = audit.watch
   health.assertHeld()
   // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
-  const suspended = consents.suspendAfterRestore('its record comes from an older state of this node')
+  const suspended = consents.suspendAfterRestore('it comes from an older state of this computer')
   await health.accept(reason)
   checkpointing.sign()
   await checkpointing.cosign()

@@ -31,10 +31,10 @@ export function createBehaviorHandlers(
       const [node, other] = [...new Set([...partners, ...mapped])].filter((one) => one.includes(id))
       if (node === undefined) {
         if (markers === null) return []
-        throw new AskeeError('behavior/no-alarm', `there is no alarm about a node ${id}`)
+        throw new AskeeError('behavior/no-alarm', `there is no alarm about a computer ${id}`)
       }
       if (other !== undefined)
-        throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${node}, ${other}`)
+        throw new AskeeError('behavior/ambiguous-node', `${id} matches several computers: ${node}, ${other}`)
       await dismissBehaviorAlarm(components, node)
       return behavior()
     },

@@ -31,7 +31,7 @@ export function applyIsolationTiers(
     mayFollow: (work) => tierOf(work) === 1,
     consents: createSuspendableGate(gate, (work) =>
       tierOf(work) === 3 && containment() === 'process'
-        ? 'its requester behaves anomalously, and this machine does not contain tasks'
+        ? 'its requester behaves anomalously, and this computer does not contain tasks'
         : undefined,
     ),
   }

@@ -75,7 +75,7 @@ export class ConsentDataEraser {
     const own: Digest[] = []
     for await (const digest of requester.listBlocks()) own.push(digest)
     const erased = await blocks.removeAllBut(() => [...own, ...holdings.digests()])
-    const reason = 'the restored consents have no record of these blocks'
+    const reason = 'the restored consents do not list these blocks'
     if (erased > 0) consents.history.write('erased', 'all', 'done', { blocks: erased, shared: 0, reason })
     holdings.complete()
   }

@@ -16,7 +16,7 @@ export function createSuspendableGate(
       const permissions = gate.check(consentId, question)
       const why = reason(question)
       if (why !== undefined)
-        throw new AskeeError('consent/suspended', `work is suspended on this node: ${why}`)
+        throw new AskeeError('consent/suspended', `work is suspended on this computer: ${why}`)
       return permissions
     },
     hasEnded: (consentId) => gate.hasEnded(consentId),

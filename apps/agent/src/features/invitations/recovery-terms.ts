@@ -25,7 +25,7 @@ export function openRecoveryTerms(
     isProject = true
     logger.info(
       {},
-      "this project keeps its volunteers' encrypted fragments; to stop that: askee personality fragments off",
+      "this project keeps its volunteers' encrypted backups; to stop that: askee personality fragments off",
     )
     try {
       file.write(true)

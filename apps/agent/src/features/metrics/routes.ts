@@ -62,7 +62,7 @@ function metricsOf(components: Components): string[] {
   const alarms = components.alarms.list()
   return [
     gauge('askee_info', 'Version and engine.', [[{ version: AGENT_VERSION, engine, tier }, 1]]),
-    gauge('askee_state', 'Whether this machine works now: 1 for its state, 0 for the others.', states),
+    gauge('askee_state', 'Whether this computer works now: 1 for its state, 0 for the others.', states),
     counter('askee_tasks_completed_total', 'Tasks completed since the agent started.', completed),
     counter('askee_tasks_failed_total', 'Tasks that failed here since the agent started.', failed),
     counter('askee_tasks_refused_total', 'Tasks refused since the agent started.', refused),
@@ -70,7 +70,7 @@ function metricsOf(components: Components): string[] {
     gauge('askee_slots', 'Tasks that may run at once.', slots),
     counter('askee_credit_fuel_total', 'Agreed work for others, in units of fuel.', fuel),
     gauge('askee_consents_live', 'Consents under which work may be done.', live.length),
-    gauge('askee_campaigns_running', 'Running campaigns of this node.', campaigns.length),
+    gauge('askee_campaigns_running', 'Running campaigns of this computer.', campaigns.length),
     gauge(
       'askee_alarms',
       'Open alarms, by kind.',
@@ -79,7 +79,11 @@ function metricsOf(components: Components): string[] {
     expiryMetric(components.expiries.list()),
     ...jobMetrics(jobs),
     ...behaviorMetrics(components.markers),
-    gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),
+    gauge(
+      'askee_nodes_trusted',
+      'Computers whose results have been right for a long time.',
+      trust.trusted.size,
+    ),
     gauge('askee_peers', 'Connected peers.', mesh.peers().length),
     ...networkMetrics(mesh),
     gauge(
@@ -122,7 +126,7 @@ function jobMetrics(jobs: readonly QueuedJob[]): string[] {
   return [
     gauge(
       'askee_jobs',
-      'Stored jobs of this node, by state.',
+      'Stored jobs of this computer, by state.',
       JOB_STATES.map((state) => [{ state }, jobs.filter((job) => job.state === state).length]),
     ),
     gauge(
@@ -146,7 +150,7 @@ function networkMetrics(mesh: Components['mesh']): string[] {
     gauge('askee_peers_limit', 'Peers that may be connected at once.', limit),
     counter(
       'askee_peers_refused_total',
-      'Peers that were refused or evicted because the node was full.',
+      'Peers that were refused or evicted because the computer was full.',
       refused,
     ),
   ]
@@ -198,15 +202,15 @@ function personalityMetrics(personality: PersonalityService): string[] {
     ),
     gauge(
       'askee_fragments_kept',
-      'Nodes that keep a fragment of this personality, from which it can be found again.',
+      'Computers that keep a fragment of this personality, from which it can be found again.',
       own.map(({ kind, holders }) => [{ kind }, holders.length]),
     ),
     gauge(
       'askee_fragments_wanted',
-      'Nodes that should keep a fragment of this personality.',
+      'Computers that should keep a fragment of this personality.',
       own.map(({ kind, wanted }) => [{ kind }, wanted]),
     ),
-    gauge('askee_fragments_others_bytes', 'Memory used by the fragments of other nodes.', others.bytes),
+    gauge('askee_fragments_others_bytes', 'Memory used by the fragments of other computers.', others.bytes),
   ]
 }
 

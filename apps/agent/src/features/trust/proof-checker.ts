@@ -81,7 +81,7 @@ export function createProofChecker(components: ProofCheckerComponents): Startabl
         throw new AskeeError('trust/no-sandbox', "an unknown peer's program needs the system's sandbox")
       const { node, campaign } = await verifyFraudProof(proof, withLimits(executor))
       trust.convict({ node, at: Math.min(campaign.manifest.deadline, clock.now()) })
-      logger.info({ issuer, node }, 'a node was proven to have given another requester a wrong result')
+      logger.info({ issuer, node }, 'a computer was proven to have given another requester a wrong result')
     } finally {
       running = undefined
       await executor.stop()

@@ -64,7 +64,7 @@ export function createProofPublisher(components: ProofPublisherComponents): Proo
       const proof = read(id, accused.find((one) => one.node === node && one.proof !== undefined)?.proof)
       if (proof !== undefined) return proof
     }
-    throw new AskeeError('trust/no-proof', 'this node has published no such proof')
+    throw new AskeeError('trust/no-proof', 'this computer has published no such proof')
   }
 
   return {

@@ -79,7 +79,7 @@ export function createTrustHandlers({
       const { node } = trust.find(params.node)
       const proof = await newestProof(requester, node)
       if (proof !== undefined) return proof
-      const text = `this node has no proof for others that ${node} gave a wrong result`
+      const text = `this computer has no proof for others that ${node} gave a wrong result`
       throw new AskeeError('trust/no-proof', text)
     },
   }
@@ -90,7 +90,7 @@ function parseNodeId(id: string): NodeId {
     publicKeyFromNodeId(id)
     return id as NodeId
   } catch (cause) {
-    const text = "expected the whole id of a node, as 'askee status' prints it on that computer"
+    const text = "expected a computer's whole ID, as 'askee status' prints it on that computer"
     throw new AskeeError('trust/node-id', text, {}, { cause })
   }
 }

@@ -39,8 +39,8 @@ it('MON-6 quarantines the node that an attacked site is mapped to, across a rest
   writeFileSync(join(logs, 'events.jsonl'), toJsonLines(events))
   const { stdout, stderr } = await attach()
   expect(stdout).toContain(`${shop} is DEMOTED`)
-  expect(stdout).toContain(`blog: as usual\n  node ${blog}\n`)
-  expect(stderr).toContain('mapped to no node: wiki')
+  expect(stdout).toContain(`blog: as usual\n  computer ${blog}\n`)
+  expect(stderr).toContain('mapped to no computer: wiki')
   const { zone, changes } = await client.trustHistory(shop)
   expect([zone, changes.at(-1)?.cause]).toEqual(['quarantined', 'telemetry'])
 

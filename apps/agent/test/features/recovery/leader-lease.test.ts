@@ -93,7 +93,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   renameSync(place, `${place}-gone`)
   mkdirSync(place)
   await expect.poll(() => second.end).toHaveBeenCalledOnce()
-  expect(second.sign).toThrow('another machine may be this node now')
+  expect(second.sign).toThrow('another computer may run this agent now')
   await second.leaderLease.close()
   rmdirSync(place)
   renameSync(`${place}-gone`, place)
@@ -101,7 +101,7 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   await expect(third.leaderLease.begin(AbortSignal.timeout(LEASE))).rejects.toThrow('aborted')
   await third.leaderLease.begin()
   expect(third.sign()).toBe(64)
-  expect(second.sign).toThrow('another machine may be this node now')
+  expect(second.sign).toThrow('another computer may run this agent now')
 })
 
 it('REC-1 once its standby is dismissed, the primary keeps signing even if the backup targets are unreachable', async () => {

@@ -20,6 +20,7 @@ import {
 } from '../../background/saved-options.ts'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { followAgentLoad, tuneGarbageCollection } from '../../garbage-collection.ts'
+import { tailorTo } from '../../terminal/details.ts'
 import { printHint } from '../../terminal/hints.ts'
 import {
   ignoreStdoutFailures,
@@ -262,7 +263,8 @@ export async function runAgent(
   if (options.json === true) {
     printJson({ node: agent.node, addresses: agent.mesh.addresses(), socket: agent.socket })
   } else {
-    printToStdout(`node ${agent.node}\n${agent.mesh.addresses().join('\n')}\ncontrol socket ${agent.socket}`)
+    const lines = [`node ${agent.node}`, agent.mesh.addresses().join('\n'), `control socket ${agent.socket}`]
+    printToStdout(tailorTo('stdout', lines.join('\n')))
     if (process.stderr.isTTY)
       printHint('\nThe agent is ready. Ctrl-C stops it. In another terminal, askee why says what it does.')
   }

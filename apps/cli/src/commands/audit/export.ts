@@ -115,14 +115,14 @@ export function createVerifyExportCommand(): Command {
         printNote(
           errorCode(error) === 'audit/content-missing'
             ? 'The log was already incomplete at the time of the export: a content is missing, and no purge or erasure accounts for it.'
-            : 'Do not rely on this file: it was changed, truncated or never complete. Ask for it again, and compare its SHA-256 with the one in the log of the node (audit.exported).',
+            : 'Do not rely on this file: it was changed, truncated or never complete. Ask for it again, and compare its SHA-256 with the one in that computer’s audit log (audit.exported).',
         )
         throw error
       }
       if (options.json === true) printJson(summary(verified, options.entries === true))
       else printToStdout(exportText(verified))
       if (options.node === undefined) {
-        printNote('The file names its own node. To check that it is the node you expect, use --node ID.')
+        printNote('The file names its own computer. To check that it is the one you expect, use --node ID.')
       }
     })
 }

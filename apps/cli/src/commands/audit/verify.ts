@@ -63,11 +63,11 @@ export function formatVerification(verified: AuditVerificationView): string {
 }
 
 function witnessesText({ asked, answered, witnesses }: AuditVerificationView): string {
-  if (asked === 0) return 'NONE REACHED: this node has no peers to ask'
-  if (answered === 0) return `NONE REACHED: ${formatCount(asked, 'node')} connected, none answered`
+  if (asked === 0) return 'NONE REACHED: this computer has no peers to ask'
+  if (answered === 0) return `NONE REACHED: ${formatCount(asked, 'computer')} connected, none answered`
   if (witnesses.length === 0)
-    return `${formatCount(answered, 'node')} answered, none had kept a checkpoint of this log before now`
-  return `compared with the checkpoints kept by ${formatCount(witnesses.length, 'node')} of ${answered} that answered`
+    return `${formatCount(answered, 'computer')} answered, none had kept a checkpoint of this log before now`
+  return `compared with the checkpoints kept by ${formatCount(witnesses.length, 'computer')} of ${answered} that answered`
 }
 
 /** Explains what was verified, what could not be verified, and what to do next. */
@@ -77,26 +77,27 @@ function verdictText(verified: AuditVerificationView): string {
   if (verdict === 'changed')
     return isKeyUnknown ? `First compare the key with your note. If it is right:\n${CHANGED}` : CHANGED
   const noted = sealed === null ? [] : [sealedText(sealed, key)]
-  const here = 'Verified on this machine alone: all entries, hashes, checkpoints and contents are consistent.'
+  const here =
+    'Verified on this computer alone: all entries, hashes, checkpoints and contents are consistent.'
   const todo =
-    'Connect to other nodes (askee status shows how many there are), let the agent run for a minute, and verify again.'
+    'Connect to other computers (askee status shows how many there are), let the agent run for a minute, and verify again.'
   if (sealed !== null && sealed.next !== key) return [here, ...noted, SEAL_MISSING].join('\n')
   if (verdict === 'unwitnessed') {
     const reached = answered === 0 ? 'no witness could be reached, and ' : ''
-    const warning = `NOT CONFIRMED: ${reached}no other node has ever cosigned this log, so whoever owns this machine could have rewritten all of it.`
+    const warning = `NOT CONFIRMED: ${reached}no other computer has ever cosigned this log, so whoever owns this computer could have rewritten all of it.`
     const noteKey = `Or note today's audit key elsewhere, once. From tomorrow on (or from the next askee keys rotate audit) this command shows whether the log was changed: askee audit verify --key ${key}`
     return [here, warning, ...noted, todo, ...(key === null || sealed !== null ? [] : [noteKey])].join('\n')
   }
   const after = entries - Math.max(cosigned?.size ?? 0, sealed?.size ?? 0)
   const last = after === 1 ? 'entry' : `${after} entries`
-  const unseen = after === 0 ? [] : [`Nothing outside of this machine confirms the last ${last} yet.`]
+  const unseen = after === 0 ? [] : [`Nothing outside of this computer confirms the last ${last} yet.`]
   if (witnesses.length > 0) return ['nothing was changed', ...noted, ...unseen].join('\n')
   if (cosigned === null) return [here, ...noted, ...unseen].join('\n')
   return [
     here,
     ...noted,
-    `The first ${cosigned.size} entries match what other nodes cosigned earlier.`,
-    `NOT VERIFIED NOW: other nodes may know a newer state of this log, for example if an old copy was restored; ${answered === 0 ? 'no witness could be reached' : 'no node that answered has a checkpoint of it'}.`,
+    `The first ${cosigned.size} entries match what other computers cosigned earlier.`,
+    `NOT VERIFIED NOW: other computers may know a newer state of this log, for example if an old copy was restored; ${answered === 0 ? 'no witness could be reached' : 'no computer that answered has a checkpoint of it'}.`,
     ...unseen,
     todo,
   ].join('\n')
@@ -118,7 +119,7 @@ const SEAL_MISSING =
   "NOT CONFIRMED: all later entries, because the next seal is missing. This is expected after keys emergency, paranoid mode or a restore, or if the agent log says that sealing failed. If none of these happened on that day, this log was rewritten from that point on. Note today's key: askee keys list"
 
 const CHANGED =
-  'THIS LOG WAS CHANGED, or other nodes know a longer version of it. Change nothing on this machine. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. Each finding is explained in askee help operators/keys#what-a-finding-means'
+  'THIS LOG WAS CHANGED, or other computers know a longer version of it. Change nothing on this computer. Copy its data directory as evidence; askee audit export FILE --reason TEXT saves what can still be proven. Find out who had access. Each finding is explained in askee help operators/keys#what-a-finding-means'
 
 function findingsTable(findings: AuditVerificationView['findings']): string {
   return formatTable(

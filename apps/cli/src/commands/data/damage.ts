@@ -18,7 +18,7 @@ const OUTCOMES: Readonly<Record<DamageView['outcome'], string>> = {
 /** One line for each damaged file, with what was lost and what the user should do. */
 export function formatDamage(damage: readonly DamageView[] = []): string[] {
   return damage.map(({ file, content, outcome, lost }) => {
-    let loss = lost.length === 0 ? '' : ` Records are lost from: ${lost.join(', ')}.`
+    let loss = lost.length === 0 ? '' : ` Data is lost from: ${lost.join(', ')}.`
     if (lost.includes('all')) loss = ' Its contents are lost.'
     return escapeTerminalText(
       `${file} (${content}) was damaged, missing or outdated.${loss} ${OUTCOMES[outcome]}`,

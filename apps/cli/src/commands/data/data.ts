@@ -32,7 +32,7 @@ interface AcceptOptions extends DeviceKeyOptions, JsonOption {
 
 const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
   older: 'is older than the version last seen here',
-  unknown: 'is unknown here: there is no record of its latest version',
+  unknown: 'is unknown here: its latest version is not listed',
   missing: 'is missing; a new one will be created',
   plain: 'is not encrypted, so anybody may have written it; it will be encrypted',
   changed: 'has changed since it was closed',

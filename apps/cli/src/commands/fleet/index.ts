@@ -62,7 +62,7 @@ function createFleetInitCommand(): Command {
       const folder = shellQuote(directory)
       printToStdout(`fleet ${escapeTerminalText(name)} made in ${directory}`)
       printNpxHint(
-        `Start its service: askee fleet serve ${folder}${extractKeyUnlockOptions(process.argv)}\nLet machines in: askee fleet code ${folder} --machines 5`,
+        `Start its service: askee fleet serve ${folder}${extractKeyUnlockOptions(process.argv)}\nLet computers in: askee fleet code ${folder} --machines 5`,
       )
     })
 }
@@ -84,7 +84,7 @@ function createFleetServeCommand(): Command {
       const host = listen.slice(0, end).replace(/^\[|\]$/g, '')
       const init = { ...toAuthorityInit(directory, options), host, port: Number(listen.slice(end + 1)) }
       const service = await serveFleet(init, createLogger('info', {}))
-      const text = `The fleet's service listens on ${host}:${service.port}. Machines reach it at ${at}.`
+      const text = `The fleet's service listens on ${host}:${service.port}. Computers reach it at ${at}.`
       printResult(options, { port: service.port }, text)
       await waitForStop(new Promise(() => undefined))
       await service.close()
@@ -112,7 +112,7 @@ function createFleetAlertCommand(): Command {
         })
         if (options.json === true) return printJson(alert)
         printToStdout(
-          `The alert is signed. Machines that reach the service ${action} paranoid mode within a minute.`,
+          `The alert is signed. Computers that reach the service ${action} paranoid mode within a minute.`,
         )
         printNpxHint(`To see which have not: askee fleet machines ${shellQuote(directory)}`)
       },
@@ -129,7 +129,7 @@ function createFleetDismissCommand(): Command {
       const { publishDismissal } = await import('@askee/agent/fleet')
       const dismissal = await publishDismissal(toAuthorityInit(directory, options), project)
       if (options.json === true) return printJson(dismissal)
-      printToStdout('The dismissal is signed. Machines that reach the service apply it within a minute.')
+      printToStdout('The dismissal is signed. Computers that reach the service apply it within a minute.')
       printNpxHint(`To see which have not: askee fleet machines ${shellQuote(directory)}`)
     })
 }
@@ -148,7 +148,7 @@ function createJoinCodeCommand(): Command {
       if (options.json === true) return printJson({ code, id })
       printToStdout(code)
       printNote(
-        `On each machine: askee fleet join CODE\nTo revoke it: askee fleet revoke ${shellQuote(directory)} ${id.slice(0, 8)}`,
+        `On each computer: askee fleet join CODE\nTo revoke it: askee fleet revoke ${shellQuote(directory)} ${id.slice(0, 8)}`,
       )
     })
 }
@@ -165,7 +165,7 @@ function createListCodesCommand(): Command {
       printResult(
         options,
         codes,
-        codes.length === 0 ? 'No code is valid.' : formatTable(['id', 'machines left', 'until'], rows),
+        codes.length === 0 ? 'No code is valid.' : formatTable(['id', 'computers left', 'until'], rows),
       )
     })
 }
@@ -208,9 +208,9 @@ function createChangeAddressCommand(): Command {
       const { changeFleetAddress } = await import('@askee/agent/fleet')
       changeFleetAddress(directory, at)
       if (options.json === true) return printJson({ directory, at })
-      printToStdout(`machines are told to ask at ${at}`)
+      printToStdout(`computers are told to ask at ${at}`)
       printNote(
-        'Keep the service running at the old address too, until all machines have reached the new one.',
+        'Keep the service running at the old address too, until all computers have reached the new one.',
       )
     })
 }

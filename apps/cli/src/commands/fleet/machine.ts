@@ -25,10 +25,10 @@ export function createFleetJoinCommand(): Command {
 
 async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
-    `The fleet "${escapeTerminalText(name)}" (${escapeTerminalText(at)}) will decide for this machine:
+    `The fleet "${escapeTerminalText(name)}" (${escapeTerminalText(at)}) will decide for this computer:
 - when and how hard it works: its rules replace yours, and its alerts stop all work;
 - for whom it works: it accepts invitations in your name, as they are offered.
-It learns this machine's name and id, the version of Askee, whether it works, and where it departs from the policy.
+It learns this computer's name and ID, the version of Askee, whether it works, and where it departs from the policy.
 You can still pause the work, end each consent, and leave: ${makeCommandsPasteable('askee fleet leave')}
 `,
   )
@@ -36,7 +36,7 @@ You can still pause the work, end each consent, and leave: ${makeCommandsPasteab
     'there is no terminal to ask for confirmation. To agree without being asked: --yes',
   )
   if (!(await askYes('Join? Type yes to join, anything else to decline: ', noTerminal)))
-    throw consentRequiredError('declined; this machine stays as it was')
+    throw consentRequiredError('declined; this computer stays as it was')
 }
 
 export function createFleetShowCommand(): Command {
@@ -71,7 +71,7 @@ export function createFleetLeaveCommand(): Command {
 
 function show(view: FleetView, { json }: ClientOptions): void {
   if (json === true) printJson(view)
-  else if (view.fleet === null) printToStdout('This machine belongs to no fleet.')
+  else if (view.fleet === null) printToStdout('This computer belongs to no fleet.')
   else {
     const { name, at, policy, alert, seen, problems } = view.fleet
     printToStdout(`fleet    ${escapeTerminalText(name)} (${escapeTerminalText(at)})`)

@@ -31,7 +31,7 @@ export function createFleetMachinesCommand(): Command {
       for (const text of await listFleetExpiries(directory, systemClock.now()))
         printNote(`warning: ${escapeTerminalText(text)}`)
       if (options.json === true) return printJson(machines)
-      if (machines.length === 0) return printToStdout('No machine has joined yet.')
+      if (machines.length === 0) return printToStdout('No computer has joined yet.')
       printToStdout(formatMachines(machines))
       // A machine's report cannot know where the fleet's directory is.
       const summary = summarizeMachines(machines)
@@ -47,7 +47,7 @@ function nameOf({ report }: MachineStatus): string {
 
 export function formatMachines(machines: readonly MachineStatus[]): string {
   return formatTable(
-    ['machine', 'id', 'seen', 'version', 'state', 'why', 'policy', 'tasks', 'departures'],
+    ['computer', 'id', 'seen', 'version', 'state', 'why', 'policy', 'tasks', 'departures'],
     machines.map((machine) => {
       const { node, seen, report, state, departures } = machine
       const present = ['offline', 'removed', 'left', 'cloned'].includes(state) ? null : report
@@ -77,6 +77,6 @@ export function summarizeMachines(machines: readonly MachineStatus[]): string[] 
   const byState = new Map([['working', []], ...Map.groupBy(machines, ({ state }) => state)])
   const counts = [...byState].map(([state, { length }]) => `${length} ${state}`)
   const departing = machines.filter(({ departures }) => departures.length > 0).length
-  const total = `${formatCount(machines.length, 'machine')}: ${counts.join(', ')}; ${formatCount(departing, 'departs', 'depart')} from the policy`
+  const total = `${formatCount(machines.length, 'computer')}: ${counts.join(', ')}; ${formatCount(departing, 'departs', 'depart')} from the policy`
   return [...lines, total].map(escapeTerminalText)
 }

@@ -71,8 +71,8 @@ export function formatInvitationTerms(link: string): string {
   const lifetime = Number.isInteger(days) ? formatCount(days, 'day') : formatDuration(terms.lifetime)
   const limits = flattenLimits(terms.permissions)
   return [
-    `Every machine accepts invitation ${id.slice(0, 8)}:`,
-    `  from       node ${requester}${name === null ? '' : `, which calls itself "${name}"`}`,
+    `Every computer accepts invitation ${id.slice(0, 8)}:`,
+    `  from       computer ${requester}${name === null ? '' : `, which calls itself "${name}"`}`,
     `  purpose    ${terms.purposes.join('; ')}`,
     `  work       ${terms.permissions.tasks.kinds.join(', ')}; data: ${terms.data.join(', ') || 'none named'}`,
     `  each task  ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.maxDurationHours} h`,
@@ -81,7 +81,7 @@ export function formatInvitationTerms(link: string): string {
     ...formatIntermediaries(link),
     until > systemClock.now()
       ? `  open until ${formatLocalTime(until)}`
-      : `  warning: it expired on ${formatLocalTime(until)}. Only machines that accepted it before still work for it.`,
+      : `  warning: it expired on ${formatLocalTime(until)}. Only computers that accepted it before still work for it.`,
     ...(/[?&]peer=/.test(link)
       ? []
       : ['  warning: it has no address of the requester. Name one with --peer.']),
@@ -96,7 +96,7 @@ function formatIntermediaries(link: string): string[] {
   return [
     ...listRelayHosts(parsed.peers).map((host) => `  relay      ${host}`),
     ...(parsed.stun === undefined ? [] : [`  STUN       ${parsed.stun}`]),
-  ].map((line) => `${line}, which learns each machine's IP address`)
+  ].map((line) => `${line}, which learns each computer's IP address`)
 }
 
 /** The verified manifest of a full link; undefined for a short link, or a damaged one that an earlier version signed. */

@@ -75,7 +75,7 @@ async function runPolicyCommand(directory: string, options: PolicyOptions): Prom
   const { number } = await publishPolicy(toAuthorityInit(directory, options), content)
   if (options.json === true) return printJson({ number })
   printToStdout(`policy ${number} is signed`)
-  printNpxHint(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`)
+  printNpxHint(`Computers have it within a minute: askee fleet machines ${shellQuote(directory)}`)
 }
 
 async function changePolicy(current: PolicyContent, options: PolicyOptions): Promise<PolicyContent> {
@@ -84,7 +84,7 @@ async function changePolicy(current: PolicyContent, options: PolicyOptions): Pro
   const added = [...(invitation ?? []), ...(addInvitation ?? [])]
   if (nobody === true ? added.length > 0 : (added[0] ?? removeInvitation ?? rules ?? peer) === undefined) {
     throw usageError(
-      'say who the machines work for: --invitation LINK for each requester, or --nobody. To change one part: --rules, --peer, --add-invitation or --remove-invitation. To see the current policy: --show',
+      'say who the computers work for: --invitation LINK for each requester, or --nobody. To change one part: --rules, --peer, --add-invitation or --remove-invitation. To see the current policy: --show',
     )
   }
   const base = nobody === true || invitation !== undefined ? EMPTY : current
@@ -100,7 +100,7 @@ async function changePolicy(current: PolicyContent, options: PolicyOptions): Pro
     )
   if (links.length === 0 && nobody !== true)
     printNote(
-      'warning: this policy has no invitation, so the machines work for nobody. Add one with --add-invitation LINK.',
+      'warning: this policy has no invitation, so the computers work for nobody. Add one with --add-invitation LINK.',
     )
   return {
     rules: rules === undefined ? base.rules : await readRules(rules),

@@ -18,7 +18,7 @@ import { selectJobs } from './job-selection.ts'
 
 const ROLES = {
   replica: 'assigned as a replica',
-  backup: 'assigned as a backup for a late or absent machine',
+  backup: 'assigned in place of a late or absent computer',
   audit: 'assigned as an audit',
   probe: 'assigned as a test with a known result',
 }
@@ -36,16 +36,16 @@ const LOSSES = {
   limits: "lost: beyond the volunteer's limits",
   returned: 'handed back',
   consent: 'lost: the volunteer paused, left or was removed',
-  connection: 'lost: the machine disconnected or restarted',
+  connection: 'lost: the computer disconnected or restarted',
   withheld: 'lost: the result never arrived',
-  excluded: 'discarded: the machine was caught with a wrong answer',
+  excluded: 'discarded: the computer was caught with a wrong answer',
   other: 'lost',
 }
 const STEPS = {
   queued: 'waiting to start',
   computing: 'computing',
   audit: 'computing, to verify',
-  frozen: 'frozen: the machine is in use or paused',
+  frozen: 'frozen: the computer is in use or paused',
   unreachable: 'unreachable',
   answered: 'answered',
   credited: 'answer credited',
@@ -105,12 +105,12 @@ function formatStory({ events, names, gap }: TaskStoryView): string {
   const rows = events.map((event) =>
     [
       formatTime(event.at),
-      event.node === null ? 'this machine' : `${shortNodeId(event.node)} ${names[event.node] ?? ''}`,
+      event.node === null ? 'this computer' : `${shortNodeId(event.node)} ${names[event.node] ?? ''}`,
       formatLength(event),
       `${describe(event)}${'reason' in event && event.reason ? ` (${event.reason})` : ''}`,
     ].map(escapeTerminalText),
   )
-  const lines = rows.length > 0 ? [formatTable(['time', 'machine', alignRight('for'), 'event'], rows)] : []
+  const lines = rows.length > 0 ? [formatTable(['time', 'computer', alignRight('for'), 'event'], rows)] : []
   if (gap?.cause === 'dropped')
     lines.push(`Events before ${formatTime(gap.until)} were dropped to save memory.`)
   else if (gap) lines.push(`The agent restarted at ${formatTime(gap.until)}. Earlier events are not kept.`)

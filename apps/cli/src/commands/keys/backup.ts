@@ -40,7 +40,7 @@ export function createKeysBackupCommand(): Command {
       const { node } = await client.keys()
       if (options.json === true) return printJson({ file, node, bytes: bytes.byteLength })
       printToStdout(`keys of ${node} written to ${file}`)
-      printNote('Keep the file and its passphrase away from this machine. It holds only keys, no data.')
+      printNote('Keep the file and its passphrase away from this computer. It holds only keys, no data.')
     })
 }
 
@@ -73,7 +73,7 @@ export function createKeysRestoreCommand(): Command {
       if (options.json === true) return printJson({ node, data: options.data })
       printToStdout(`keys of ${node} restored into ${options.data}`)
       printNote(
-        'Put the saved databases back before the first start, if there are any. Never run one node on two machines.',
+        'Put the saved databases back before the first start, if there are any. Never run one agent on two computers.',
       )
     })
 }

@@ -124,7 +124,7 @@ async function confirmEmergency(use: KeyChainPurpose | undefined): Promise<void>
 const MODE_TEXTS: Readonly<Record<ParanoidModeView['mode'], string>> = {
   normal: 'normal: all conversations are allowed',
   paranoid:
-    'paranoid: only critical conversations are allowed, encrypted twice; this node neither requests nor does work',
+    'paranoid: only critical conversations are allowed, encrypted twice; this computer neither requests nor does work',
 }
 
 function createParanoidCommand(): Command {

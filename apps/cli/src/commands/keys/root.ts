@@ -140,7 +140,7 @@ function createRevokeIdentityCommand(): Command {
       if (options.json === true) return printJson({ node, root: root.id, reason, file })
       printToStdout(`${node} is declared void in ${file}`)
       printNote(
-        'The mesh does not know yet. To tell it, run askee keys root publish on any node. That cannot be undone.',
+        'The mesh does not know yet. To tell it, run askee keys root publish on any computer. That cannot be undone.',
       )
     })
 }
@@ -164,7 +164,7 @@ async function choose(
   if (meant.length > 1) throw usageError(`name one with --node: ${known}`)
   throw new AskeeError(
     'keys/not-adopted',
-    `no adoption by ${node ?? 'any node'} allows the root ${root} to declare it void; adoptions found: ${known === '' ? 'none' : known}. Name the file that certify wrote with --adoption.`,
+    `no adoption by ${node ?? 'any computer'} allows the root ${root} to declare it void; adoptions found: ${known === '' ? 'none' : known}. Name the file that certify wrote with --adoption.`,
   )
 }
 

@@ -77,7 +77,7 @@ root ${root.id}
 share ${share}
 
 Any ${threshold} of the ${total} shares recover the root; fewer reveal nothing, and no other copy exists. Anyone with ${threshold} can
-void the nodes that adopted it. Keep each share with a different person or in a different place. On paper, the line
+void the computers that adopted it. Keep each share with a different person or in a different place. On paper, the line
 that begins with "share" is enough; the lines below are not secret, and belong to every share.
 
 ${formatAdoptionLine(adoption)}

@@ -55,6 +55,6 @@ function describeBehavior({ phase, alarm, odd, tier }: BehaviorView): string {
   }
   const since = `since ${formatUtcMinute(alarm.at)}`
   return alarm.cause === 'copy'
-    ? `TWO machines act as this computer ${since}: its files were copied`
+    ? `TWO computers have used its identity ${since}: its files were copied`
     : `somebody ELSE has its keys ${since}, or it lost its files`
 }

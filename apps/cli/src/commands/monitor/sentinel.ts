@@ -51,7 +51,7 @@ export function createDetachCommand(): Command {
 function collectMappings(text: string, earlier: Mapping[] = []): Mapping[] {
   const [, source, node] = /^(.+)=\s*(\w+)\s*$/.exec(text) ?? []
   if (source === undefined || node === undefined)
-    throw new InvalidArgumentError('expected a source and a node id, such as shop.example=12D3KooW…')
+    throw new InvalidArgumentError('expected a source and a computer’s ID, such as shop.example=12D3KooW…')
   return [...earlier, { source, node }]
 }
 
@@ -64,7 +64,7 @@ function show(view: TelemetryView, { json }: ClientOptions): void {
   }
   printToStdout(`The agent watches ${folder === null ? 'no telemetry' : escapeTerminalText(folder)}.`)
   for (const line of sources.flatMap(formatSource)) printToStdout(line)
-  if (unmapped.length > 0) printNote(`mapped to no node: ${escapeTerminalText(unmapped.join(', '))}`)
+  if (unmapped.length > 0) printNote(`mapped to no computer: ${escapeTerminalText(unmapped.join(', '))}`)
   for (const line of formatSkippedFiles(folder ?? '', skipped)) printNote(line)
   for (const line of damages.flatMap(formatParseErrors)) printNote(line)
   if (problem !== null) printNote(escapeTerminalText(problem))
@@ -73,10 +73,10 @@ function show(view: TelemetryView, { json }: ClientOptions): void {
 function formatSource({ source, node, demotedUntil, report }: TelemetryView['sources'][number]): string[] {
   const lines =
     report === null ? [`${escapeTerminalText(source)}: no events yet`] : formatSourceReport(report)
-  if (demotedUntil === null) return [...lines, `  node ${node}`]
+  if (demotedUntil === null) return [...lines, `  computer ${node}`]
   return [
     ...lines,
-    `  node ${node} is DEMOTED until ${formatUtcMinute(demotedUntil)}`,
+    `  computer ${node} is DEMOTED until ${formatUtcMinute(demotedUntil)}`,
     makeCommandsPasteable(`  if this is a false alarm: askee monitor accept ${shortNodeId(node)}`),
   ]
 }

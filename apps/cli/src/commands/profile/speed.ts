@@ -25,7 +25,7 @@ export async function measureSpeed(executor: Executor): Promise<TaskSpeed> {
   const whole = await run(executor, 'full')
   const seconds = (whole.cpuTime - start.cpuTime) / 1000
   if (seconds <= 0)
-    throw new AskeeError('profile/speed', 'this machine does not report the processor time of a task')
+    throw new AskeeError('profile/speed', 'this computer does not report the processor time of a task')
   return { fuelPerSecond: Math.round((whole.fuel - start.fuel) / seconds), seconds }
 }
 

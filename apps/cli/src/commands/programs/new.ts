@@ -48,7 +48,7 @@ export function formatNextSteps(language: Language | 'python', directory: string
   if (language === 'python') return pythonIntroduction(directory)
   const [task, input] = ['task.wasm', INPUT].map((name) => shellQuote(join(directory, name)))
   const compiler = COMPILERS[language]
-  return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this machine:
+  return `${directory} has a task that reads numbers. Build it, and run it in the sandbox of this computer:
 
   ${adaptBuildCommand(directory, TEMPLATE_BUILD_COMMANDS[language])}
   askee run ${task} --local --each ${input}
@@ -57,18 +57,18 @@ Then on your other computer, which askee pair adds, or on your volunteers':
 
   askee run ${task} --each ${input}
 
-Or on a mesh of seven nodes on this machine, two of which cheat:
+Or on seven simulated computers, two of which cheat:
 
   askee simulate --module ${task} --input ${input} --faulty 2`
 }
 
 function pythonIntroduction(directory: string): string {
   const [task, input] = ['task.py', INPUT].map((name) => shellQuote(join(directory, name)))
-  return `${directory} has a script that reads numbers. Run it in the sandbox of this machine; the first run downloads Python with NumPy:
+  return `${directory} has a script that reads numbers. Run it in the sandbox of this computer; the first run downloads Python with NumPy:
 
   askee run ${task} --local --each ${input}
 
-Then on the machines of your volunteers:
+Then on the computers of your volunteers:
 
   askee run ${task} --each ${input}`
 }

@@ -28,7 +28,7 @@ export function reachWarning(
     withNpxPrefix('  For people elsewhere, put the project on a server: askee help researchers/inviting'),
     '  Without one you need a relay. Ask a colleague for the address of theirs, or run one.',
     withNpxPrefix(
-      '  On any machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
+      '  On any computer with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
     ),
     '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
     makeCommandsPasteable('  Or enter that address in the window, under Settings: askee ui'),

@@ -203,7 +203,7 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
       ? 'warning: This project is open, so anyone can read its programs and data; to change that: askee volunteers admit invited'
       : describeAdmission(mode),
     ...(isPrivate ? ['This link is a secret: send it only to those who may read your data.'] : []),
-    ...(isEnough ? [] : ['This invitation alone admits no machine. See who has asked: askee volunteers']),
+    ...(isEnough ? [] : ['This invitation alone admits no computer. See who has asked: askee volunteers']),
   ].map((note) => makeCommandsPasteable(note))
 }
 
@@ -258,7 +258,7 @@ function withdrawCommand(): Command {
       else
         printNote(
           makeCommandsPasteable(
-            'Machines that joined with it stay. To stop one: askee volunteers remove VOLUNTEER',
+            'Computers that joined with it stay. To stop one: askee volunteers remove VOLUNTEER',
           ),
         )
       printNote(makeCommandsPasteable(describeAdmission(mode)))

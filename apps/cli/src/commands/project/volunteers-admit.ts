@@ -45,7 +45,7 @@ const DECISIONS: Readonly<Record<string, Decision>> = {
   unblock: {
     description: 'undo the last block, remove, forget or approve',
     change: { decision: null },
-    done: 'has its earlier standing',
+    done: 'has its earlier status',
   },
   readmit: {
     description: 'end a quarantine after a repair; the next results are all checked',
@@ -140,7 +140,7 @@ function createAdmitCommand(): Command {
         const fleet =
           admission.fleet === null
             ? ''
-            : `\nThe machines of the fleet with root ${admission.fleet.slice(0, 16)} count as your own.`
+            : `\nThe computers of the fleet with root ${admission.fleet.slice(0, 16)} count as your own.`
         printResult(
           options,
           admission,
@@ -180,7 +180,7 @@ function createDecisionCommand(name: string, { description, change, done, note }
 
 function createMoveCommand(): Command {
   return createClientCommand('move')
-    .description("after a theft, give a volunteer's standing to its owner's new identity")
+    .description("after a theft, give a volunteer's reputation and membership to its owner's new identity")
     .argument('<stolen>', NODE_HELP)
     .argument('<new>', 'the id that the owner gave you in person or by phone')
     .action(async (stolen: string, successor: string, options: ClientOptions) => {
@@ -188,7 +188,7 @@ function createMoveCommand(): Command {
       printResult(
         options,
         { nodes: [node], standings: [standing] },
-        `${node} has the standing now. The stolen identity is retired, and its recovery codes no longer work in this project.`,
+        `${node} has the reputation and membership now. The stolen identity is retired, and its recovery codes no longer work in this project.`,
       )
       printNote(
         makeCommandsPasteable(

@@ -9,14 +9,14 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
   'invitation-needed': 'it has no private invitation',
   'invitation-ended': 'its invitation has ended',
   'invitation-full':
-    'its invitation is full; askee volunteers forget frees the place of a machine that is gone',
+    'its invitation is full; askee volunteers forget frees the place of a computer that is gone',
   'fleet-only': 'it has no valid certificate of your fleet',
   removed: 'you removed it',
   blocked: 'you blocked it, or an open alarm did',
-  retired: 'its standing has moved to the computer on which its personality was restored',
+  retired: 'its reputation and membership have moved to the computer on which its backup was restored',
   quarantined: 'it is quarantined for a wrong result, so have its hardware checked',
   isolated: 'it is isolated for a result that was proven wrong, so have its hardware checked',
-  suspected: 'it behaves unusually, or another machine seems to use its keys',
+  suspected: 'it behaves unusually, or another computer seems to use its keys',
   reported: 'a project that you follow found a wrong result',
   stopped:
     'a computer with its identity has stopped itself, because its disk was copied or reset after it had joined. Its owner sees why with askee alarms. Each copy needs a new, empty data directory, so take disk images before the agent first starts',

@@ -14,11 +14,11 @@ function listNodes(nodes: readonly string[], names: Names): string {
 
 function explainShortage({ reason, found }: FragmentShortage, holders: number): string {
   return {
-    off: 'fragments are off',
+    off: 'backups are off',
     'no-consent': 'this computer helps no project now',
     'no-code': 'no recovery code was made yet: askee personality code',
     'nothing-to-store': 'there is nothing to store now',
-    'other-computer': 'another computer with this personality has a later consent',
+    'other-computer': 'another computer with this recovery code has a later consent',
     'no-peers': 'no other computer is connected',
     searching: 'still looking for holders',
     'few-computers':
@@ -68,11 +68,11 @@ export function listCodeWarnings({ dependsOn, oldCode, names }: LastingFragmentV
   const { projects = [], holders = [], validIn = [] } = oldCode ?? {}
   return [
     dependsOn &&
-      `The recovery code depends on one machine: ${listNodes([dependsOn.node], names)} at ${escapeTerminalText(dependsOn.host)}. It finds your projects and rules only while that project or relay is online.`,
+      `The recovery code depends on one computer: ${listNodes([dependsOn.node], names)} at ${escapeTerminalText(dependsOn.host)}. It finds your projects and rules only while that project or relay is online.`,
     projects.length > 0 &&
       `The replaced code can still take your place in: ${listNodes(projects, names)}. Askee tells the project once it is online, runs 0.6.0 or later, and has your consent.`,
     validIn.length > 0 &&
-      `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. Your standing there has been on several computers, so the project cannot tell which is yours. To shut out a thief: askee help operators/recovery#my-recovery-code-was-stolen`,
+      `The replaced code stays valid beside the new one in: ${listNodes(validIn, names)}. Your membership there has been on several computers, so the project cannot tell which is yours. To shut out a thief: askee help operators/recovery#my-recovery-code-was-stolen`,
     holders.length > 0 &&
       `The replaced code may still find a copy at: ${listNodes(holders, names)}. Askee keeps trying to withdraw it.`,
   ].flatMap((warning) => warning || [])

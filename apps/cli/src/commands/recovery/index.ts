@@ -34,7 +34,7 @@ export function recoveryCommand(): Command {
 }
 
 const NEEDS_KEY =
-  'Only your recovery key opens them. Put it on paper, away from this machine: askee recovery key'
+  'Only your recovery key opens them. Put it on paper, away from this computer: askee recovery key'
 
 /** Converts a typed backup target to the agent's name for it. A target's `askee-…` subfolder stands for the target itself. */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
@@ -93,7 +93,7 @@ function createHostBackupsCommand(): Command {
       const { addresses, node: self } = await client.status()
       const { isPrivateHost } = await import('@askee/agent')
       printNote(
-        `On the other machine: askee recovery use ${mostReachableAddress(addresses, isPrivateHost) ?? self}`,
+        `On the other computer: askee recovery use ${mostReachableAddress(addresses, isPrivateHost) ?? self}`,
       )
     })
 }
@@ -196,7 +196,7 @@ function createRecoveryKeyCommand(): Command {
         if (options.json === true) return printJson({ key })
         printToStdout(key)
         return printNote(
-          'Anyone with this key can read everything that this agent has. Keep it away from this machine.',
+          'Anyone with this key can read everything that this agent has. Keep it away from this computer.',
         )
       }
       const { decodePaperKey, splitSeedIntoShares } = await import('@askee/keys')
@@ -207,7 +207,7 @@ function createRecoveryKeyCommand(): Command {
 
 share ${share}
 
-Any ${threshold} of the ${total} shares open the backups of a lost machine:
+Any ${threshold} of the ${total} shares open the backups of a lost computer:
 askee recovery restore PLACE --share FILE --share FILE …
 Fewer reveal nothing. On paper, the line that begins with "share" is enough.
 `,
@@ -236,7 +236,7 @@ function createAppointStandbyCommand(): Command {
       if (options.json === true) return
       const places = (view.standby?.places ?? []).map(shellQuote).join(' ')
       printHint(
-        `Save the key that askee recovery key prints in a file on the other machine. Then run there: askee recovery standby ${places} --key-file FILE`,
+        `Save the key that askee recovery key prints in a file on the other computer. Then run there: askee recovery standby ${places} --key-file FILE`,
       )
     })
 }

@@ -109,7 +109,7 @@ export function formatLastingFragment({
 }: Pick<RecoverableView, 'fragment' | 'missing'>): string[] {
   if (fragment === null)
     return [
-      'saved        no projects or rules were found; the standing does not need them',
+      'saved        no projects or rules were found; your reputation does not need them',
       ...(missing ? [`reason       ${MISSING_REASONS[missing]}`] : []),
     ]
   const { at, holders, hasRules, partners, projects } = fragment

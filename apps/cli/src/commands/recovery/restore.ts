@@ -76,7 +76,7 @@ export function createRecoveryRestoreCommand(): Command {
       const file = options.devicePassphraseFile
       const passphrase = file === undefined ? '' : ` --passphrase-file ${shellQuote(file)}`
       printNpxHint(
-        `Never run it on two machines. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
+        `Never run it on two computers. If the old one still works, stop its agent first. Then: askee agent --data ${shellQuote(options.data)}${unlock}${passphrase}`,
       )
     })
 }

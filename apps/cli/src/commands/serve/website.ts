@@ -98,7 +98,7 @@ async function maintainCertificate(
       const problem =
         error instanceof AskeeError
           ? reason
-          : `${reason}. This machine must reach ${new URL(directoryUrl).host}, which must reach port 443 of ${domain}.`
+          : `${reason}. This computer must reach ${new URL(directoryUrl).host}, which must reach port 443 of ${domain}.`
       record(`the certificate was not updated; this is retried: ${problem}`)
     },
   }

@@ -110,7 +110,7 @@ function createRevokeCertificateCommand(): Command {
     .description('revoke a certificate, of a computer or an intermediate, and write the new list')
     .argument('<serial>', 'serial number in hexadecimal, as printed by issue and verify')
     .addArgument(new Argument('<reason>', 'why').choices(REASONS))
-    .option('--any-serial', 'also accept a serial number that this authority has no record of')
+    .option('--any-serial', 'also accept a serial number that this authority does not know')
     .action(async (directory: string, serial: string, reason: Reason, options: RevokeOptions) => {
       const { openAuthority } = await import('@askee/agent/authority')
       const origin = options.anySerial === true ? 'any' : 'own'
@@ -142,7 +142,7 @@ function createRenewIntermediateCommand(): Command {
       printToStdout(`intermediate ${serial} in ${name}.pem, until ${new Date(notAfter).toISOString()}`)
       printToStdout(`previous: ${old.serial}, ${old.isRevoked ? 'revoked' : 'not revoked'}`)
       printNote(`Publish ${name}.pem and ${name}-list.pem too.`)
-      if (old.isRevoked) return printNote('Its nodes need new certificates; root-list.pem says so.')
+      if (old.isRevoked) return printNote('Its computers need new certificates; root-list.pem says so.')
       printHint(
         `In four days its certificates will have expired. Then run: askee authority revoke ${shellQuote(directory)} ${old.serial} superseded`,
       )
@@ -177,7 +177,7 @@ function createAuthorityRecoverCommand(): Command {
       if (options.json === true) return printJson({ directory, root, intermediate })
       printToStdout(`authority in ${directory} is recovered, with these certificates revoked:`)
       printToStdout(`  ${root.revoked} of intermediates (list ${root.number})`)
-      printToStdout(`  ${intermediate.revoked} of nodes (list ${intermediate.number})`)
+      printToStdout(`  ${intermediate.revoked} of computers (list ${intermediate.number})`)
       printNote('If you know of other revoked certificates, revoke them again now.')
     })
 }

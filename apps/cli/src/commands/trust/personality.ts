@@ -134,7 +134,7 @@ function createPersonalitySharesCommand(): Command {
 personality ${id}
 share ${share}
 
-Any ${threshold} of the ${total} shares bring the personality back, on a machine with a new data directory:
+Any ${threshold} of the ${total} shares bring the personality back, on a computer with a new data directory:
 askee personality restore --share FILE --share FILE …
 Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, the line that begins with "share" is enough.
 `,
@@ -153,7 +153,10 @@ function createPersonalityRestoreCommand(): Command {
     .description(
       'bring a lost personality, its rules and its projects back on this computer; the agent here must be running, and have no partners yet unless the personality is its own',
     )
-    .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
+    .option(
+      '--without-fragment',
+      'with --code: restore your reputation and membership even if no projects and rules are found',
+    )
     .option('--widen-rules', 'apply the saved rules even if they allow more than those of this computer')
     .action(async (options: RecoverySecretOptions & { widenRules?: boolean }) => {
       const client = createClient(options)
@@ -184,7 +187,7 @@ function createPersonalityRestoreCommand(): Command {
           'For one day the agent asks its former partners about it. askee personality shows what they remember.',
         )
       printHint(
-        'Consent does not move. Join each project again, and it gives this computer its earlier standing.',
+        'Consent does not move. Join each project again, and it gives this computer your earlier reputation and membership.',
       )
       for (const { id, phase, name, requester } of await client.consents('all'))
         if (phase === 'invited')
@@ -243,7 +246,7 @@ function recoveryText(recovery: NonNullable<PersonalityView['recovery']>): strin
   const { outcome, observations, confidence } = recovery
   const known = `${formatCount(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
   const meaning = {
-    new: 'too few partners have confirmed it yet, which its standing in projects does not depend on',
+    new: 'too few partners have confirmed it yet, which does not affect its reputation in projects',
     restored: 'its partners recognize it',
     hybrid: 'some of its partners recognize it',
   }

@@ -82,7 +82,7 @@ function formatTrustSummary(summary: TrustSummaryView): string {
   const { zones, nodes } = summary
   const counts = Object.entries(zones).map(([zone, count]) => `${count} ${zone}`)
   return [
-    `${countNodes(summary)} nodes: ${counts.join(', ')}`,
+    `${countNodes(summary)} computers: ${counts.join(', ')}`,
     '',
     trustTable(nodes),
     `and ${countNodes(summary) - nodes.length} more: askee trust list --all`,

@@ -40,7 +40,7 @@ export function createLeaveCommand(): Command {
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
-    .option('--erase', 'delete its data too: keys, consents, log and blocks; withdraw its recovery fragment')
+    .option('--erase', 'delete its data too: keys, consents, log and blocks; withdraw its backup')
     .option('--no-mdns', 'when no agent runs, do not look for peers on the local network')
     .option('--passphrase-file <path>', PASSPHRASE_FILE_HELP)
     .option(...JSON_OPTION)

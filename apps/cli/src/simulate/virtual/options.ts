@@ -25,10 +25,11 @@ export function parseVirtualMeshOptions(given: {
 }): MeshInit {
   const { nodes, requesters, maxConnections, hours, seed, assurance, refereeBudget } = given
   const { f = 1, faults = DEFAULT_FAULTS, referee = true } = given
-  if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
+  if (2 * f + 1 > nodes)
+    throw usageError(`f = ${f} needs at least ${2 * f + 1} computers; --nodes is ${nodes}`)
   if (requesters !== undefined && requesters * (2 * f + 1) > nodes)
     throw usageError(
-      `${requesters} requesters with f = ${f} need at least ${requesters * (2 * f + 1)} nodes; --nodes is ${nodes}`,
+      `${requesters} requesters with f = ${f} need at least ${requesters * (2 * f + 1)} computers; --nodes is ${nodes}`,
     )
   if (maxConnections !== undefined && maxConnections < 2 * f + 1)
     throw usageError(

@@ -26,14 +26,14 @@ export function formatVirtualReport(report: VirtualReport): string {
   return [
     formatTable([{ title: '', align: 'left' }, ...columns], [['✓', ...Object.values(cells).map(String)]]),
     '',
-    `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
+    `${formatCount(nodes, 'virtual computer')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     projectsLine(report),
     connectionsLine(report),
     ...(report.revocations === 0
       ? []
       : [
           `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
-          `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
+          `a revocation is known to every computer after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
         ]),
     formatTrafficLine(report.traffic),
     ...(report.donated
@@ -79,7 +79,7 @@ function conclusion({ wrongAccepted, assurance, f }: VirtualReport): string {
   if (wrongAccepted === 0) return `Every accepted result is right. ${kept}`
   const why =
     assurance !== 'adaptive'
-      ? `more than f = ${f} nodes gave the same wrong answer`
-      : 'nodes lied now and then once they were trusted, or more than f lied together'
+      ? `more than f = ${f} computers gave the same wrong answer`
+      : 'computers lied now and then once they were trusted, or more than f lied together'
   return `${formatCount(wrongAccepted, 'accepted result')} ${wrongAccepted === 1 ? 'is' : 'are'} wrong: ${why}. ${kept}`
 }

@@ -136,7 +136,7 @@ def _summarize(total: Mapping[str, Any], conclusion: str) -> str:
     sentences = [f"{checks}{conclusion}."]
     if total.get("own"):
         own = _count(total["own"], "result")
-        sentences.append(f"Your own machines alone, which are trusted not to cheat, computed {own}.")
+        sentences.append(f"Your own computers alone, which are trusted not to cheat, computed {own}.")
     if "faultyHosts" in total:
         hosts = _count(len(total["faultyHosts"]), "host")
         sentences.append(f"{hosts} of a cluster gave wrong results: see faultyHosts, and ask its operator.")

@@ -70,7 +70,7 @@ def results(
     :param classes: your own classes whose instances the function returns. They are matched by name
     :param data: the agent's data directory, if it is not the default one
     :param control: the path of the agent's control socket, if it is not the default one
-    :param host: `user@server`, to use that machine's agent over ssh. Default: `ASKEE_HOST`
+    :param host: `user@server`, to use that computer's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if no job or several jobs match, or `record/different` if a record was changed
     """
     if isinstance(job, os.PathLike):

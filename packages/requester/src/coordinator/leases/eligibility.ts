@@ -33,28 +33,29 @@ interface TaskFilter extends NamedRule {
 export const LASTING_JOB_FILTERS = [
   {
     name: 'excluded',
-    description: 'The node was proven wrong in this job, or is excluded from all jobs.',
+    description: 'The computer was proven wrong in this job, or is excluded from all jobs.',
     rejects: (node) => credibilityOf(node) <= CREDIBILITY.refuted,
   },
   {
     name: 'offline',
-    description: 'The node is unreachable or paused, or has lost its consent or its admission.',
+    description: 'The computer is unreachable or paused, or has lost its consent or its admission.',
     rejects: (node) => !node.present,
   },
   {
     name: 'low-reputation',
-    description: "The node's reputation is below the job's minimum.",
+    description: "The computer's reputation is below the job's minimum.",
     rejects: (node, _, { config }) => node.reputation < config.minReputation,
   },
   {
     name: 'consent-ending',
-    description: "The node's consent ends within a minute, or within a task's time limit if that is shorter.",
+    description:
+      "The computer's consent ends within a minute, or within a task's time limit if that is shorter.",
     rejects: (node, now, { config }) =>
       node.consentExpires <= now + Math.min(config.wallTime, MIN_CONSENT_LEFT),
   },
   {
     name: 'outdated',
-    description: "The job has lasted longer than the node's version of Askee allows.",
+    description: "The job has lasted longer than the computer's version of Askee allows.",
     rejects: ({ deadline }, now) => deadline !== undefined && now >= deadline,
   },
 ] as const satisfies readonly JobFilter[]
@@ -63,12 +64,12 @@ export const JOB_FILTERS = [
   ...LASTING_JOB_FILTERS,
   {
     name: 'backing-off',
-    description: 'The node has just lost or refused a lease.',
+    description: 'The computer has just lost or refused a lease.',
     rejects: (node, now) => now < node.backoffUntil,
   },
   {
     name: 'behind',
-    description: 'The node is still computing a task that other nodes have decided.',
+    description: 'The computer is still computing a task that other computers have decided.',
     rejects: (node) => node.isBehind === true,
   },
 ] as const satisfies readonly JobFilter[]
@@ -77,14 +78,14 @@ export const JOB_FILTERS = [
 export const TASK_FILTERS = [
   {
     name: 'consent-too-small',
-    description: "The task needs more memory, disk or time than the node's present consent allows.",
+    description: "The task needs more memory, disk or time than the computer's present consent allows.",
     appliesTo: ({ attempts }) => Object.keys(attempts.misfits).length > 0,
     rejects: (node, { attempts: { misfits } }, { nodes }) =>
       misfits[node] !== undefined && misfits[node] === nodes[node]?.consent,
   },
   {
     name: 'failed-task',
-    description: 'The node has used up its attempts at the task, or has failed at it just now.',
+    description: 'The computer has used up its attempts at the task, or has failed at it just now.',
     appliesTo: ({ attempts }) => Object.keys(attempts.tried).length > 0,
     rejects(node, { attempts }, _, now) {
       const tried = attempts.tried[node]
@@ -93,7 +94,7 @@ export const TASK_FILTERS = [
   },
   {
     name: 'has-replica',
-    description: 'The node holds a replica of the task, under this identity or an earlier one.',
+    description: 'The computer holds a replica of the task, under this identity or an earlier one.',
     appliesTo: ({ leases }) => leases.length > 0,
     rejects: (node, task, { leases, nodes }) =>
       task.leases.some((id) => {
@@ -103,7 +104,8 @@ export const TASK_FILTERS = [
   },
   {
     name: 'same-site',
-    description: "A reachable node of the same site holds a replica. The researcher's own nodes are exempt.",
+    description:
+      "A reachable computer of the same site holds a replica. The researcher's own computers are exempt.",
     appliesTo: (task, { leases }) => task.leases.some((id) => leases.get(id)?.site !== undefined),
     rejects: (node, task, state) =>
       task.leases.some((id) => {
@@ -114,7 +116,7 @@ export const TASK_FILTERS = [
   {
     name: 'same-host',
     description:
-      "The node's site has given a wrong result, and another node on its host has answered the task or is computing it.",
+      "The computer's site has given a wrong result, and another computer on its host has answered the task or is computing it.",
     appliesTo: (_, { referee }) => referee.faultySites !== undefined,
     rejects(node, task, state) {
       const host = suspectHostOf(state, node)

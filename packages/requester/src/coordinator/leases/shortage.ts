@@ -62,8 +62,8 @@ export function describeVolunteerShortage(ctx: StepContext, task: OpenTask): str
   const engine = config.engines === 'diverse' ? (barred ?? engineSharedByVolunteers(state, now)) : null
   const cause =
     engine === null
-      ? 'no eligible node is left'
-      : `${describeMissingEngine(engine)}, and no eligible node with another one came or is left`
+      ? 'no eligible computer is left'
+      : `${describeMissingEngine(engine)}, and no eligible computer with another one came or is left`
   const { committed, asked, revealed } = leasesByStage(state, task)
   const answered = committed.length + asked.length + revealed.length
   const answers = `${answered} of ${task.wanted} replicas have an answer, ${config.f + 1} equal ${config.f === 0 ? 'one is' : 'ones are'} needed`

@@ -24,7 +24,7 @@ const REPLICA_FILTERS = [
   {
     name: 'suspect',
     description:
-      "The job's checker has rejected a result of the node or has yet to check its first, and another node could take the task.",
+      "The job's checker has rejected a result of the computer or has yet to check its first, and another computer could take the task.",
     prepare(ctx, { rules: { suspects } }, task) {
       const isOther: NodeFilter = ({ id }) => !suspects.has(id)
       return suspects.size > 0 && someNodeCanTake(ctx, task, isOther) && isOther
@@ -33,13 +33,13 @@ const REPLICA_FILTERS = [
   {
     name: 'unfit-backup',
     description:
-      'The replica replaces a late or absent one, and the node is late itself, or less proven than another that could take it.',
+      'The replica replaces a late or absent one, and the computer is late itself, or less proven than another that could take it.',
     prepare: (ctx, pool, task) => countStalled(ctx.state, task) > 0 && filterBackups(ctx, pool, task),
   },
   {
     name: 'unproven-slots',
     description:
-      "The node's free slots are only claimed, and f replicas of the task (at least one) already use such slots.",
+      "The computer's free slots are only claimed, and f replicas of the task (at least one) already use such slots.",
     prepare({ state }, { slotsOf }, task) {
       const isProven: NodeFilter = (node) => slotsOf(node) >= node.slots || node.inFlight < slotsOf(node)
       const unproven = holdersOf(state, task).filter((node) => !isProven(node))
@@ -49,7 +49,7 @@ const REPLICA_FILTERS = [
   {
     name: 'spared-own',
     description:
-      "The node is the researcher's own and could decide a new task alone, while a volunteer could take this replica.",
+      "The computer is the researcher's own and could decide a new task alone, while a volunteer could take this replica.",
     prepare: (ctx, pool, task) => sparesOwnNodes(ctx, pool, task) && ((node) => !isOwnNode(node)),
   },
 ] as const satisfies readonly ReplicaFilter[]
@@ -57,7 +57,7 @@ const REPLICA_FILTERS = [
 /** Applied again for each replica, because it depends on the nodes that got the others. */
 export const ENGINE_FILTER = {
   name: 'same-engine',
-  description: "The job needs two engines to agree, and the task already has the node's engine.",
+  description: "The job needs two engines to agree, and the task already has the computer's engine.",
   prepare({ state }, _, task) {
     const barred = excludedEngine(state, task)
     return barred !== null && ((node) => isEngineAllowed(node, barred))
@@ -68,17 +68,17 @@ export const ENGINE_FILTER = {
 export const START_FILTERS = [
   {
     name: 'unconfirmed-results',
-    description: 'The node is not yet trusted, and too many of its results are unconfirmed.',
+    description: 'The computer is not yet trusted, and too many of its results are unconfirmed.',
     rejects: ({ id }, { rules }) => !rules.mayStart(id),
   },
   {
     name: 'unchecked-result',
-    description: "The job's checker has rejected a result of the node or has yet to check its first.",
+    description: "The job's checker has rejected a result of the computer or has yet to check its first.",
     rejects: ({ id }, { rules }) => rules.suspects.has(id),
   },
   {
     name: 'doubted-answers',
-    description: `The node's site has given a wrong result, and ${MAX_DOUBTED_ANSWERS} of the node's answers wait for a check.`,
+    description: `The computer's site has given a wrong result, and ${MAX_DOUBTED_ANSWERS} of the computer's answers wait for a check.`,
     rejects: ({ id, site, inFlight }, _, state) =>
       isFaultySite(state, site) && state.leases.ofNode(id).length - inFlight >= MAX_DOUBTED_ANSWERS,
   },

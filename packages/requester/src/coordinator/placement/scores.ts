@@ -34,7 +34,7 @@ export const PLACEMENT_SCORES: readonly Score[] = [
   {
     name: 'same-operator',
     weight: 8,
-    description: "The node's operator already has a replica of the task.",
+    description: "The computer's operator already has a replica of the task.",
     prepare: ({ holders }) =>
       holders.length > 0 && ((node) => Number(holders.some(({ operator }) => operator === node.operator))),
   },
@@ -42,14 +42,14 @@ export const PLACEMENT_SCORES: readonly Score[] = [
     name: 'both-unknown',
     weight: 4,
     description:
-      'The node is unknown, and so is one with another replica. One person may control all unknown nodes.',
+      'The computer is unknown, and so is one with another replica. One person may control all unknown computers.',
     prepare: ({ holders, pool }) => holders.some(pool.isUnknown) && ((node) => Number(pool.isUnknown(node))),
   },
   {
     name: 'unproven',
     weight: 1,
     description:
-      'The node has not shown that it finishes tasks, and either the replica is a backup or the node has withheld a result.',
+      'The computer has not shown that it finishes tasks, and either the replica is a backup or the computer has withheld a result.',
     // The router takes a withholder's quick commitments for results.
     prepare:
       ({ isBackup }) =>
@@ -59,28 +59,28 @@ export const PLACEMENT_SCORES: readonly Score[] = [
   {
     name: 'not-own',
     weight: 2,
-    description: "The node is a volunteer, and one of the researcher's own could decide the task alone.",
+    description: "The computer is a volunteer, and one of the researcher's own could decide the task alone.",
     prepare: ({ pool, isAlone }) => pool.hasOwnNodes && isAlone && ((node) => Number(!isOwnNode(node))),
   },
   {
     name: 'load',
     weight: 1,
     description:
-      'Except for a backup: nodes with a free slot come first, by past performance, and then the others, by load.',
+      'Except for a backup: computers with a free slot come first, by past performance, and then the others, by load.',
     prepare: ({ isBackup, pool, route }) =>
       !isBackup && ((node) => schedulingCost(node, pool.capacityOf(node), route)),
   },
   {
     name: 'backup-speed',
     weight: 1,
-    description: 'For a backup: the fastest node with a free slot comes first.',
+    description: 'For a backup: the fastest computer with a free slot comes first.',
     prepare: ({ isBackup, topSpeed }) => isBackup && ((node) => backupCost(node, topSpeed)),
   },
   {
     name: 'voter',
     weight: 2,
     description:
-      "After a task's first replica, under `adaptive` or a checker: a node whose unreplicated results need confirmation comes first, and an untrusted node at its limit of undecided tasks last.",
+      "After a task's first replica, under `adaptive` or a checker: a computer whose unreplicated results need confirmation comes first, and an untrusted computer at its limit of undecided tasks last.",
     prepare: ({ isFirst, pool }) =>
       !isFirst && pool.rules !== NO_RULES && (({ id }) => pool.rules.voterCost(id) / 2),
   },

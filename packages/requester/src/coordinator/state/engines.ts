@@ -61,6 +61,6 @@ export function describeConflictingQuorums(one: readonly HasEngine[], other: rea
   const engines = [findSharedEngine(one), findSharedEngine(other)]
   const differ = engines[0] !== engines[1] && !engines.includes(null)
   return differ
-    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f nodes are faulty`
-    : 'two different results have f+1 votes each: more than f nodes are faulty'
+    ? `the engines disagree: ${engines.join(' and ')} have f+1 votes each for different results, so either an engine or more than f computers are faulty`
+    : 'two different results have f+1 votes each: more than f computers are faulty'
 }

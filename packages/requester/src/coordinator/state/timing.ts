@@ -38,8 +38,8 @@ assertAscendingTimes({
     MAX_RESERVATION,
   ],
   'a sweep comes before the shortest wait ends': [MAX_SWEEP_DELAY, failureGrace],
-  'a node ends its backoff before a task stops waiting for it': [backoffCap, misfitGrace],
-  'nodes reconnect before a task stops waiting for them': [
+  'a computer ends its backoff before a task stops waiting for it': [backoffCap, misfitGrace],
+  'computers reconnect before a task stops waiting for them': [
     RECONNECT_TIME.min,
     RECONNECT_TIME.max,
     absenceGrace,
@@ -51,5 +51,5 @@ assertAscendingTimes({
     MIN_STARVATION,
   ],
   'a recall is settled before the last replica is due': [RECALL_TIMEOUT, MAX_HOLD],
-  'an absent node can finish its buffer': [MAX_ABSENCE_WAIT, BUFFER_TIME, MAX_RESERVATION],
+  'an absent computer can finish its buffer': [MAX_ABSENCE_WAIT, BUFFER_TIME, MAX_RESERVATION],
 })

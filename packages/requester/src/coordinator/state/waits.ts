@@ -8,7 +8,7 @@ export const TASK_WAITS = {
   'referee-queue': "The end of the referee's other runs for this job.",
   bisection: 'Two volunteers that compare their execution traces.',
   probe: "The voters' answers to a task whose result is known.",
-  repetition: 'A second computation on the own machine that gave the answer.',
+  repetition: 'A second computation on the own computer that gave the answer.',
   reconnection: "Volunteers that reconnect after the researcher's computer slept or restarted.",
   checker: "The verdict of the job's checker.",
   confirmation: 'Checks of later results of the trusted volunteer that computed the task alone.',

@@ -45,7 +45,7 @@ export async function showSentinel(
   check(!(await listExcluded(project)).includes(calm.node), 'a volunteer with ordinary telemetry was demoted')
   check(!(await listExcluded(follower)).includes(attacked.node), 'the demotion was published')
   bed.facts = { volunteer: attacked.label, minutes: FLOOD.minutes }
-  return `the owner of ${project.name} turned on telemetry for two sites; the one on ${attacked.name} logged ${FLOOD.minutes} minutes of failed logins, and only that node was demoted`
+  return `the owner of ${project.name} turned on telemetry for two sites; the one on ${attacked.name} logged ${FLOOD.minutes} minutes of failed logins, and only that computer was demoted`
 }
 
 export async function showFleetAlert(
@@ -64,7 +64,7 @@ export async function showFleetAlert(
     await fleet.publishAlert(operator, { action, reason: 'a simulated theft' })
     // Otherwise the machines would ask within a minute.
     await Promise.all(members.map(({ client }) => client.syncFleet()))
-    await bed.waitFor(`only the fleet's machines to ${action} paranoid mode`, async () => {
+    await bed.waitFor(`only the fleet's computers to ${action} paranoid mode`, async () => {
       const modes = await Promise.all(volunteers.map(({ client }) => client.mode()))
       return volunteers.every((machine, i) => (modes[i]?.mode === 'paranoid') === expected.includes(machine))
     })

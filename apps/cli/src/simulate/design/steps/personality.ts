@@ -19,7 +19,7 @@ export async function showFragments(
   bed: Testbed,
   { volunteers, victim, liar }: Participants,
 ): Promise<string> {
-  bed.awaited = 'a new machine to start'
+  bed.awaited = 'a new computer to start'
   const [{ id }, { code }, replacement] = await Promise.all([
     victim.client.personality(),
     victim.client.recoveryCode(),
@@ -46,9 +46,9 @@ export async function showFragments(
   // The answer follows all of the machine's earlier events.
   await replacement.send({ type: 'sample' })
   check(replacement.foundFragments.has(key), `no core fragment was found after ${victim.name} ${loss}`)
-  check((await replacement.client.personality()).id === id, 'the new machine has another personality')
+  check((await replacement.client.personality()).id === id, 'the new computer has another personality')
   bed.facts = { killed: dead.length, holders: holders.length }
-  return `${victim.name} saved its recovery code, and ${loss}; a new machine with only that code found its fragments`
+  return `${victim.name} saved its recovery code, and ${loss}; a new computer with only that code found its fragments`
 }
 
 export async function showImpostor(bed: Testbed, { project, victim }: Participants): Promise<string> {

@@ -22,18 +22,21 @@ export async function showStanding(
 ): Promise<string> {
   const replacement = bed.machines.find(({ role }) => role === 'replacement')
   check(replacement && earned, `${victim.name} had earned no reputation`)
-  check(await findTrust(project, victim), `the standing of ${victim.name} moved without a consent`)
+  check(await findTrust(project, victim), `the reputation of ${victim.name} moved without a consent`)
   await agreeAgain(replacement, project)
   const restored = await bed.waitFor('the reputation to move', () => findTrust(project, replacement))
   // Reputation fades a little in the minutes between the two readings.
   const isSame = restored.seen.right === earned.seen.right && restored.reputation > 0.99 * earned.reputation
   check(isSame, `the reputation of ${victim.name} fell from ${earned.reputation} to ${restored.reputation}`)
-  check((await findTrust(project, victim)) === undefined, `${victim.name} has its reputation on two nodes`)
+  check(
+    (await findTrust(project, victim)) === undefined,
+    `${victim.name} has its reputation on two computers`,
+  )
 
   const { code } = await liar.client.recoveryCode()
   // A personality that has just been active cannot be restored.
   await bed.skip(2 * MINUTE)
-  bed.awaited = 'a new machine to start'
+  bed.awaited = 'a new computer to start'
   const escapee = await bed.launch('replacement', liar.label)
   await escapee.client.restoreComputer({ code })
   await agreeAgain(escapee, project)
@@ -41,7 +44,7 @@ export async function showStanding(
     (await escapee.client.participation()).projects.find(({ requester }) => requester === project.node),
   )
   const isExcluded = standing?.status === 'quarantined' || standing?.status === 'isolated'
-  check(isExcluded, `${liar.name} escaped its quarantine on a new machine`)
+  check(isExcluded, `${liar.name} escaped its quarantine on a new computer`)
   bed.facts = { reputation: restored.reputation }
-  return `the new machine of ${victim.name} consented again, and has its reputation of ${restored.reputation.toFixed(2)}; ${liar.name} did the same with its own code, and stays quarantined`
+  return `the new computer of ${victim.name} consented again, and has its reputation of ${restored.reputation.toFixed(2)}; ${liar.name} did the same with its own code, and stays quarantined`
 }

@@ -42,7 +42,7 @@ from .verdict import NotComparable, Outcome, Verdict
 _Variant = Literal["plain", "reseeded", "without-fma"]
 
 _FMA_CAUSE = (
-    "rounding by fused multiply-add (FMA) in this machine's math library. "
+    "rounding by fused multiply-add (FMA) in this computer's math library. "
     "Without FMA, your own Python agrees with the sandbox"
 )
 _UNSENT_CAUSE = (

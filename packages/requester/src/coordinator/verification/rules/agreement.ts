@@ -72,13 +72,13 @@ export const AGREEMENT_RULES: RuleList = {
     {
       name: 'reproduced',
       description:
-        'An own machine has computed the same result twice. This does not count as an audit in the bound on wrong results.',
+        'An own computer has computed the same result twice. This does not count as an audit in the bound on wrong results.',
       when: ({ leading }) => leading.some(({ isReproduced }) => isReproduced),
       outcome: ACCEPTED,
     },
     {
       name: 'repetition-running',
-      description: 'An own machine computes the task again, and is on time.',
+      description: 'An own computer computes the task again, and is on time.',
       when: ({ ctx, leading }) => leading.some((vote) => awaitsRepetition(ctx, vote)),
       outcome: waitFor('repetition'),
     },

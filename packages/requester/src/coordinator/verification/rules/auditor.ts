@@ -23,7 +23,7 @@ const NO_AUDITOR_RULES: RuleList = {
     },
     {
       name: 'own-machine-repeats',
-      description: `The referee already runs a task of the job, and an own machine took at least ${MIN_REPEATED / 1000} s for the only answer. Another of its results was or is being compared, and this is not the one task in ${RELAXED_AUDIT_INTERVAL} that always needs another machine.`,
+      description: `The referee already runs a task of the job, and an own computer took at least ${MIN_REPEATED / 1000} s for the only answer. Another of its results was or is being compared, and this is not the one task in ${RELAXED_AUDIT_INTERVAL} that always needs another computer.`,
       // Its other CPUs stay free for other jobs, and for the audits that the machine cannot repeat.
       when: ({ ctx, state, task, stages }) =>
         canRefereeRun(state, task) && isRefereeBusy(state) && mayRepeat(ctx, task, stages.revealed),

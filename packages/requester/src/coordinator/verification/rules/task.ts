@@ -87,14 +87,14 @@ export const TASK_RULES: RuleList = {
     {
       name: 'quorum',
       description:
-        'f+1 answers agree, on two engines if the job requires that, or an own machine has answered.',
+        'f+1 answers agree, on two engines if the job requires that, or an own computer has answered.',
       when: isQuorumReached,
       list: AGREEMENT_RULES,
     },
     {
       name: 'lone-own-machine',
       description:
-        'An own machine that must prove itself has answered, and no other volunteer can take the task.',
+        'An own computer that must prove itself has answered, and no other volunteer can take the task.',
       when: (facts) => isStuck(facts) && hasOwnVoter(facts),
       actions: [{ referee: 'missing-auditor' }],
     },
