@@ -86,7 +86,7 @@ describe('trust in volunteers', () => {
           .getByText(`Computer ${liar.node.slice(-8)}`)
           .waitFor()
         await requester.client.exchangeFragments({ setting: 'on' })
-        await page.click('summary:has-text("Backup fragments")')
+        await page.click('summary:has-text("Backups")')
         await page.locator('.fold').getByText('2 of 5').waitFor()
         await expect.poll(() => page.locator('.plane .fragment').count()).toBe(2)
         expect(await page.innerText('main')).not.toContain(liar.node)
