@@ -7,9 +7,13 @@ export type AddressScope = 'internet' | 'network' | 'machine'
 
 const ORDER: readonly AddressScope[] = ['internet', 'network', 'machine']
 const LOOPBACK = /^\/(ip4\/127\.|ip6\/::1\/)/
+const NAMED = /^\/dns[46]?\//
 
 export function getAddressScope(address: string): AddressScope {
-  if (!mayBePrivate(multiaddr(address))) return 'internet'
+  // An agent's own address has a DNS name only if its operator has announced that.
+  const isAnnounced =
+    NAMED.test(address) && getRelayId(address) === undefined && !isLocalHost(getHost(address))
+  if (isAnnounced || !mayBePrivate(multiaddr(address))) return 'internet'
   return LOOPBACK.test(address) ? 'machine' : 'network'
 }
 

@@ -110,6 +110,12 @@ describe('invitation links', () => {
     expect([sortForCode(all), sortForLink(all)]).toEqual([all, all])
   })
 
+  it('DIS-4 puts an announced DNS name into a code, unless the name is local', () => {
+    const home = `/ip4/192.168.1.5/tcp/1/p2p/${ID}`
+    const [named, local] = ['lab.example.org', 'lab.local'].map((name) => `/dns4/${name}/tcp/1/p2p/${ID}`)
+    expect([named, local].map((one = '') => sortForCode([home, one])[0])).toEqual([named, home])
+  })
+
   it('DIS-4 prefers the most widely reachable address', () => {
     const [local, home, short] = ['127.0.0.1', '192.168.1.5', '9.9.9.9'].map(
       (ip) => `/ip4/${ip}/tcp/1/p2p/${ID}`,
