@@ -141,16 +141,16 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
       true,
     ])
 
-    // The record of a job that the release began verifies, without the receipts that the earlier terms withhold.
+    // The record of a job that the release began verifies, without the receipts that the terms before 0.6.0 withhold.
     const record = path('job.crate.zip')
     const [campaign = ''] = (await client.job(job)).campaigns
     await askee(['record', campaign, '--data', path('requester'), '--output', record])
     expect(JSON.parse((await askee(['verify', record, '--json'])).stdout)).toMatchObject({
       verdict: 'verified',
-      receipts: { verified: 0 },
+      receipts: { verified: isReleaseSince(release, '0.6.0') ? 2 : 0 },
     })
 
-    if (release !== '0.5.0') return
+    if (!isReleaseSince(release, '0.5.0')) return
     // The release refuses the converted data, and leaves it intact.
     await stop()
     const isolated = ['--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns']
