@@ -76,16 +76,15 @@ describe.skipIf(!isChromiumInstalled)('languages of the window (needs Chromium a
     expect(problems).toEqual([])
   })
 
-  it.each(Object.entries(LANGUAGES).filter(([code]) => code !== 'en'))(
-    'DSK-5 state in %s that the English terms are binding, and whether a machine translated them',
-    async (code, { machineTranslated }) => {
+  it.each(Object.keys(LANGUAGES).filter((code) => code !== 'en'))(
+    'DSK-5 state in %s that the English terms are binding, and that a machine translated them',
+    async (code) => {
       const common = { ...readCatalog(WINDOW_AREAS, 'en'), ...readCatalog(WINDOW_AREAS, code) }
       const page = await openDashboardPage(agent, browser, screens.at(-2), { locale: code, viewport: PHONE })
       await page.waitForSelector('.essentials')
       const note = await page.textContent('.translation')
-      expect(note?.trim()).toBe(
-        [common.binding, ...(machineTranslated ? [common.machineTranslated] : [])].join(' '),
-      )
+      expect(note?.trim()).toBe(`${common.binding} ${common.machineTranslated}`)
+      expect(await page.textContent('nav')).toContain(common.machineTranslated)
       expect(await scrollsSideways(page)).toBe(false)
       await saveScreenshot(page, `consent-${code}`)
       await page.context().close()

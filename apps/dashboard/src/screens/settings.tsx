@@ -44,9 +44,9 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
           id="language"
           label={text.language}
           value={language}
-          options={optionsOf(LANGUAGES).map(([code, { name, machineTranslated }]) => [
+          options={optionsOf(LANGUAGES).map(([code, name]) => [
             code,
-            machineTranslated ? text.machineTranslated(name) : name,
+            code === 'en' ? name : text.machineTranslated(name),
           ])}
           onChange={setLanguage}
         />
