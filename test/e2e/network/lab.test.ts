@@ -15,6 +15,7 @@ const RECIPE = /^## Use your lab's computers$(.*?)^## /ms.exec(GUIDE)?.[1] ?? ''
 const COMMANDS = [...RECIPE.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'))
 const HOSTS = { researcher: 'public1', a: 'public2', b: 'public3', c: 'public4', unknown: 'public5' } as const
 const OWN = ['a', 'b', 'c'] as const
+const ALL = ['researcher', ...OWN, 'unknown'] as const
 const TASKS = 48
 
 /** Five computers on one switch, with private addresses and no router. */
@@ -22,7 +23,7 @@ class LabMachines extends Machines<keyof typeof HOSTS> {
   readonly net = new SimulatedInternet({ hosts: 5, homes: 0 })
 
   async connect(): Promise<void> {
-    for (const [i, machine] of (['researcher', ...OWN, 'unknown'] as const).entries()) {
+    for (const [i, machine] of ALL.entries()) {
       const address = `ip addr flush dev eth0; ip addr add 192.168.7.${i + 1}/24 dev eth0`
       await this.run(machine, `${address}; ip route add default dev eth0`)
     }
@@ -40,7 +41,10 @@ it.skipIf(SimulatedInternet.skipReason())(
     const [install = '', ownAgent = '', invite = '', agent = '', joinLab = '', run = ''] = COMMANDS
     const program = compileForWasi('words.c') ?? skip('there is no C compiler for WASI')
     const at = new LabMachines(HOSTS)
-    onTestFinished(() => at.remove())
+    onTestFinished(async () => {
+      await Promise.allSettled(ALL.map((machine) => at.run(machine, 'askee stop')))
+      await at.remove()
+    })
     await at.connect()
     writeFileSync(at.path('researcher/count.wasm'), program)
     for (let i = 0; i < TASKS; i++) at.write(`researcher/data/${i}.txt`, `sample${i}\n`)
@@ -48,10 +52,10 @@ it.skipIf(SimulatedInternet.skipReason())(
     // npm needs its registry, so it runs outside the namespaces. All machines share this installation.
     execSync(`${install} --prefer-offline --prefix ${at.path('prefix')}`, { cwd: at.folder })
 
-    await at.start('researcher', ownAgent).prints(/control socket/)
+    await at.run('researcher', ownAgent)
     expect(await at.run('researcher', invite)).toContain('Only computers with a private invitation')
     for (const machine of OWN) {
-      await at.start(machine, agent).prints(/control socket/)
+      await at.run(machine, agent)
       cpSync(at.path('researcher/lab.png'), at.path(`${machine}/lab.png`))
       const joining = at.start(machine, `script -qec '${joinLab}' /dev/null`)
       await joining.prints(/Type yes/)
@@ -61,7 +65,7 @@ it.skipIf(SimulatedInternet.skipReason())(
     // A neighbor without the invitation signs a consent for itself.
     const researcher = await at.clientOf('researcher').status()
     const address = researcher.addresses.find((one) => /^\/ip4\/192\.168\.7\.1\/tcp\/\d+\/p2p/.test(one))
-    await at.start('unknown', `${agent} --bootstrap ${address}`).prints(/control socket/)
+    await at.run('unknown', `${agent} --bootstrap ${address}`)
     const client = at.clientOf('unknown')
     await grantTestConsent({ client }, researcher, { purpose: 'lab analyses', ramMbMax: 2048 })
     const isRefused = async () => (await client.participation()).projects[0]?.status === 'invitation-needed'
