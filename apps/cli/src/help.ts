@@ -57,12 +57,10 @@ export function createHelpCommand(program: Command): Command {
       // A single word may be a misspelled command, which scripts recognize by the exit code.
       if (shown === 'pages' || (shown === 'matches' && /\s/.test(query))) return
       if (command !== program) command.help()
-      const problem =
-        shown === 'matches'
-          ? 'no command or page has this name'
-          : 'no command and nothing in the manual matches these words'
-      printNote(`askee: ${problem}\n`)
-      if (shown === 'nothing') program.help({ error: true })
+      if (shown === 'nothing') {
+        printNote('askee: no command and nothing in the manual matches these words\n')
+        program.help({ error: true })
+      }
       process.exitCode = EXIT_CODES.usage
     })
 }

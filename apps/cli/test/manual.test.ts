@@ -59,11 +59,12 @@ it("OPS-8 a command's name means the command, whose help names the pages of the 
 it.each([
   ['how to stop', 0, /^(?!Usage).*askee help \S+#/s],
   ['run only at night', 0, /^(?!Usage).*askee help volunteers\/rules#/s],
+  ['fortran', 2, /askee help researchers\/compiling/],
   ['stauts', 2, /askee help \S+#/],
   ['docs/reference/cli/audit.md.', 0, /^The audit log\n/],
 ])('OPS-8 askee help %s answers from the manual, and exits with %d', (words, code, text) => {
-  const { stdout, status } = spawnSync(process.execPath, [ASKEE, 'help', ...words.split(' ')], {
+  const { stdout, stderr, status } = spawnSync(process.execPath, [ASKEE, 'help', ...words.split(' ')], {
     encoding: 'utf8',
   })
-  expect([stdout, status]).toEqual([expect.stringMatching(text), code])
+  expect([stdout, stderr, status]).toEqual([expect.stringMatching(text), '', code])
 })

@@ -61,3 +61,33 @@ it('OPS-8 tolerates a typo, and quotes the sentence that matches', () => {
   expect(search('volumteers', 1)).toMatchObject([{ excerpt: 'A job waits for volunteers.' }])
   expect(search('giraffe', 1)).toEqual([])
 })
+
+it.each(['volumteers', 'volnteers', 'vollunteers', 'volutneers', 'vloumteers', 'volun'])(
+  'OPS-8 corrects or completes "%s" only if one typo explains it',
+  (word) => expect(search(word, 1)).toHaveLength(word === 'vloumteers' ? 0 : 1),
+)
+
+const findIn = (markdown: string, query: string) => createSearch({ page: `# Title\n${markdown}` })(query, 5)
+
+it.each([
+  ['overheating', 'Mind the temperature.'],
+  ['kick out', 'You can block it.'],
+  ['stole', 'After a theft.'],
+  ['doesn’t', 'It does not.'],
+])('OPS-8 the everyday words "%s" find "%s"', (query, text) => {
+  expect(findIn(`## A\nOther words.\n## B\n${text}`, query)).toMatchObject([{ target: 'page#b' }])
+})
+
+it('OPS-8 ranks a section with every word before one with a common word in its heading', () => {
+  const page = '## Apples\nRed.\n## Fruit\nApples and pears.\n## Trees\nApples grow.'
+  expect(findIn(page, 'apples pears')[0]?.target).toBe('page#fruit')
+})
+
+it('OPS-8 quotes only the matching row of a table', () => {
+  const table = '| fruit | color |\n| --- | --- |\n| apple | red |\n| pear | green |\n| plum | blue |'
+  expect(findIn(table, 'pear')).toMatchObject([{ excerpt: 'pear | green' }])
+})
+
+it.each(['', '?', 'how do I', 'constructor __proto__'])('OPS-8 finds nothing for "%s"', (query) => {
+  expect(search(query, 1)).toEqual([])
+})
