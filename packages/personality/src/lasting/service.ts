@@ -199,7 +199,7 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     if (!publisher.view().enabled)
       throw new AskeeError(
         'personality/no-code',
-        'this computer has no recovery code, so nothing was replaced. First restore the stolen code here, and join its projects again: askee help operators/recovery#my-recovery-code-was-stolen',
+        'this computer has no recovery code, so nothing was replaced. First restore the stolen code here, and join its projects again: askee help volunteers/new-computer#my-recovery-code-was-stolen',
       )
     // The old fragment would be withdrawn, and no new one is published before a consent.
     const hasPast = publisher.backup().projects.length > 0 || personality.view().recovery !== null

@@ -74,7 +74,7 @@ export function createRecoveryCodeCommand(): Command {
         printResult(options, { ...fragment, ...(file === undefined ? { code } : { file }) }, file ?? code)
         if (options.replace)
           printNote(
-            'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help operators/recovery#my-recovery-code-was-stolen',
+            'This code replaces all earlier codes and shares, and covers only this computer’s projects and rules. What a thief has read or done is not undone: askee help volunteers/new-computer#my-recovery-code-was-stolen',
           )
         for (const note of [describeStorage(fragment), ...listCodeWarnings(fragment)]) printNote(note)
         if (fragment.upToDate) printNote(`The code ${CODE_VALIDITY}`)
