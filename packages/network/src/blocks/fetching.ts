@@ -104,7 +104,8 @@ export class BlockFetcher {
       }
     }
     throw (
-      failure ?? new AskeeError('mesh/not-found', `${digest} is not here, and no node that has it was named`)
+      failure ??
+      new AskeeError('mesh/not-found', `${digest} is not here, and no computer that has it was named`)
     )
   }
 
