@@ -29,6 +29,7 @@ const SEARCHES: readonly (readonly [query: string, target: RegExp])[] = [
   ['my laptop was stolen', /stolen/],
   ['hard drive died', /restore|recovery/],
   ['no space left on device', /disk/],
+  ['task/clock', /^troubleshooting/],
   ['store/in-use', /^troubleshooting/],
 ]
 

@@ -32,7 +32,7 @@ interface Match {
 }
 
 /** How often a word counts in each field. The count saturates, so one common word cannot outweigh the others. */
-const FIELD_WEIGHTS = { heading: 4, keywords: 5, title: 1 }
+const FIELD_WEIGHTS = { heading: 3, keywords: 4, title: 1 }
 /** The number of terms in a typical section. A word counts less in a longer one. */
 const TYPICAL_LENGTH = 100
 /** Factors for the scores of pages that are not guides, so that a guide's section comes before a reference's. */
@@ -41,6 +41,8 @@ const PAGE_WEIGHTS: readonly (readonly [topic: RegExp, weight: number])[] = [
   [new RegExp(`^(?:reference/command-reference|security/|${INDEX_TOPIC})`), 0.5],
   [/^(?:reference\/|glossary)/, 0.65],
 ]
+/** A word that few sections have may still be common in speech, so it earns no more than this. */
+const MAX_RARITY = 4.5
 /** How many sections are ranked a second time, by how closely their headings and keywords fit the query. */
 const CANDIDATES = 40
 /** Limits the time that a pasted text takes. */
@@ -104,6 +106,7 @@ function listFields({ title, heading, keywords, body }: Entry): Field[] {
 function findConcept(index: TermIndex, concept: Concept): Match {
   // A rare synonym must not make a common word important.
   const maxRarity = Math.min(
+    MAX_RARITY,
     ...[...concept].filter(([, weight]) => weight === 1).map(([term]) => index.measureRarity(term)),
   )
   const scores = new Map<number, number>()
@@ -127,7 +130,19 @@ function rateFit({ heading, keywords }: Entry, query: string, matches: readonly 
   const known = new Set(listPairs(label))
   const pairs = listPairs(query)
   const wording = pairs.filter((pair) => known.has(pair)).length / Math.max(pairs.length, 1)
-  return 2 * (measureTextCoverage(matches, label) + wording) + measureTextCoverage(matches, heading) / 2
+  const closest = Math.max(
+    ...[heading, ...keywords.split(',')].map((phrase) => measureSimilarity(matches, phrase)),
+  )
+  return (
+    2 * (measureTextCoverage(matches, label) + closest) + wording + measureTextCoverage(matches, heading) / 2
+  )
+}
+
+/** Returns 1 for a phrase that has the whole query and nothing else, and less for each missing or further word. */
+function measureSimilarity(matches: readonly Match[], phrase: string): number {
+  const words = listTerms(phrase).filter((term) => !term.includes(' '))
+  const asked = words.filter((word) => matches.some(({ concept }) => concept.has(word)))
+  return asked.length === 0 ? 0 : (measureTextCoverage(matches, phrase) * asked.length) / words.length
 }
 
 /** Quotes the first passage that has the most of the query. */

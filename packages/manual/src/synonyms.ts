@@ -41,7 +41,7 @@ export const WORD_FORMS: Readonly<Record<string, string>> = {
  * The manual's words for a subject, and the everyday words that people search for instead.
  *
  * A search for any word of an entry also finds the words of its key, on every page. The everyday words do not find each other.
- * A phrase has at most four words. Words are compared by their stems, so one form of each is enough.
+ * A phrase has at most four words. Words are compared by their stems, so regular forms need no entry.
  */
 export const SYNONYMS: Readonly<Record<string, string>> = {
   // Hardware

@@ -57,11 +57,12 @@ export function listTerms(text: string): string[] {
   return [...terms, ...(text.match(ERROR_CODE) ?? [])]
 }
 
-/** Splits a query into its concepts. The longest known phrase at each position is one concept. */
+/** Splits a query into its concepts. A known error code is one, and so is the longest known phrase at each position. */
 export function listConcepts(query: string, isIndexed: (term: string) => boolean): Concept[] {
-  const words = splitWords(query)
+  const codes = query.match(ERROR_CODE)?.filter(isIndexed) ?? []
+  const words = splitWords(query.replace(ERROR_CODE, (code) => (isIndexed(code) ? '' : code)))
   const stemmed = words.map(stem)
-  const found = new Map<string, Concept>(query.match(ERROR_CODE)?.map((code) => [code, new Map([[code, 1]])]))
+  const found = new Map<string, Concept>(codes.map((code) => [code, new Map([[code, 1]])]))
   for (let position = 0; position < words.length; ) {
     const term = findPhrases(stemmed, position).at(-1) ?? stemmed[position] ?? ''
     const parts = words.slice(position, position + term.split(' ').length)

@@ -31,7 +31,8 @@ export const FOR_EVERYBODY = {
       relocate the folder`,
     encrypted: 'encryption at rest, stored securely, plain text on disk',
     'disk-space': `takes up too much space, folder is huge or growing, storage used, size, gigabytes, free up
-      space, shrink, clear the cache, why does it need so much storage, filling my drive, how big is it`,
+      space, shrink, clear the cache, why does it need so much storage, filling my drive, how big is it, disk
+      filling up`,
     'opens-on': `which ports are used, open ports, listening, firewall prompt, allow access, incoming
       connections, should I allow it through the firewall, change the port number, what to ask IT to unblock`,
     telemetry: `phone home, tracking, analytics, collects usage data, sends information, spying, third
@@ -39,10 +40,10 @@ export const FOR_EVERYBODY = {
     automatically: `autostart, startup, boot, login, launches or opens by itself when I turn on the computer,
       after a reboot, disable or prevent starting, keeps starting on its own, run when Windows starts`,
     'as-a-service': `background, daemon, logged out, no user session, at boot, without logging in, locked
-      screen`,
+      screen, run in the background`,
     'several-people': 'family, shared PC, multiple users, other accounts, kids, partner, switch user',
     'hide-the-icon': `close or exit the app completely, tray icon missing, still running after closing the
-      window, minimize`,
+      window, minimize, how do I close Askee, turn it off`,
     notifications: 'popups, annoying messages, alerts, mute, disable, nagging',
     uninstall: `remove or delete the app completely, get rid of it, erase everything, leftovers, wipe all
       traces, delete my account or my data, reset and start over, clean reinstall, take it off my computer`,
@@ -51,7 +52,7 @@ export const FOR_EVERYBODY = {
     '': 'problem, help, broken, not working, something went wrong, fix, error message',
     'never-works': `always idle, not computing, gets no tasks or work, does nothing, always waiting, paused,
       never starts, project stopped sending me tasks, not getting any work, why is it not running, used to
-      work`,
+      work, why does it say waiting, no work available, stopped working, does not run`,
     'refused-or-fail': 'errors on my computer, tasks keep failing, rejected',
     'invitation-does-not': `link broken, invalid or expired, QR code will not scan, cannot join, clicking does
       nothing`,

@@ -5,8 +5,10 @@ import { FOR_RESEARCHERS } from './researchers.ts'
 import { FOR_VOLUNTEERS } from './volunteers.ts'
 
 /**
- * The words in which people ask for a section, by its topic and a part of its anchor. The empty part means the start of the
- * page. A part still matches after most rewordings of a heading, and a section without keywords is found by its text.
+ * The phrases in which people ask for a section, by its topic and a part of its anchor. The empty part means the start of the
+ * page. Commas separate the phrases.
+ *
+ * A part still matches after most rewordings of a heading, and a section without keywords is found by its text.
  */
 export const KEYWORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   ...FOR_EVERYBODY,

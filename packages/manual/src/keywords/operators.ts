@@ -5,13 +5,14 @@ export const FOR_OPERATORS = {
     'at-home': 'NAT, CGNAT, no public or static IP, outside my network cannot reach me',
     'forward-a-port': 'port forwarding, open a port, router settings, UPnP',
     campus: 'university, company, corporate or institute firewall, blocked, eduroam, IT department',
-    'run-a-relay': 'set up or host my own relay',
+    'run-a-relay': 'set up or host my own relay, what is a relay, bandwidth',
     'goes-down': 'relay offline, crashed, outage, unavailable',
     '443': 'strict firewall, only web traffic or HTTPS allowed, outgoing ports blocked',
     'http-proxy': 'corporate proxy, authentication',
     vpns: 'air-gapped, offline, LAN only, Tailscale, WireGuard',
     'address-has-changed': 'new or dynamic IP, moved, different network',
-    'cannot-connect': 'connection refused, failed or timed out, unreachable, cannot see or find each other',
+    'cannot-connect': `connection refused, failed or timed out, unreachable, cannot see or find each other,
+      volunteers cannot connect, blocked by a firewall, connection problems`,
     'peers-can-see': 'traffic encrypted in transit, end-to-end, eavesdrop, intercept, sniff',
   },
   'operators/server': {
@@ -19,7 +20,7 @@ export const FOR_OPERATORS = {
     'move-an-existing': 'migrate or transfer from my laptop',
     'from-your-laptop': 'remote control, submit remotely, ssh',
     colleagues: `team, coworkers, multiple users, give access, permissions, accounts, collaborate, hand over
-      to a successor, second administrator`,
+      to a successor, second administrator, several admins or researchers`,
     'cannot-be-reached': 'website down, does not load',
     tls: 'HTTPS, SSL, certbot',
     'reverse-proxy': 'nginx, Apache, Caddy, Traefik',
@@ -28,10 +29,11 @@ export const FOR_OPERATORS = {
   },
   'operators/operators': {
     '': `deploy or roll out to hundreds of PCs, central management, administrator, company, school, classroom,
-      organization, manage lots of computers from one place`,
+      organization, manage lots of computers from one place, install on many computers`,
     'set-up-a-fleet': `mass deployment, silent or unattended install on all computers, enroll, Ansible,
       Intune`,
-    'can-still-do': 'employees override, lock the settings, opt out, prevent users',
+    'can-still-do': `employees override, lock the settings, opt out, prevent users, stop students or staff
+      from turning it off`,
     'change-the-policy': `push settings, schedule or rules to all or every computer, centrally, set working
       hours for all lab PCs`,
     'which-computers': 'fleet status, inventory, overview, online',
@@ -42,16 +44,17 @@ export const FOR_OPERATORS = {
   },
   'operators/clusters': {
     '': 'HPC, supercomputer, batch system, spare capacity, backfill',
-    'submit-to': 'sbatch, job script, PBS, k8s',
+    'submit-to': 'sbatch, job script, PBS, k8s, Kubernetes deployment',
     'when-there-is-work': 'autoscale, on demand',
     eviction: 'preempted, walltime, killed',
     exits: 'batch job ends or quits immediately or early',
   },
   'operators/recovery': {
     '': 'backup, disaster recovery, lose everything',
-    'set-up-backups': 'make a backup, automatic, external disk, save a copy',
+    'set-up-backups': `make a backup, automatic, external disk, save a copy, save everything, back up my
+      project`,
     'restore-a-project': `server or laptop died, crashed or broke, disk failure, lost, get my project back,
-      recover, restore from a backup`,
+      recover, restore from a backup, hard drive died, lost my laptop, lost my data`,
     'how-often': 'frequency, included, contents',
     'which-secret': 'difference between recovery code, key and shares, lost or forgot',
     'backups-work': 'test or verify my backups, are they good',
