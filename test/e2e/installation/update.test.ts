@@ -80,6 +80,13 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       change(folder)
       const file = join(home, `askee-${version}.tgz`)
       await run('tar', ['--use-compress-program=gzip -1', '-cf', file, '-C', dirname(folder), 'package'])
+      offer(version)
+    }
+
+    /** Signs a release. Its package is empty unless `publish` has written it. */
+    function offer(version: string): void {
+      const file = join(home, `askee-${version}.tgz`)
+      writeFileSync(file, '', { flag: 'a' })
       const workshop = { folder: repository, keys, now: systemClock.now() }
       proposeRelease(workshop, [file], 'more of everything', [{ version, text: '- Finish your jobs.' }])
       expect(signAndPublish(workshop)).toEqual([])
@@ -198,40 +205,6 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       TIMEOUT_MS,
     )
 
-    // The next two tests use the release that the previous one published but did not install.
-    it(
-      'UPD-1 the command of 0.6.0 accepts a release with upgrade steps, and shows them',
-      async () => {
-        const root = join(repository, 'metadata/1.root.json')
-        const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
-        const { stdout } = await run(process.execPath, [buildReleasedVersion(RELEASE_0_6_0).main, ...args])
-        expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
-      },
-      TIMEOUT_MS,
-    )
-
-    // Needs `script` of util-linux.
-    it.runIf(process.platform === 'linux')(
-      'UPD-1 shows the upgrade steps in a terminal, and installs nothing if the user declines',
-      async () => {
-        const before = (await askee('--version')).stdout
-        const command = [program, 'update', '--data', join(home, 'asked')].map((word) => shellQuote(word))
-        const terminal = spawn('script', ['-qec', command.join(' '), '/dev/null'], {
-          env: { ...process.env, CI: '' },
-        })
-        let shown = ''
-        terminal.stdout.on('data', (text) => {
-          shown += text
-          if (shown.includes('[Y/n]') && terminal.stdin.writable) terminal.stdin.end('n\n')
-        })
-        const { code, stdout } = await waitForCommandExit(terminal)
-        expect(stdout).toMatch(/Finish your jobs.*Install it now.*Nothing was installed/s)
-        expect(code).toBe(1)
-        expect((await askee('--version')).stdout).toBe(before)
-      },
-      TIMEOUT_MS,
-    )
-
     it(
       'UPD-1 if the new version cannot open the data, the update keeps the old version and says why',
       async () => {
@@ -277,6 +250,41 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         expect(await agent.client.invitations()).toMatchObject([{ id }])
         expect(readdirSync(modules)).toEqual(['askee'])
         expect(readdirSync(join(home, 'restored/updates'))).not.toContain('before')
+      },
+      TIMEOUT_MS,
+    )
+
+    it(
+      'UPD-1 the command of 0.6.0 accepts a release with upgrade steps, and shows them',
+      async () => {
+        offer(newer(5))
+        const root = join(repository, 'metadata/1.root.json')
+        const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
+        const { stdout } = await run(process.execPath, [buildReleasedVersion(RELEASE_0_6_0).main, ...args])
+        expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
+      },
+      TIMEOUT_MS,
+    )
+
+    // Needs `script` of util-linux.
+    it.runIf(process.platform === 'linux')(
+      'UPD-1 shows the upgrade steps in a terminal, and installs nothing if the user declines',
+      async () => {
+        offer(newer(6))
+        const before = (await askee('--version')).stdout
+        const command = [program, 'update', '--data', join(home, 'asked')].map((word) => shellQuote(word))
+        const terminal = spawn('script', ['-qec', command.join(' '), '/dev/null'], {
+          env: { ...process.env, CI: '' },
+        })
+        let shown = ''
+        terminal.stdout.on('data', (text) => {
+          shown += text
+          if (shown.includes('[Y/n]') && terminal.stdin.writable) terminal.stdin.end('n\n')
+        })
+        const { code, stdout } = await waitForCommandExit(terminal)
+        expect(stdout).toMatch(/Finish your jobs.*Install it now.*Nothing was installed/s)
+        expect(code).toBe(1)
+        expect((await askee('--version')).stdout).toBe(before)
       },
       TIMEOUT_MS,
     )
