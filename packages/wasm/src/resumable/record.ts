@@ -2,8 +2,12 @@
  * A conversion's record has what is needed to rebuild the reference module from the optimized one. Checkpoints name the reference
  * module's digest, which depends on the memory size.
  */
+import { deflateSync, inflateSync } from 'node:zlib'
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
+
+/** Exceeds a chunk of code, so that no buffer is copied to grow. Unused capacity takes no memory. */
+const BUFFER_BYTES = 8 * 1024 * 1024
 
 export interface ConversionCounts {
   /** The numbers of `resume` variants, and of the dispatchers that call them. */
@@ -15,8 +19,8 @@ export interface ConversionCounts {
 }
 
 /**
- * Encodes the counts, and then each run of replaced functions: its first index, its length, and the reference module's bodies.
- * @param code the reference module's code, which is not copied
+ * Encodes the counts, and then the replaced functions of each chunk of the reference module's code: their indices and bodies. They
+ * are compressed, because they would otherwise raise the conversion's peak memory.
  */
 export function encodeConversionRecord(
   { copies, leaves, slots, framePages }: ConversionCounts,
@@ -25,21 +29,21 @@ export function encodeConversionRecord(
   isReplaced: (index: number) => boolean,
 ): Uint8Array[] {
   const parts = [new ByteWriter(32).u32(copies).u32(leaves).u32(slots).u32(framePages).view()]
+  const replaced = new ByteWriter(BUFFER_BYTES)
   let index = firstFunction
   for (const chunk of code) {
-    for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
-      const [first, start, isKept] = [index, reader.pos, isReplaced(index)]
-      for (; !reader.atEnd && isReplaced(index) === isKept; index++) reader.skip(reader.u32())
-      if (!isKept) continue
-      parts.push(
-        new ByteWriter(16)
-          .u32(first)
-          .u32(index - first)
-          .view(),
-        chunk.subarray(start, reader.pos),
-      )
+    replaced.clear()
+    for (const reader = new ByteReader(chunk); !reader.atEnd; index++) {
+      const start = reader.pos
+      reader.skip(reader.u32())
+      if (isReplaced(index)) replaced.u32(index).range(chunk, start, reader.pos)
     }
+    if (replaced.length === 0) continue
+    const compressed = deflateSync(replaced.view(), { level: 1, chunkSize: BUFFER_BYTES })
+    parts.push(new ByteWriter(16).u32(replaced.length).u32(compressed.length).view(), compressed)
   }
+  // The garbage collector would free it too late.
+  ;(replaced.view().buffer as ArrayBuffer).transfer(0)
   return parts
 }
 
@@ -52,12 +56,19 @@ export function decodeConversionRecord(record: Uint8Array): {
   const counts = { copies: reader.u32(), leaves: reader.u32(), slots: reader.u32(), framePages: reader.u32() }
   const bodies = new Map<number, Uint8Array>()
   while (!reader.atEnd) {
-    const [first, count] = [reader.u32(), reader.u32()]
-    for (let index = first; index < first + count; index++) {
-      const length = reader.u32()
-      reader.skip(length)
-      bodies.set(index, record.subarray(reader.pos - length, reader.pos))
-    }
+    const maxOutputLength = reader.u32()
+    const replaced = inflateSync(readSized(reader, record), {
+      maxOutputLength,
+      chunkSize: maxOutputLength + 64,
+    })
+    for (const entries = new ByteReader(replaced); !entries.atEnd; )
+      bodies.set(entries.u32(), readSized(entries, replaced))
   }
   return { counts, bodies }
+}
+
+function readSized(reader: ByteReader, bytes: Uint8Array): Uint8Array {
+  const length = reader.u32()
+  reader.skip(length)
+  return bytes.subarray(reader.pos - length, reader.pos)
 }
