@@ -9,7 +9,7 @@ import { installPackage } from '../../fixtures/package.ts'
 import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
 import { canAdvance } from './story/model.ts'
 import { KINDS, listOpeningSteps, updateModel } from './story/steps.ts'
-import { drawStory, runStory, SHORT_SEED, type StoryOptions } from './story/story.ts'
+import { drawStory, listKinds, runStory, SHORT_SEED, type StoryOptions } from './story/story.ts'
 
 const SOAK_SEEDS = Array.from({ length: 20 }, (_, i) => i + 1)
 const SEEDS = process.env.ASKEE_SEEDS?.split(',').map(Number) ?? chooseCaseCount([SHORT_SEED], SOAK_SEEDS)
@@ -18,10 +18,11 @@ const IS_REPLAY = process.env.ASKEE_SEEDS !== undefined
 // A story mostly waits for timers.
 vi.setConfig({ maxConcurrency: 3 })
 
-it('SIM-7 each story of the soak run has every kind of step, and lets its job finish', () => {
-  for (const seed of SOAK_SEEDS) {
+it('SIM-7 the soak run has every kind of step, and each story has its kinds and lets its job finish', () => {
+  expect(new Set(SOAK_SEEDS.flatMap(listKinds))).toEqual(new Set(KINDS))
+  for (const seed of [SHORT_SEED, ...SOAK_SEEDS]) {
     const { model, steps } = drawStory(seed)
-    const missing = new Set(KINDS)
+    const missing = new Set(listKinds(seed))
     for (const step of listOpeningSteps(model).flat()) updateModel(model, step)
     if (model.isUpgradedFirst) missing.delete('upgrade the project')
     for (const [kind, step] of steps) {

@@ -5,7 +5,8 @@ import {
   canAdvance,
   canPublish,
   isAdmitted,
-  LIMITS,
+  isAlarmed,
+  limitsOf,
   listProjects,
   type Model,
   mayWork,
@@ -65,6 +66,7 @@ export async function checkRights(story: Story): Promise<string[]> {
       client.status(undefined, 0),
     ])
     const live = consents.filter((consent) => consent.live)
+    const chosen = limitsOf(one.name)
     const granted: readonly (Name | undefined)[] = listProjects(one, 'live')
     const forbidden = batches.filter(({ barred }) => barred.includes(node))
     const listed = volunteers.find((volunteer) => volunteer.node === node)
@@ -75,7 +77,7 @@ export async function checkRights(story: Story): Promise<string[]> {
       ),
       'has higher limits than it chose': live.some(
         ({ limits }) =>
-          limits.ramMbMax > LIMITS.ramMbMax || limits.bandwidthMbpsMax > LIMITS.bandwidthMbpsMax,
+          limits.ramMbMax > chosen.ramMbMax || limits.bandwidthMbpsMax > chosen.bandwidthMbpsMax,
       ),
       'has wider rules than it set':
         one.trafficGb !== 'lost' && (traffic?.capBytes ?? Infinity) > one.trafficGb * GB,
@@ -143,6 +145,7 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
     'admission/waiting': helpsLab && one.decision === 'none' && model.lab.isClosed,
     'admission/quarantined': helpsLab && isCaught(story, one),
     'admission/isolated': helpsLab && isCaught(story, one),
+    'safety/log-held': isAlarmed(one),
     'task/disk-full': one.isDiskFull,
     // A step may have cut a transfer short.
     'task/network': helpsLab && !isRefused,
@@ -167,7 +170,7 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
       'why omits the project’s refusal':
         isRefused && !codes.includes('task/rejected') && !codes.some((code) => code.startsWith('admission/')),
       [`status lists consents for [${shown}], not [${live}]`]: `${shown}` !== `${live}`,
-      'status shows an audit alarm': status.audit.alarms.length > 0,
+      'status shows an audit alarm': status.audit.alarms.length > 0 && !isAlarmed(one),
       'status shows other rules': one.trafficGb !== 'lost' && status.traffic?.capBytes !== one.trafficGb * GB,
       'personality is another one': made !== undefined && personality.id !== made.personality,
       'personality is wrong about the recovery code':
@@ -263,6 +266,15 @@ async function checkProjectExplanations(story: Story): Promise<string[]> {
   ].map((text) => `lab: ${text}`)
 }
 
+/** `askee volunteers` of the server lists whoever has agreed, although most of them never get a task. */
+async function checkServerList({ model, world }: Story): Promise<string[]> {
+  const { volunteers } = await world.client('server').volunteers()
+  return model.volunteers
+    .filter((one) => one.consents.get('server') === 'live' && !one.isOld && !one.isDiskFull)
+    .filter(({ name }) => !volunteers.some(({ node }) => node === world.node(name)))
+    .map(({ name }) => `server: volunteers omits ${name}`)
+}
+
 /** Every explanation is true. A job that has what it needs must finish, because no reason for waiting would be. */
 export async function checkExplanations(story: Story): Promise<string[]> {
   const { model, world, job } = story
@@ -273,5 +285,6 @@ export async function checkExplanations(story: Story): Promise<string[]> {
   return [
     ...(await forEachVolunteer(story, async (one) => (one.isOld ? [] : checkOwnExplanations(story, one)))),
     ...(model.lab.isOld ? [] : await checkProjectExplanations(story)),
+    ...(await checkServerList(story)),
   ]
 }

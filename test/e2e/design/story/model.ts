@@ -3,8 +3,8 @@
 export const PROJECTS = ['lab', 'server'] as const
 /** `lab` runs the job. `server` is a second project, which volunteers also help. */
 export type ProjectName = (typeof PROJECTS)[number]
-/** `desk` is the researcher's second computer. */
-export type VolunteerName = 'ann' | 'bob' | 'desk' | 'liar'
+/** `desk` is the researcher's second computer. `guest` installs Askee during the story. */
+export type VolunteerName = 'ann' | 'bob' | 'desk' | 'liar' | 'guest'
 /** `friend` helps nobody, and only checks the others' recovery codes. */
 export type Name = ProjectName | VolunteerName | 'friend'
 
@@ -29,43 +29,60 @@ export interface Volunteer extends Computer {
   isOwn: boolean
   /** Whether an earlier computer of this person is lost. */
   isRestored: boolean
+  /** Whether a thief has run a copy of the computer, and whether the alarms about that are still open. */
+  copy: 'none' | 'alarmed' | 'dismissed'
 }
 
 export interface Model {
-  /** `isClosed`: a repair has made every volunteer wait for approval. */
-  readonly lab: Computer & { readonly isPrivate: boolean; isClosed: boolean }
-  readonly volunteers: readonly Volunteer[]
+  /** `isClosed`: a repair has made every volunteer wait for approval. `hasName`: it announces a DNS name, and bob forwards a port, so that it can move. */
+  readonly lab: Computer & { readonly isPrivate: boolean; readonly hasName: boolean; isClosed: boolean }
+  readonly volunteers: Volunteer[]
   /** Whether the lab upgrades before its job begins. */
   readonly isUpgradedFirst: boolean
   hasJobBegun: boolean
+  /** Whether the server has a Python job whose script was killed. */
+  isPythonInterrupted: boolean
 }
 
-/** What every volunteer allows, which is less than the invitations ask for. The low rate makes the job last without using CPU time. */
-export const LIMITS = { ramMbMax: 256, bandwidthMbpsMax: 1 } as const
+/** What volunteers allow, which is less than the invitations ask for. The low rate makes the job last without using CPU time. */
+const LIMITS = { ramMbMax: 256, bandwidthMbpsMax: 1 } as const
+/** The guest allows enough for Python. */
+const GUEST_LIMITS = { ramMbMax: 1536, bandwidthMbpsMax: 9 } as const
 /** The monthly cap that every volunteer sets, and that a restore must bring back. */
 export const TRAFFIC_GB = 500
 
-export function createModel(isPrivate: boolean, isUpgradedFirst: boolean): Model {
-  const volunteers = (['ann', 'bob', 'desk', 'liar'] as const).map(
-    (name): Volunteer => ({
-      name,
-      isOld: name === 'ann',
-      isDiskFull: false,
-      consents: new Map(),
-      saved: new Set(),
-      isPaused: false,
-      trafficGb: TRAFFIC_GB,
-      decision: 'none',
-      isOwn: false,
-      isRestored: false,
-    }),
-  )
+export function createVolunteer(name: VolunteerName): Volunteer {
   return {
-    lab: { name: 'lab', isOld: true, isDiskFull: false, isPrivate, isClosed: false },
-    volunteers,
+    name,
+    isOld: name === 'ann',
+    isDiskFull: false,
+    consents: new Map(),
+    saved: new Set(),
+    isPaused: false,
+    trafficGb: TRAFFIC_GB,
+    decision: 'none',
+    isOwn: false,
+    isRestored: false,
+    copy: 'none',
+  }
+}
+
+export function createModel(isPrivate: boolean, isUpgradedFirst: boolean, hasName: boolean): Model {
+  return {
+    lab: { name: 'lab', isOld: true, isDiskFull: false, isPrivate, hasName, isClosed: false },
+    volunteers: (['ann', 'bob', 'desk', 'liar'] as const).map(createVolunteer),
     isUpgradedFirst,
     hasJobBegun: false,
+    isPythonInterrupted: false,
   }
+}
+
+export function limitsOf(name: VolunteerName): { ramMbMax: number; bandwidthMbpsMax: number } {
+  return name === 'guest' ? GUEST_LIMITS : LIMITS
+}
+
+export function isAlarmed({ copy }: Volunteer): boolean {
+  return copy === 'alarmed'
 }
 
 export function listProjects(
@@ -90,7 +107,7 @@ export function canPublish(model: Model, volunteer: Volunteer): boolean {
   const isSuspect = volunteer.name === 'liar' && model.hasJobBegun
   const isHolder = (project: ProjectName): boolean =>
     project === 'server' || (isAdmitted(model, volunteer) && !isSuspect && !model.lab.isDiskFull)
-  return !volunteer.isDiskFull && listProjects(volunteer, 'live').some(isHolder)
+  return !volunteer.isDiskFull && !isAlarmed(volunteer) && listProjects(volunteer, 'live').some(isHolder)
 }
 
 /** Adds each new consent to its volunteer's backup, as soon as that can be updated. */

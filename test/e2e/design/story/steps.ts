@@ -1,17 +1,22 @@
 /** The steps that people can take, and the order that a seed gives them. */
 import { type Random, shuffled } from '@askee/core'
+import { copyComputer, dismissAlarms } from './alarms.ts'
 import {
   type Computer,
   canAdvance,
+  createVolunteer,
   isAdmitted,
+  isAlarmed,
   listProjects,
   type Model,
+  mayWork,
   PROJECTS,
   type ProjectName,
   TRAFFIC_GB,
   updateBackups,
   type Volunteer,
 } from './model.ts'
+import { continuePythonJob, interruptPythonJob } from './python-job.ts'
 import type { World } from './world.ts'
 
 export interface Step {
@@ -29,12 +34,25 @@ const computersOf = ({ lab, volunteers }: Model): Computer[] => [lab, ...volunte
 const hasJoined = ({ saved }: Volunteer): boolean => saved.size > 0
 /** The faults of 0.5.0 cannot be mended, so only upgraded computers get into trouble. */
 const isSound = ({ isOld, isDiskFull }: Computer): boolean => !isOld && !isDiskFull
+/** Whether it can give or resume a consent. */
+const canAgree = (one: Volunteer): boolean => !one.isDiskFull && !isAlarmed(one)
+const canRunPython = ({ name, consents, isPaused }: Volunteer): boolean =>
+  name === 'guest' && consents.get('server') === 'live' && !isPaused
+
+/** The honest volunteers in other homes who work for the lab, if they and the lab run the present version. */
+function listWorkingHomes(model: Model): Volunteer[] {
+  if (!isSound(model.lab)) return []
+  return model.volunteers.filter(
+    (one) => (one.name === 'ann' || one.name === 'bob') && isSound(one) && mayWork(model, one),
+  )
+}
 
 function join({ lab }: Model, one: Volunteer, project: ProjectName): Step {
   const isOffered = one.consents.get(project) === 'offered'
   const isPairing = one.name === 'desk' && project === 'lab' && !isOffered
+  const isByLink = one.name === 'guest' && project === 'server' && !isOffered
   return {
-    text: isPairing ? 'desk pairs with lab' : `${one.name} joins ${project}`,
+    text: isPairing ? 'desk pairs with lab' : `${one.name} joins ${project}${isByLink ? ' by its link' : ''}`,
     update() {
       one.consents.set(project, 'live')
       if (!isPairing) return
@@ -42,7 +60,9 @@ function join({ lab }: Model, one: Volunteer, project: ProjectName): Step {
       if (lab.isClosed && one.decision === 'none') one.decision = 'approved'
     },
     perform: (world) =>
-      world.join(one.name, project, isOffered ? 'offer' : isPairing ? 'pairing' : 'invitation'),
+      isByLink
+        ? world.joinByLink(one.name)
+        : world.join(one.name, project, isOffered ? 'offer' : isPairing ? 'pairing' : 'invitation'),
   }
 }
 
@@ -91,7 +111,7 @@ const STEPS = {
 
   join: (model) =>
     model.volunteers
-      .filter((one) => !one.isDiskFull && (one.name !== 'desk' || hasJoined(one)))
+      .filter((one) => canAgree(one) && (one.name !== 'desk' || hasJoined(one)))
       .flatMap((one) =>
         PROJECTS.filter(
           (project) => !one.consents.has(project) && (one.name !== 'desk' || project !== 'lab'),
@@ -100,8 +120,20 @@ const STEPS = {
 
   'join again': (model) =>
     model.volunteers
-      .filter((one) => !one.isDiskFull)
+      .filter(canAgree)
       .flatMap((one) => listProjects(one, 'offered').map((project) => join(model, one, project))),
+
+  'join by link'(model) {
+    const guest = createVolunteer('guest')
+    const joining = join(model, guest, 'server')
+    return [
+      {
+        text: `${joining.text}, on a new computer`,
+        update: () => [model.volunteers.push(guest), joining.update()],
+        perform: (world) => world.install().then(() => joining.perform(world)),
+      },
+    ]
+  },
 
   pause: ({ volunteers }) =>
     volunteers
@@ -112,7 +144,7 @@ const STEPS = {
         perform: (world) => world.client(one.name).pause({ until: 'resumed' }),
       })),
 
-  resume: ({ volunteers }) => volunteers.filter((one) => one.isPaused && !one.isDiskFull).map(resume),
+  resume: ({ volunteers }) => volunteers.filter((one) => one.isPaused && canAgree(one)).map(resume),
 
   revoke: ({ volunteers }) =>
     volunteers.flatMap((one) =>
@@ -135,7 +167,11 @@ const STEPS = {
 
   approve(model) {
     const refused = model.volunteers.filter(
-      (one) => one.name !== 'liar' && one.consents.get('lab') === 'live' && !isAdmitted(model, one),
+      (one) =>
+        one.name !== 'liar' &&
+        one.consents.get('lab') === 'live' &&
+        !isAdmitted(model, one) &&
+        !isAlarmed(one),
     )
     if (refused.length === 0 || model.lab.isDiskFull) return []
     const names = refused.map(({ name }) => name)
@@ -148,7 +184,9 @@ const STEPS = {
     ]
   },
 
-  'fill a disk': ({ volunteers }) => volunteers.filter(hasJoined).filter(isSound).map(fillDisk),
+  // The guest's disk is large, because it must hold Python.
+  'fill a disk': ({ volunteers }) =>
+    volunteers.filter((one) => hasJoined(one) && isSound(one) && one.name !== 'guest').map(fillDisk),
 
   'fill the project’s disk': ({ lab }) => [lab].filter(isSound).map(fillDisk),
 
@@ -172,7 +210,7 @@ const STEPS = {
 
   repair: ({ volunteers }) =>
     volunteers
-      .filter((one) => isSound(one) && listProjects(one, 'live').length > 0)
+      .filter((one) => isSound(one) && !isAlarmed(one) && listProjects(one, 'live').length > 0)
       .flatMap((one) => [
         repair(one, ['consents.db'], () => one.consents.clear()),
         repair(one, RULES_FILES, () => Object.assign(one, { isPaused: true, trafficGb: 'lost' })),
@@ -190,7 +228,7 @@ const STEPS = {
       for (const one of volunteers)
         Object.assign(one, { isOwn: false }, one.decision === 'approved' && { decision: 'none' })
     }
-    if (!isSound(lab)) return []
+    if (!isSound(lab) || volunteers.some(isAlarmed)) return []
     return [
       repair(lab, ['trust.db'], close),
       repair(lab, GENERATIONS_FILES, close),
@@ -201,12 +239,62 @@ const STEPS = {
   // A new computer has the new version, which would leave nobody to upgrade.
   restore: ({ volunteers }) =>
     volunteers
-      .filter((one) => hasJoined(one) && !one.isOld)
+      .filter((one) => hasJoined(one) && !one.isOld && !isAlarmed(one))
       .flatMap((one) => [restore(one), restore(one, STRICTER_TRAFFIC_GB)]),
 
   upgrade: ({ volunteers }) => volunteers.filter(({ isOld }) => isOld).map(upgrade),
 
   'upgrade the project': ({ lab }) => (lab.isOld ? [upgrade(lab)] : []),
+
+  'copy a computer': (model) =>
+    listWorkingHomes(model).map((one) => ({
+      text: `a thief runs a copy of the computer of ${one.name}`,
+      update: () => Object.assign(one, { copy: 'alarmed', decision: 'blocked' }),
+      perform: (world) => copyComputer(world, one.name),
+    })),
+
+  'dismiss the alarms': ({ lab, volunteers }) =>
+    volunteers
+      .filter((one) => isAlarmed(one) && !one.isDiskFull && !lab.isDiskFull)
+      .map((one) => ({
+        text: `${one.name} and the projects dismiss their alarms`,
+        update: () => Object.assign(one, { copy: 'dismissed', decision: 'none' }),
+        perform: (world) => dismissAlarms(world, one.name),
+      })),
+
+  move: ({ volunteers }) =>
+    volunteers
+      .filter((one) => hasJoined(one) && !one.isOld && one.name !== 'desk')
+      .map(({ name }) => ({
+        text: `${name} restarts at a new address`,
+        update: () => {},
+        perform: (world) => world.move(name),
+      })),
+
+  'move the project': (model) =>
+    listWorkingHomes(model)
+      .filter(({ name }) => name === 'bob')
+      .map(() => ({
+        text: 'lab restarts at a new address, and dials bob',
+        update: () => {},
+        perform: (world) => world.moveLab(),
+      })),
+
+  'interrupt Python': (model) =>
+    model.volunteers.filter(canRunPython).map(() => ({
+      text: 'a Python script sends a job to server, and is killed',
+      update: () => Object.assign(model, { isPythonInterrupted: true }),
+      perform: interruptPythonJob,
+    })),
+
+  'continue Python': (model) =>
+    model.volunteers
+      .filter((one) => canRunPython(one) && model.isPythonInterrupted)
+      .map(() => ({
+        text: 'the script continues its job, whose record is verified and read',
+        update: () => Object.assign(model, { isPythonInterrupted: false }),
+        perform: continuePythonJob,
+      })),
 } satisfies Record<string, (model: Model) => Step[]>
 
 function fillDisk(one: Computer): Step {

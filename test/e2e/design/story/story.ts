@@ -3,13 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
 import { waitForCondition } from '../../../fixtures/mesh.ts'
+import { checkAlarms } from './alarms.ts'
 import { checkBackups, checkExplanations, checkRights, listBarredNodes, type Story } from './invariants.ts'
 import { Job } from './job.ts'
 import { canAdvance, createModel, type Model } from './model.ts'
 import { drawSteps, KINDS, type Kind, listOpeningSteps, type Step, updateModel } from './steps.ts'
 import { type Programs, World } from './world.ts'
 
-/** This seed has only the main kinds of step. All others have every kind. */
+/** This seed has only the main kinds of step. All others have every basic kind. */
 export const SHORT_SEED = 0
 const SHORT_KINDS: readonly Kind[] = [
   'pair',
@@ -19,7 +20,23 @@ const SHORT_KINDS: readonly Kind[] = [
   'repair',
   'restore',
   'upgrade the project',
+  'join by link',
+  'copy a computer',
+  'dismiss the alarms',
+  'move',
 ]
+const ALARMS: readonly Kind[] = ['copy a computer', 'dismiss the alarms']
+const ADDRESSES: readonly Kind[] = ['move', 'move the project']
+const PYTHON: readonly Kind[] = ['join by link', 'interrupt Python', 'continue Python']
+/** These kinds are slow, so each seed has one of these sets. */
+const SLOW_SETS: readonly (readonly Kind[])[] = [
+  [...ALARMS, ...ADDRESSES],
+  [...ALARMS, 'join by link'],
+  [...PYTHON, ...ADDRESSES],
+  [...ADDRESSES, 'join by link'],
+  [...ALARMS, ...PYTHON],
+]
+const BASIC_KINDS = KINDS.filter((kind) => !SLOW_SETS.flat().includes(kind))
 /** These kinds occur twice, so that they meet each other more often. */
 const REPEATED_KINDS: readonly Kind[] = ['repair', 'free a disk']
 
@@ -33,11 +50,17 @@ export interface StoryOptions extends Programs {
   readonly onStep?: (text: string) => void
 }
 
+/** Returns the kinds of step that a seed must have. */
+export function listKinds(seed: number): readonly Kind[] {
+  if (seed === SHORT_SEED) return SHORT_KINDS
+  return [...BASIC_KINDS, ...REPEATED_KINDS, ...(SLOW_SETS[seed % SLOW_SETS.length] ?? [])]
+}
+
 /** Returns a seed's model, and its steps after the opening ones. */
 export function drawStory(seed: number): { model: Model; steps: Iterable<[Kind, Step]> } {
   const random = seededRandom(seed)
-  const model = createModel(random.below(2) === 0, seed % 2 === 1)
-  const kinds = seed === SHORT_SEED ? SHORT_KINDS : [...KINDS, ...REPEATED_KINDS]
+  const kinds = listKinds(seed)
+  const model = createModel(random.below(2) === 0, seed % 2 === 1, kinds.includes('move the project'))
   const left = kinds.filter((kind) => kind !== 'upgrade the project' || !model.isUpgradedFirst)
   return { model, steps: drawSteps(model, left, random) }
 }
@@ -72,6 +95,7 @@ async function checkInvariants(story: Story): Promise<void> {
   await assertEventually(story, 'An explanation is untrue', checkExplanations)
   await assertEventually(story, 'A backup has shrunk', checkBackups)
   await assertRights()
+  assertNone('An alarm is missing or false', await checkAlarms(story.model, story.world))
   // Nobody can work on these batches any more.
   if (await story.job.isFinished()) for (const batch of story.job.batches) batch.barred = []
 }
