@@ -71,7 +71,7 @@ export function createSearch(sources: Sources): (query: string, count: number) =
         target,
         title,
         heading,
-        excerpt: selectExcerpt(body, matches),
+        excerpt: selectExcerpt(heading, body, matches),
       }))
   }
 }
@@ -145,10 +145,11 @@ function measureSimilarity(matches: readonly Match[], phrase: string): number {
   return asked.length === 0 ? 0 : (measureTextCoverage(matches, phrase) * asked.length) / words.length
 }
 
-/** Quotes the first passage that has the most of the query. */
-function selectExcerpt(body: readonly Content[], matches: readonly Match[]): string {
+/** Quotes the first passage that has the most of the query, or the section's start if its heading has all of it. */
+function selectExcerpt(heading: string, body: readonly Content[], matches: readonly Match[]): string {
+  const unanswered = measureTextCoverage(matches, heading) === 1 ? [] : matches
   const [best] = listPassages(body)
-    .map((passage) => ({ passage, coverage: measureTextCoverage(matches, passage.text) }))
+    .map((passage) => ({ passage, coverage: measureTextCoverage(unanswered, passage.text) }))
     .sort((a, b) => b.coverage - a.coverage)
   return best === undefined ? '' : quote(best.passage)
 }

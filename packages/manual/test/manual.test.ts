@@ -83,6 +83,10 @@ it('OPS-8 ranks a section with every word before one with a common word in its h
   expect(findIn(page, 'apples pears')[0]?.target).toBe('page#fruit')
 })
 
+it('OPS-8 quotes the start of a section whose heading has the whole query', () => {
+  expect(search('waiting', 1)).toMatchObject([{ excerpt: 'First words. A job waits for volunteers.' }])
+})
+
 it('OPS-8 quotes only the matching row of a table', () => {
   const table = '| fruit | color |\n| --- | --- |\n| apple | red |\n| pear | green |\n| plum | blue |'
   expect(findIn(table, 'pear')).toMatchObject([{ excerpt: 'pear | green' }])
