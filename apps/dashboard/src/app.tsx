@@ -6,6 +6,7 @@ import { Icon, type IconName } from './components/basics.tsx'
 import { Button } from './components/controls.tsx'
 import { useWindowEvent } from './hooks.ts'
 import { language, messages } from './i18n/index.ts'
+import { LANGUAGES } from './i18n/languages.ts'
 import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
 import { Prompt } from './prompt/prompt.tsx'
 import { type Route, useRoute } from './routes.ts'
@@ -158,7 +159,7 @@ function Side({ route, shape }: { route: Route<ScreenName>; shape: IconName }): 
             <Links screens={RESEARCHER_MENU} current={current} />
           </div>
         )}
-        {language !== 'en' && <p>{messages.machineTranslated}</p>}
+        {LANGUAGES[language].machineTranslated && <p>{messages.machineTranslated}</p>}
       </nav>
     </header>
   )

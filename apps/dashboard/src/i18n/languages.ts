@@ -2,8 +2,7 @@ import languages from './languages.json' with { type: 'json' }
 
 /** The code of a language. Its messages are in the folder of that name. */
 export type Language = keyof typeof languages
-/** Each language's own name. All but English are machine translations. */
-export const LANGUAGES: Readonly<Record<Language, string>> = languages
+export const LANGUAGES: Readonly<Record<Language, { name: string; machineTranslated: boolean }>> = languages
 
 /**
  * The user's first supported language, or English.

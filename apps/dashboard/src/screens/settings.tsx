@@ -44,9 +44,9 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
           id="language"
           label={text.language}
           value={language}
-          options={optionsOf(LANGUAGES).map(([code, name]) => [
+          options={optionsOf(LANGUAGES).map(([code, { name, machineTranslated }]) => [
             code,
-            code === 'en' ? name : text.machineTranslated(name),
+            machineTranslated ? text.machineTranslated(name) : name,
           ])}
           onChange={setLanguage}
         />
