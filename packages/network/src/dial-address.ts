@@ -5,6 +5,7 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDialDeadline } from './dial-deadline.ts'
 import { explainDialFailure } from './dial-failures.ts'
+import { dialPeer } from './dial-peer.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
 import type { PeerManager } from './peer-manager.ts'
@@ -26,7 +27,7 @@ export async function dialAddress(
   signal: AbortSignal | undefined,
 ): Promise<NodeId> {
   const dial = (to: Multiaddr): Promise<Connection> =>
-    withDialDeadline({ clock, timers }, (options) => libp2p.dial(to, options), { signal })
+    withDialDeadline({ clock, timers }, (options) => dialPeer(libp2p, to, options), { signal })
   let target: Multiaddr | undefined
   try {
     target = multiaddr(address)
