@@ -21,11 +21,14 @@ export class PythonEnvironment {
     cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
     execFileSync('python3', ['-m', 'venv', at('venv')])
     const own = at(extra === undefined ? 'package' : `package[${extra}]`)
-    execFileSync(at('venv/bin/pip'), ['install', '--quiet', '--no-compile', own, ...packages], {
-      stdio: 'pipe',
-    })
+    this.install([own, ...packages])
     mkdirSync(at('home'))
     symlinkSync(at('requester'), at('home/askee'))
+  }
+
+  install(packages: readonly string[]): void {
+    const pip = join(this.#directory, 'venv/bin/pip')
+    execFileSync(pip, ['install', '--quiet', '--no-compile', ...packages], { stdio: 'pipe' })
   }
 
   /** The environment variables of its processes, which have one BLAS thread. */

@@ -1,7 +1,7 @@
-import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -11,26 +11,39 @@ import {
 import { PythonEnvironment } from './environment.ts'
 
 const GUIDE = readFileSync(new URL('../../../docs/researchers/machine-learning.md', import.meta.url), 'utf8')
-/** The guide says that its tokenizer needs Python 3.11. */
-const hasTokenizer =
-  spawnSync('python3', ['-c', 'import sys; sys.exit(sys.version_info < (3, 11))']).status === 0
+const GUIDE_PACKAGES = /^pip install (\w.*)/m.exec(GUIDE)?.[1]?.split(' ') ?? []
+/** It has more tokens than the model keeps, and its topic changes after the first 128. */
+const LONG_TEXT = 'A cat sleeps on the sofa. '.repeat(20) + 'Interest rates rose again. '.repeat(40)
+/** Continues the guide's example. */
+const EMBED_LONG_TEXT = `
+ids = list(tokenizer.encode("${LONG_TEXT}").ids)
+[[vector]] = askee.map(embed, [[ids]], files=["weights.npz"], f=1).values()
+Path("vector.json").write_text(json.dumps(vector.tolist()))
+`
 const mesh = new AgentMeshFixture()
 let python: PythonEnvironment
 let requester: InProcessAgent
 let liar: InProcessAgent
 
-/** Runs the script under a heading of the guide, and expects the output that the guide shows. */
-async function expectExample(heading: string): Promise<void> {
+/** Runs the script under a heading of the guide and then `moreCode`, and expects the output that the guide shows. */
+async function expectExample(heading: string, moreCode = ''): Promise<void> {
   const [, section = ''] = GUIDE.split(`\n## ${heading}\n`)
   const [, code = '', output] = /```python\n(.*?)```\s+```text\n(.*?)```/s.exec(section) ?? []
-  writeFileSync(join(mesh.directory, 'example.py'), code)
+  writeFileSync(join(mesh.directory, 'example.py'), code + moreCode)
   expect(await python.run('-W', 'error:item ', 'example.py')).toBe(output)
 }
 
+async function embedLongText(): Promise<number[]> {
+  await expectExample('Embeddings', EMBED_LONG_TEXT)
+  return JSON.parse(readFileSync(join(mesh.directory, 'vector.json'), 'utf8'))
+}
+
+// At idle priority, tasks would hardly advance on a busy computer.
+beforeAll(() => raiseNestedSandboxPriority(1000))
+
 describe('the guide to machine learning', { timeout: 1_800_000 }, () => {
   beforeAll(async () => {
-    const packages = /^pip install (\w.*)/m.exec(GUIDE)?.[1]?.split(' ') ?? []
-    python = new PythonEnvironment(mesh.directory, [...(hasTokenizer ? packages : []), 'pillow'], 'science')
+    python = new PythonEnvironment(mesh.directory, [...GUIDE_PACKAGES, 'pillow'], 'science')
     requester = await mesh.host('requester')
     const honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)
@@ -51,9 +64,16 @@ describe('the guide to machine learning', { timeout: 1_800_000 }, () => {
 
   it('CMP-23 searches parameters, and ends with a usable forest', () => expectExample('A parameter search'))
 
-  it.runIf(hasTokenizer)('CMP-23 computes embeddings with a model that is downloaded by name', () =>
-    expectExample('Embeddings'),
-  )
+  it('CMP-23 embeds a long text as ONNX Runtime does, with the latest tokenizers and one before 1.0', async () => {
+    const withLatest = await embedLongText()
+    python.install(['transformers', 'onnxruntime', 'tokenizers<1'])
+    const withEarlier = await embedLongText()
+    const script = join(import.meta.dirname, 'reference_embedding.py')
+    const reference: number[] = JSON.parse(await python.run(script, LONG_TEXT))
+    const expected = reference.map((value) => expect.closeTo(value, 5))
+    expect(withLatest).toEqual(expected)
+    expect(withEarlier).toEqual(expected)
+  })
 
   it('CMP-23 gives advice that works in the real sandbox', async () => {
     await expect(python.runTestScripts('learning')).resolves.toBe('')
