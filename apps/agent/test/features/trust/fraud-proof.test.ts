@@ -61,7 +61,7 @@ describe("a requester's trust in its volunteers", () => {
     const trust = (...args: string[]) => askee(['trust', ...args, '--control', second.socket])
     const effect = async () => (await createControlClient(second.socket).zoneNotices()).notices[0]?.effect
     await expect.poll(effect).toBe('audited')
-    expect((await trust('follow', 'abc')).stderr).toContain('whole id')
+    expect((await trust('follow', 'abc')).stderr).toContain('whole ID')
     await trust('follow', doubter.node)
     expect((await trust('notices')).stdout).toMatch(/isolated .*\(followed\) .* quarantined/)
     expect((await trust('show', liar.node)).stdout).toContain('0 passed')
