@@ -1,3 +1,4 @@
+import { formatCount } from '@askee/core/text'
 import type { ConfidenceView } from './api/campaigns.ts'
 
 type Figures = Omit<ConfidenceView, 'summary'>
@@ -24,12 +25,12 @@ export function qualifyConfidence(
 
 function summarize(figures: Figures, conclusion: string): ConfidenceView {
   const { results, audited, lies, recomputed, corrected, own = 0, faultyHosts } = figures
-  const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
+  const done = `${audited} of ${formatCount(results, 'result')} audited, ${formatCount(lies, 'lie')} found, ${formatCount(recomputed, 'result')} recomputed`
   const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
   const basis =
     own === 0
       ? ''
-      : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own computers alone, which is trusted not to cheat.`
+      : ` ${formatCount(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own computers alone, which is trusted not to cheat.`
   const hosts = faultyHosts ? ` ${describeFaultyHosts(faultyHosts)}` : ''
   return { ...figures, summary: `${done}${changed}${conclusion}.${basis}${hosts}` }
 }
@@ -49,7 +50,7 @@ function boundOf({ results, audited, wrongAtMost, refereed, own = 0 }: Figures):
   if (wrongAtMost === 0 && refereed >= results) return 'no wrong result can remain'
   // A bound that covers every result that the referee did not compute promises nothing.
   if (wrongAtMost >= results - refereed) return 'too few were audited to give a bound on wrong results'
-  const bound = `with 95 % confidence at most ${count(wrongAtMost, 'wrong result')} can remain`
+  const bound = `with 95 % confidence at most ${formatCount(wrongAtMost, 'wrong result')} can remain`
   if (own === 0) return `${bound}, even if half of the volunteers collude`
   return own + audited + refereed >= results
     ? bound
@@ -80,8 +81,4 @@ export function mergeConfidenceReports(
     ...(sum('own') > 0 && { own: sum('own') }),
     ...(faultyHosts.length > 0 && { faultyHosts }),
   })
-}
-
-function count(n: number, noun: string): string {
-  return `${n} ${noun}${n === 1 ? '' : 's'}`
 }

@@ -1,11 +1,10 @@
 /** What expires in the folder of a fleet or an authority, as sentences with the remedy. */
 import { listCurrentCertificates, readAuthorityValidity } from '@askee/authority'
 import { formatExpiry, isNearExpiry, noticePeriodOf, type Validity } from '@askee/client/renewal'
-import { verifyConsentManifest } from '@askee/consent'
-import { orUndefined, shellQuote, type Timestamp } from '@askee/core'
+import { shellQuote, type Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import { parseInvitationLink } from '@askee/discovery'
 import { listJoinCodes, openFleetFolder, readJoinCodeCreation } from './folder.ts'
+import { readLinkManifest } from './policy-projects.ts'
 
 /** The default lifetime of a join code, which is assumed for the codes of earlier releases. */
 const DEFAULT_CODE_LIFETIME = DAY
@@ -45,10 +44,7 @@ export async function listFleetExpiries(directory: string, now: Timestamp): Prom
 
 function listExpiringInvitations(directory: string, now: Timestamp): string[] {
   return (openFleetFolder(directory).policy()?.policy.invitations ?? []).flatMap((link) => {
-    const manifest = orUndefined(() => {
-      const parsed = parseInvitationLink(link)
-      return parsed.form === 'whole' ? verifyConsentManifest(parsed.manifest).manifest : undefined
-    })
+    const manifest = readLinkManifest(link)
     if (manifest === undefined || !isNearExpiry({ since: manifest.issuedAt, until: manifest.until }, now))
       return []
     const id = manifest.id.slice(0, 8)

@@ -17,4 +17,5 @@ export {
   revokeJoinCode,
 } from './folder.ts'
 export { assessMachine, type MachineStatus } from './machine-status.ts'
+export { readLinkManifest } from './policy-projects.ts'
 export { type RunningFleetServer, serveFleet } from './server.ts'

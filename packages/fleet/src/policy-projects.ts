@@ -1,4 +1,4 @@
-import { verifyConsentManifest } from '@askee/consent'
+import { type ConsentManifest, verifyConsentManifest } from '@askee/consent'
 import { type NodeId, orUndefined } from '@askee/core'
 import { parseInvitationLink } from '@askee/discovery'
 
@@ -12,12 +12,15 @@ export function isPolicyProject(
   problems: readonly string[],
 ): boolean {
   return (
-    links.some((link) => orUndefined(() => readRequester(link)) === project) ||
+    links.some((link) => readLinkManifest(link)?.requester === project) ||
     problems.some((problem) => problem.includes(`project ${project}`))
   )
 }
 
-function readRequester(link: string): string | undefined {
-  const parsed = parseInvitationLink(link)
-  return parsed.form === 'whole' ? verifyConsentManifest(parsed.manifest).manifest.requester : undefined
+/** The verified manifest of a full link; undefined for a short link, or a damaged one that an earlier version signed. */
+export function readLinkManifest(link: string): ConsentManifest | undefined {
+  return orUndefined(() => {
+    const parsed = parseInvitationLink(link)
+    return parsed.form === 'whole' ? verifyConsentManifest(parsed.manifest).manifest : undefined
+  })
 }

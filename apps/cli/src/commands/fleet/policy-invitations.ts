@@ -1,5 +1,5 @@
-import { fetchInvitation, toInvitationError } from '@askee/agent/fleet'
-import { type ConsentManifest, verifyConsentManifest } from '@askee/consent'
+import { fetchInvitation, readLinkManifest, toInvitationError } from '@askee/agent/fleet'
+import { verifyConsentManifest } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
 import { errorCode, systemClock } from '@askee/core'
 import { formatCount, formatDuration } from '@askee/core/text'
@@ -51,19 +51,19 @@ export async function toPolicyLink(
 
 /** Removes the invitation that `given` names, by its link or a prefix of its ID. */
 export function withoutInvitation(links: readonly string[], given: string): string[] {
-  const rest = links.filter((link) => link !== given && readManifest(link)?.id.startsWith(given) !== true)
+  const rest = links.filter((link) => link !== given && readLinkManifest(link)?.id.startsWith(given) !== true)
   if (given !== '' && rest.length === links.length - 1) return rest
   throw usageError(`"${given}" does not name exactly one invitation of the policy. To see them: --show`)
 }
 
 /** Keeps the last link of each invitation. */
 export function withoutDuplicates(links: readonly string[]): string[] {
-  return [...new Map(links.map((link) => [readManifest(link)?.id ?? link, link])).values()]
+  return [...new Map(links.map((link) => [readLinkManifest(link)?.id ?? link, link])).values()]
 }
 
 /** Describes what the machines agree to when a policy lists this link. */
 export function formatInvitationTerms(link: string): string {
-  const manifest = readManifest(link)
+  const manifest = readLinkManifest(link)
   if (manifest === undefined)
     return `warning: the terms and expiry of ${escapeTerminalText(link)} could not be read here. Ask its sender for the full link.`
   const { id, name, requester, terms, until } = manifest
@@ -97,14 +97,4 @@ function formatIntermediaries(link: string): string[] {
     ...listRelayHosts(parsed.peers).map((host) => `  relay      ${host}`),
     ...(parsed.stun === undefined ? [] : [`  STUN       ${parsed.stun}`]),
   ].map((line) => `${line}, which learns each computer's IP address`)
-}
-
-/** The verified manifest of a full link; undefined for a short link, or a damaged one that an earlier version signed. */
-function readManifest(link: string): ConsentManifest | undefined {
-  try {
-    const parsed = parseInvitationLink(link)
-    return parsed.form === 'whole' ? verifyConsentManifest(parsed.manifest).manifest : undefined
-  } catch {
-    return undefined
-  }
 }

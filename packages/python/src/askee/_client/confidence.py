@@ -16,6 +16,7 @@ from typing import Any
 
 from .._campaign import Campaign
 from .api import CampaignOverview, Confidence
+from .progress import count_text
 
 _SUMMED = ("results", "audited", "lies", "recomputed", "wrongAtMost", "refereed", "refereeBudget")
 
@@ -128,17 +129,17 @@ def _summarize(total: Mapping[str, Any], conclusion: str) -> str:
     if total["results"] == 0:
         return "No result has been received."
     checks = (
-        f"{total['audited']} of {_count(total['results'], 'result')} audited, "
-        f"{_count(total['lies'], 'lie')} found, {_count(total['recomputed'], 'result')} recomputed"
+        f"{total['audited']} of {count_text(total['results'], 'result')} audited, "
+        f"{count_text(total['lies'], 'lie')} found, {count_text(total['recomputed'], 'result')} recomputed"
     )
     if total["corrected"]:
         checks += f", {len(total['corrected'])} corrected"
     sentences = [f"{checks}{conclusion}."]
     if total.get("own"):
-        own = _count(total["own"], "result")
+        own = count_text(total["own"], "result")
         sentences.append(f"Your own computers alone, which are trusted not to cheat, computed {own}.")
     if "faultyHosts" in total:
-        hosts = _count(len(total["faultyHosts"]), "host")
+        hosts = count_text(len(total["faultyHosts"]), "host")
         sentences.append(f"{hosts} of a cluster gave wrong results: see faultyHosts, and ask its operator.")
     return " ".join(sentences)
 
@@ -148,8 +149,4 @@ def _describe_bound(total: Mapping[str, Any]) -> str:
         return "too few were audited to give a bound on wrong results"
     if total["wrongAtMost"] == 0 and total["refereed"] >= total["results"]:
         return "no wrong result can remain"
-    return f"with 95 % confidence at most {_count(total['wrongAtMost'], 'wrong result')} can remain"
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+    return f"with 95 % confidence at most {count_text(total['wrongAtMost'], 'wrong result')} can remain"

@@ -119,6 +119,10 @@ def find_ipython_shell() -> _Shell | None:
     return sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
 
 
+def count_text(number: int, noun: str) -> str:
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
 def duration_text(seconds: float) -> str:
     """Formats a duration, rounded to seconds, as text such as "1h30m"."""
     minutes, seconds = divmod(round(seconds), 60)

@@ -6,6 +6,7 @@ import itertools
 import logging
 from collections.abc import Collection
 
+from ..progress import count_text
 from .group import Group
 
 _LOG = logging.getLogger("askee")
@@ -41,13 +42,9 @@ def announce_reuse(job_ids: Collection[str], reused: int, declined: int) -> None
     """
     if reused:
         jobs = " and ".join(f"job {job_id[:12]}" for job_id in sorted(job_ids))
-        notify(f"Reusing {_count(reused, 'result')} of {jobs}. To compute all items, pass resume=False")
+        notify(f"Reusing {count_text(reused, 'result')} of {jobs}. To compute all items, pass resume=False")
     if declined:
         notify(
-            f"Computing {_count(declined, 'finished item')} again, because a batch is reused only if this "
-            "run has all of its items. A smaller batch_size= lets later runs reuse more"
+            f"Computing {count_text(declined, 'finished item')} again, because a batch is reused only if "
+            "this run has all of its items. A smaller batch_size= lets later runs reuse more"
         )
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
