@@ -114,7 +114,7 @@ describe('askee invite create --page', () => {
   })
 
   it('NET-1 suggests a relay if the agent is unreachable from outside', () => {
-    expect(notes).toMatch(/warning: Only this computer can reach.*askee agent --relay.*--bootstrap/s)
+    expect(notes).toMatch(/warning: Only this computer can reach.*askee start --relay.*--bootstrap/s)
   })
 
   it('DIS-4 refuses invalid options, and never overwrites an index.html that it did not write', async () => {

@@ -28,9 +28,12 @@ export function reachWarning(
     withNpxPrefix('  For people elsewhere, put the project on a server: askee help researchers/inviting'),
     '  Without one you need a relay. Ask a colleague for the address of theirs, or run one.',
     withNpxPrefix(
-      '  On any computer with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
+      '  On any computer with a public address: askee start --relay --listen /ip4/0.0.0.0/tcp/4001',
     ),
-    '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
+    withNpxPrefix(
+      '  Its address is /ip4/PUBLIC-ADDRESS/tcp/4001/p2p/ID. To print the ID there: askee status --id',
+    ),
+    '  Restart this agent with --bootstrap and that address, then create the invitation again.',
     makeCommandsPasteable('  Or enter that address in the window, under Settings: askee ui'),
     '  For firewalls, port 443 and forwarded ports, see askee help operators/reaching-each-other',
   ]
