@@ -20,7 +20,11 @@ const checksPython = canCheck(
   hasPython,
   'Python, because python3 or its venv is missing',
 )
-const checksRust = canCheck(/^native-sandbox\//, hasClippy, 'Rust, because cargo or its clippy is missing')
+const checksRust = canCheck(
+  /^native-sandbox\/|^installers\/.*\.rs$/,
+  hasClippy,
+  'Rust, because cargo or its clippy is missing',
+)
 // Most tests of these three packages are in `compute`.
 const checksCompute = hasChanged(/^packages\/(compute-protocol|requester|worker)\//)
 

@@ -1,9 +1,11 @@
 /** The linters of the Python package and the Rust workspace. Each function ends the process if a check fails. */
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { withCachedCrates } from './crate-cache.ts'
 
 const PYTHON_TOOLS = ['ruff==0.17.8', 'mypy==2.5.0']
+const WINDOWS_COMMAND = 'installers/windows/command.rs'
 const CACHE = resolve('node_modules/.cache/lint')
 const PYTHON = join(CACHE, 'venv', process.platform === 'win32' ? 'Scripts' : 'bin', 'python')
 
@@ -36,6 +38,22 @@ export async function lintRust(): Promise<void> {
   await withCachedCrates({ purpose: 'clippy', folder: 'release', cargo: 'cargo' }, () =>
     run('native-sandbox', 'cargo', 'clippy', '--quiet', ...targets, ...profile, '--', '-D', 'warnings'),
   )
+  lintWindowsCommand()
+}
+
+/** `askee.exe` is in no workspace. It is checked only if Rust's library for Windows is installed. */
+function lintWindowsCommand(): void {
+  const target = '--target=x86_64-pc-windows-gnu'
+  const library = spawnSync('rustc', ['--print=target-libdir', target], { encoding: 'utf8' }).stdout.trim()
+  if (!existsSync(library)) {
+    console.log(`Not checked: ${WINDOWS_COMMAND}, because Rust lacks the Windows target.`)
+    return
+  }
+  const lints = ['-Dwarnings', '-Dunsafe_op_in_unsafe_fn', '-Dclippy::undocumented_unsafe_blocks']
+  // The file reads these two paths at compile time.
+  const env = { ...process.env, ASKEE_NODE: 'node.exe', ASKEE_SCRIPT: 'askee.js' }
+  const args = [WINDOWS_COMMAND, '--edition=2024', target, '--emit=metadata', `--out-dir=${CACHE}`, ...lints]
+  if (spawnSync('clippy-driver', args, { env, stdio: 'inherit' }).status !== 0) process.exit(1)
 }
 
 export function installPythonTools(): void {
