@@ -4,13 +4,12 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { AGENT_VERSION } from '@askee/agent'
-import { shellQuote, systemClock, systemRandom } from '@askee/core'
+import { systemClock, systemRandom } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { proposeRelease, proposeRoot, signAndPublish } from '@askee/updates/maintain'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { waitForCommandExit } from '../../fixtures/askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -262,29 +261,6 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
         const { stdout } = await run(process.execPath, [buildReleasedVersion(RELEASE_0_6_0).main, ...args])
         expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
-      },
-      TIMEOUT_MS,
-    )
-
-    // Needs `script` of util-linux.
-    it.runIf(process.platform === 'linux')(
-      'UPD-1 shows the upgrade steps in a terminal, and installs nothing if the user declines',
-      async () => {
-        offer(newer(6))
-        const before = (await askee('--version')).stdout
-        const command = [program, 'update', '--data', join(home, 'asked')].map((word) => shellQuote(word))
-        const terminal = spawn('script', ['-qec', command.join(' '), '/dev/null'], {
-          env: { ...process.env, CI: '' },
-        })
-        let shown = ''
-        terminal.stdout.on('data', (text) => {
-          shown += text
-          if (shown.includes('[Y/n]') && terminal.stdin.writable) terminal.stdin.end('n\n')
-        })
-        const { code, stdout } = await waitForCommandExit(terminal)
-        expect(stdout).toMatch(/Finish your jobs.*Install it now.*Nothing was installed/s)
-        expect(code).toBe(1)
-        expect((await askee('--version')).stdout).toBe(before)
       },
       TIMEOUT_MS,
     )

@@ -10,7 +10,6 @@ import {
 import { Command } from 'commander'
 import { actAsOwner } from '../../background/owner.ts'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../../terminal/output.ts'
-import { confirm, isInteractive } from '../../terminal/prompt.ts'
 import {
   canInstallUpdate,
   installVerifiedUpdate,
@@ -80,15 +79,7 @@ async function update(options: UpdateOptions): Promise<void> {
   if (wanted !== undefined && file === undefined) {
     throw new AskeeError('update/no-file', `Version ${version} has no ${wanted}. Ask its maintainers for it.`)
   }
-  if (options.json !== true) {
-    printToStdout(newVersion(found))
-    const mustAsk = found.installs && found.steps !== '' && isInteractive()
-    if (mustAsk && !(await confirm('Install it now?')))
-      throw new AskeeError(
-        'update/declined',
-        'Nothing was installed. Run askee update again when you are ready.',
-      )
-  }
+  if (options.json !== true) printToStdout(newVersion(found))
   // Absolute: apt and npm read a relative path as a package name.
   const path = resolve(updates, file?.name ?? '')
   if (file !== undefined) {
