@@ -16,5 +16,6 @@ export default {
     '{apps/tab/src/polyfills,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.
     '{scripts,packages/build-tools,packages/updates/src/maintain}/**': ['exports'],
+    'packages/manual/src/changelog.ts': ['exports'],
   },
 }
