@@ -107,6 +107,14 @@ describe('encrypted blocks', () => {
     ]).toEqual([0, false, []])
   })
 
+  it('STO-2 refuse a wrong stream also if they are stored, so that a digest does not prove possession', async () => {
+    const store = await open(newFolder())
+    const digest = await store.put(block(1))
+    await expect(store.receive(digest, 300, [block(2)])).rejects.toMatchObject({ code: 'blocks/other-bytes' })
+    await store.receive(digest, 300, [block(1)])
+    expect(await store.get(digest)).toEqual(block(1))
+  })
+
   it('STO-2 reserve disk space while they are being received, without blocking other writes', async () => {
     const store = await open(newFolder(), 2 * SMALL_BLOCK)
     const { promise: rest, resolve: goOn } = Promise.withResolvers<void>()

@@ -396,9 +396,11 @@ export async function createBlockStore(
     putPieces,
     async receive(digest, length, pieces, freedBytes) {
       const block = blockOf(digest)
+      // Also for a stored block: callers take success as proof that the sender has its content.
+      const verified = verifyStream(digest, length, pieces)
       // Not queued with the puts: a slow sender must not delay other writers.
-      if (await isIntact(block)) for await (const _ of pieces);
-      else await store(block, length, verifyStream(digest, length, pieces), freedBytes)
+      if (await isIntact(block)) for await (const _ of verified);
+      else await store(block, length, verified, freedBytes)
     },
     resume,
     makeDiskSpace: (bytes) => exclusive.run(async () => (await claimDisk(bytes)).release()),
