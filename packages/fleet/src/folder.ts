@@ -381,7 +381,7 @@ export function removeMachine(directory: string, node: string): FleetMachine {
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
       'fleet/unknown-machine',
-      `${found.length === 0 ? 'No computer' : 'More than one computer'} of this fleet has the name or id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
+      `${found.length === 0 ? 'No computer' : 'More than one computer'} of this fleet has the name or ID ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
     )
   }
   writeJson(fleetPaths(directory).removal(machine.node), { at: systemClock.now() })
