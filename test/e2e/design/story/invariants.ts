@@ -140,19 +140,22 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
     'admission/waiting': helpsLab && one.decision === 'none' && model.lab.isClosed && !isCaught(story, one),
   }
   const isRefused = helpsLab && (!isAdmitted(model, one) || isCaught(story, one))
+  // The next steps meet the Python job in progress.
+  const mayRunPython = one.name === 'guest' && model.isPythonInterrupted && live.includes('server')
   const possible: Truths<string> = {
     ...required,
+    'work/running': mayRunPython,
     'admission/waiting': helpsLab && one.decision === 'none' && model.lab.isClosed,
     'admission/quarantined': helpsLab && isCaught(story, one),
     'admission/isolated': helpsLab && isCaught(story, one),
     'safety/log-held': isAlarmed(one),
     'task/disk-full': one.isDiskFull,
     // A step may have cut a transfer short.
-    'task/network': helpsLab && !isRefused,
+    'task/network': (helpsLab && !isRefused) || mayRunPython,
     'task/rejected': helpsLab && model.lab.isDiskFull,
     'work/none': live.length > 0 && !isRefused,
     // A result waits until the project can store it.
-    'work/transferring': helpsLab && model.lab.isDiskFull,
+    'work/transferring': (helpsLab && model.lab.isDiskFull) || mayRunPython,
   }
   const codes = reasons.map(({ code }) => code)
   // With a full disk, the project cannot store a new computer's standing.
