@@ -141,10 +141,12 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
   }
   const isRefused = helpsLab && (!isAdmitted(model, one) || isCaught(story, one))
   // The next steps meet the Python job in progress.
-  const mayRunPython = one.name === 'guest' && model.isPythonInterrupted && live.includes('server')
+  const mayRunPython = one.name === 'guest' && model.python === 'interrupted' && live.includes('server')
   const possible: Truths<string> = {
     ...required,
     'work/running': mayRunPython,
+    // The server offers its Python job to all its volunteers, but only the guest has agreed to that purpose.
+    'work/uncovered': one.name !== 'guest' && model.python !== 'none' && live.includes('server'),
     'admission/waiting': helpsLab && one.decision === 'none' && model.lab.isClosed,
     'admission/quarantined': helpsLab && isCaught(story, one),
     'admission/isolated': helpsLab && isCaught(story, one),

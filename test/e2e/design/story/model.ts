@@ -40,8 +40,8 @@ export interface Model {
   /** Whether the lab upgrades before its job begins. */
   readonly isUpgradedFirst: boolean
   hasJobBegun: boolean
-  /** Whether the server has a Python job whose script was killed. */
-  isPythonInterrupted: boolean
+  /** The state of the server's Python job. */
+  python: 'none' | 'interrupted' | 'finished'
 }
 
 /** What volunteers allow, which is less than the invitations ask for. The low rate makes the job last without using CPU time. */
@@ -73,7 +73,7 @@ export function createModel(isPrivate: boolean, isUpgradedFirst: boolean, hasNam
     volunteers: (['ann', 'bob', 'desk', 'liar'] as const).map(createVolunteer),
     isUpgradedFirst,
     hasJobBegun: false,
-    isPythonInterrupted: false,
+    python: 'none',
   }
 }
 

@@ -283,16 +283,16 @@ const STEPS = {
   'interrupt Python': (model) =>
     model.volunteers.filter(canRunPython).map(() => ({
       text: 'a Python script sends a job to server, and is killed',
-      update: () => Object.assign(model, { isPythonInterrupted: true }),
+      update: () => Object.assign(model, { python: 'interrupted' }),
       perform: interruptPythonJob,
     })),
 
   'continue Python': (model) =>
     model.volunteers
-      .filter((one) => canRunPython(one) && model.isPythonInterrupted)
+      .filter((one) => canRunPython(one) && model.python === 'interrupted')
       .map(() => ({
         text: 'the script continues its job, whose record is verified and read',
-        update: () => Object.assign(model, { isPythonInterrupted: false }),
+        update: () => Object.assign(model, { python: 'finished' }),
         perform: continuePythonJob,
       })),
 } satisfies Record<string, (model: Model) => Step[]>
