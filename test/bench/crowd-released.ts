@@ -4,7 +4,7 @@ import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from
 import { CrowdRun } from './crowd-run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const LAST_RELEASE = '0.5.0'
+const LAST_RELEASE = '0.6.0'
 /** Ten replicas a second. */
 const CROWD = {
   count: benchmarkSize(150, 3),
