@@ -76,7 +76,7 @@ const {
     nodes: { type: 'string', default: benchmarkSize('200', '20') },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: benchmarkSize('10000', '4') },
-    // M-19, M-23 and M-33: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
+    // M-19, M-23, M-33 and M-35: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: benchmarkSize('3', '1') },
     scale: { type: 'string', default: benchmarkSize('1', '0.01') },
     programs: { type: 'string' },
@@ -139,7 +139,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
-  'M-35': [measurePythonPreparation],
+  'M-35': [(log) => measurePythonPreparation(log, rounds)],
   'M-36': [measureHistory],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],

@@ -29,6 +29,8 @@ const { withoutCheckpoints } = instrument(module, {
   abi: 'askee',
   maxMemoryBytes: 2 ** 31,
   checkpoints: true,
+  // As a volunteer does. 0.6.0 ignores it.
+  keepsRecord: true,
 })
 if (withoutCheckpoints !== undefined) throw new Error(withoutCheckpoints)
 const { user, system } = process.cpuUsage(before)

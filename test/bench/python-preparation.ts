@@ -8,6 +8,7 @@ import { PythonEnvironment } from '../platform/python/environment.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { PreparationMemory } from './peers-memory.ts'
 import { type PythonSystem, startAskeeSystem, startDaskSystem } from './python-systems.ts'
+import { median } from './statistics.ts'
 
 const IDLE_MS = 40_000
 const WARM_UP_FITS = 3
@@ -27,7 +28,15 @@ type Row = keyof typeof ROWS
 /** CPU seconds of each row, and a peak in MB. Dask has no conversion and no helper. */
 type Costs = Partial<Record<Row | 'peakMb', number>>
 
-export async function measurePythonPreparation(log: ProgressLogger): Promise<BenchmarkResult[]> {
+interface Round {
+  readonly now: Required<Costs>
+  readonly before: Required<Costs>
+}
+
+export async function measurePythonPreparation(
+  log: ProgressLogger,
+  roundCount: number,
+): Promise<BenchmarkResult[]> {
   await using cleanup = new AsyncDisposableStack()
   const { directory } = cleanup.adopt(new AgentMeshFixture(), (one) => one.stop())
   cleanup.defer(raiseNestedSandboxPriority())
@@ -42,10 +51,15 @@ export async function measurePythonPreparation(log: ProgressLogger): Promise<Ben
   const answers = new Map<string, number>()
   const measure = (name: string, start: (isOwn: boolean) => Promise<PythonSystem>): Promise<Costs> =>
     measureSystem(start, answers, (text) => log(`M-35: ${name}: ${text}`))
-  const before = await measure('0.6.0', (isOwn) => startAskeeSystem(python, released.main, isOwn))
-  const dask = await measure('Dask', () => startDaskSystem(python))
-  const now = await measure('this version', (isOwn) => startAskeeSystem(python, ASKEE_BIN_PATH, isOwn))
-  return rate(now as Required<Costs>, before as Required<Costs>, dask)
+  const measureAskee = async (name: string, main: string): Promise<Required<Costs>> =>
+    (await measure(name, (isOwn) => startAskeeSystem(python, main, isOwn))) as Required<Costs>
+  const rounds: Round[] = []
+  while (rounds.length < roundCount)
+    rounds.push({
+      before: await measureAskee('0.6.0', released.main),
+      now: await measureAskee('this version', ASKEE_BIN_PATH),
+    })
+  return rate(rounds, await measure('Dask', () => startDaskSystem(python)))
 }
 
 /**
@@ -86,30 +100,34 @@ async function measureSystem(
   return costs
 }
 
-function rate(now: Required<Costs>, before: Required<Costs>, dask: Costs): BenchmarkResult[] {
+function rate(rounds: readonly Round[], dask: Costs): BenchmarkResult[] {
   const common = { id: 'M-35', better: 'lower' } as const
+  const medianOf = (version: keyof Round, row: keyof Costs): number =>
+    median(rounds.map((round) => round[version][row]))
   const shares = (Object.keys(ROWS) as Row[]).map((row): BenchmarkResult => {
     const { what, least, aim } = ROWS[row]
-    const peer = dask[row]
-    const times = [`${formatFigure(now[row])} s`, `0.6.0: ${formatFigure(before[row])} s`]
-    if (peer !== undefined) times.push(`Dask: ${formatFigure(peer)} s`)
+    const [now, before, peer] = [medianOf('now', row), medianOf('before', row), dask[row]]
+    const worst = Math.max(...rounds.map((round) => round.now[row] / round.before[row]))
+    const details = [`${formatFigure(now)} s`, `0.6.0: ${formatFigure(before)} s`]
+    if (peer !== undefined) details.push(`Dask: ${formatFigure(peer)} s`)
     return {
       ...{ ...common, unit: '×', least, aim },
-      what: `${what}: CPU time ÷ 0.6.0's (${times.join('; ')})`,
-      value: now[row] / before[row],
-      references: peer === undefined ? [] : [{ what: 'Dask', value: peer / before[row] }],
+      what: `${what}: CPU time ÷ 0.6.0's (${details.join('; ')}; worst round: ${formatFigure(worst)} ×)`,
+      value: now / before,
+      references: peer === undefined ? [] : [{ what: 'Dask', value: peer / before }],
       control:
         least < 1
           ? { what: '0.6.0', value: 1 }
-          : { what: '0.6.0 with a conversion', value: 1 + before.conversion / before[row] },
+          : { what: '0.6.0 with a conversion', value: 1 + medianOf('before', 'conversion') / before },
     }
   })
+  const peakOf = (version: keyof Round): number => Math.max(...rounds.map((round) => round[version].peakMb))
   const memory = {
     ...{ ...common, unit: 'MB', least: 430, aim: 350 },
-    what: `peak memory of a volunteer's agent and helper, with NumPy (0.6.0: ${formatFigure(before.peakMb)} MB)`,
-    value: now.peakMb,
-    references: [{ what: '0.6.0', value: before.peakMb }],
-    control: { what: '0.6.0', value: before.peakMb },
+    what: `peak memory of a volunteer's agent and helper, with NumPy (0.6.0: ${formatFigure(peakOf('before'))} MB)`,
+    value: peakOf('now'),
+    references: [{ what: '0.6.0', value: peakOf('before') }],
+    control: { what: '0.6.0', value: peakOf('before') },
   }
   return [...shares, memory]
 }
