@@ -63,5 +63,11 @@ def _exit(code: int) -> None:
 
 
 def has_open_files() -> bool:
-    # Given a number, `os.path.exists` checks whether that descriptor is open.
-    return any(map(os.path.exists, _FILE_DESCRIPTORS))
+    for descriptor in _FILE_DESCRIPTORS:
+        try:
+            # The observer has replaced `os.stat`, which makes it too slow for so many calls.
+            os.fstat(descriptor)
+        except OSError:
+            continue
+        return True
+    return False
