@@ -14,17 +14,13 @@ from typing import Any
 from ._agent import Agent
 from ._client import interrupts as _interrupts
 from ._client.progress import Progress, duration_text
+from ._client.project_warnings import log_project_warnings
 from ._client.queue import Queued
 from ._errors import AskeeError, TaskFailed, ignoring, with_keywords
 from ._inputs import Input
 from ._program import ProgramOutput, read_output
 
 _LOG = logging.getLogger("askee")
-_MAX_VOLUNTEER_WARNINGS = 3
-_MAX_ALARMS = 5
-_MAX_EXPIRIES = 5
-#: The expiries that this process has logged. A script with many calls would otherwise repeat them for a week.
-_logged_expiries: set[tuple[str, int]] = set()
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
@@ -136,8 +132,6 @@ class Campaign(Iterator[Result], Queued):
         self._resend: Callable[[], object] | None = None
         self._lost_blocks: list[str] = []
         self._given: set[int] = set()
-        self._warned_issuers: set[str] = set()
-        self._logged_alarms: set[str] = set()
         self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
@@ -173,8 +167,7 @@ class Campaign(Iterator[Result], Queued):
                     return result
                 self._yielded.get(result.index, result)._correct(result)
         finally:
-            if self.progress is not None:
-                self.progress.clear()
+            self._clear_progress()
 
     def next_update(self) -> Result | None:
         """Waits for the next result, which may correct an earlier one. Returns None once the campaign has ended."""
@@ -223,9 +216,7 @@ class Campaign(Iterator[Result], Queued):
                     # An older agent lacks the route. Without the mark, an agent only keeps the results longer.
                     with contextlib.suppress(AskeeError):
                         self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
-                    self._warn_about_volunteers()
-                    self._warn_about_alarms()
-                    self._warn_about_expiries()
+                    log_project_warnings(self._agent, self._clear_progress, is_end=True)
                     return
                 if self._only is not None and line["index"] not in self._only:
                     continue
@@ -280,9 +271,7 @@ class Campaign(Iterator[Result], Queued):
                 campaigns = self._agent.ask("GET", "/v1/campaigns?state=running")
             except AskeeError:
                 return
-            self._warn_about_volunteers()
-            self._warn_about_alarms()
-            self._warn_about_expiries()
+            log_project_warnings(self._agent, self._clear_progress)
             for one in campaigns:
                 if one["id"] != self.id or one["state"] != "running":
                     continue
@@ -294,46 +283,12 @@ class Campaign(Iterator[Result], Queued):
                 for key, text in (*notices.items(), *((text, text) for text in self._status_lines(one, is_waiting))):
                     if key not in logged:
                         logged.add(key)
-                        if self.progress is not None:
-                            self.progress.clear()
+                        self._clear_progress()
                         _LOG.warning("%s", text)
 
-    def _warn_about_volunteers(self) -> None:
-        """Logs other projects' warnings about this project's volunteers. Anybody can issue one, so only a few are logged."""
-        # An older agent lacks the route.
-        with contextlib.suppress(AskeeError):
-            for warning in self._agent.ask("GET", "/v1/volunteer-warnings")["warnings"]:
-                if warning["issuer"] in self._warned_issuers or len(self._warned_issuers) >= _MAX_VOLUNTEER_WARNINGS:
-                    continue
-                self._warned_issuers.add(warning["issuer"])
-                if self.progress is not None:
-                    self.progress.clear()
-                _LOG.warning("%s", warning["message"])
-
-    def _warn_about_alarms(self) -> None:
-        """Logs each open alarm once."""
-        # An older agent lacks the route.
-        with contextlib.suppress(AskeeError):
-            for alarm in self._agent.ask("GET", "/v1/alarms"):
-                if alarm["id"] in self._logged_alarms or len(self._logged_alarms) >= _MAX_ALARMS:
-                    continue
-                self._logged_alarms.add(alarm["id"])
-                if self.progress is not None:
-                    self.progress.clear()
-                computer = alarm["name"] or alarm["node"]
-                _LOG.warning("an alarm about %r is open (%s). Decide with: askee alarms", computer, alarm["kind"])
-
-    def _warn_about_expiries(self) -> None:
-        """Logs each upcoming expiry once."""
-        # An older agent lacks the route.
-        with contextlib.suppress(AskeeError):
-            for expiry in self._agent.ask("GET", "/v1/expiries")[:_MAX_EXPIRIES]:
-                if (key := (expiry["id"], expiry["at"])) in _logged_expiries:
-                    continue
-                _logged_expiries.add(key)
-                if self.progress is not None:
-                    self.progress.clear()
-                _LOG.warning("%s", expiry["message"])
+    def _clear_progress(self) -> None:
+        if self.progress is not None:
+            self.progress.clear()
 
     def _repair(self, lost_blocks: list[str]) -> None:
         is_new, self._lost_blocks = lost_blocks != self._lost_blocks, lost_blocks
