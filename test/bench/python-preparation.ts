@@ -11,7 +11,8 @@ import { type PythonSystem, startAskeeSystem, startDaskSystem } from './python-s
 import { median } from './statistics.ts'
 
 const IDLE_MS = 40_000
-const WARM_UP_FITS = 3
+/** An executor compares its calls 1, 4, 16 and so on with a native run, which has nothing to do with an idle time. */
+const WARM_UP_FITS = 4
 const WARM_UP_CALLS = 20
 const WARM_CALLS = 100
 
