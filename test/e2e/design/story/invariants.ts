@@ -271,7 +271,7 @@ async function checkProjectExplanations(story: Story): Promise<string[]> {
   ].map((text) => `lab: ${text}`)
 }
 
-/** `askee volunteers` of the server lists whoever has agreed, although most of them never get a task. */
+/** The server must list every volunteer with a consent in `askee volunteers`, even one that never gets a task. */
 async function checkServerList({ model, world }: Story): Promise<string[]> {
   const { volunteers } = await world.client('server').volunteers()
   return model.volunteers

@@ -65,7 +65,7 @@ def _exit(code: int) -> None:
 def has_open_files() -> bool:
     for descriptor in _FILE_DESCRIPTORS:
         try:
-            # The observer has replaced `os.stat`, which makes it too slow for so many calls.
+            # Unlike `os.stat`, `os.fstat` is not wrapped by `observation`, so a thousand calls stay cheap.
             os.fstat(descriptor)
         except OSError:
             continue
