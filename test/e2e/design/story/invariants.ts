@@ -151,6 +151,8 @@ async function checkOwnExplanations(story: Story, one: Volunteer): Promise<strin
     'admission/quarantined': helpsLab && isCaught(story, one),
     'admission/isolated': helpsLab && isCaught(story, one),
     'safety/log-held': isAlarmed(one),
+    // The original or its copy has told a project that it stopped itself.
+    'admission/stopped': isAlarmed(one) && live.length > 0,
     'task/disk-full': one.isDiskFull,
     // A step may have cut a transfer short.
     'task/network': (helpsLab && !isRefused) || mayRunPython,
