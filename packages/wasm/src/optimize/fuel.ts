@@ -17,18 +17,19 @@ export function forwardFuel(
   prologue.push(load.bytes)
   const out: Instruction[] = []
   let isOutdated = false
-  list.forEach((instruction, at) => {
+  for (let at = 0; at < list.length; at++) {
+    const instruction = list[at]!
     const { opcode, action } = instruction
     const isWrite = matches(instruction, OP.globalSet, counters.fuel)
     // A loop that counts in its own local reads the global only to suspend, which is not worth a register.
     const isRead =
       matches(instruction, OP.globalGet, counters.fuel) &&
       !matches(list[at + 1], OP.localGet, metered.fuelLocal)
-    const isBranch = action !== null && !('site' in action)
+    const isBranch = action !== null && action.kind !== 'call' && action.kind !== 'yield'
     if (isOutdated && (isRead || isBranch)) out.push(load)
     out.push(isWrite ? write : isRead ? read : instruction)
     if (opcode === OP.call || opcode === OP.callIndirect) isOutdated = true
     else if (isWrite || isRead || isBranch) isOutdated = false
-  })
+  }
   return out
 }

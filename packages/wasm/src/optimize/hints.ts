@@ -16,11 +16,12 @@ const SELF_COMPARISONS: ReadonlyMap<number, boolean> = new Map([
 export function predictNaNTests(list: Instruction[]): Instruction[] {
   return list.map((instruction, at) => {
     const { action } = instruction
-    if (action?.kind !== 'br-if' || at < 3) return instruction
+    if (action === null || at < 3) return instruction
     const isLikely = SELF_COMPARISONS.get(list[at - 1]!.opcode)
+    if (isLikely === undefined || action.kind !== 'br-if') return instruction
     const { opcode, immediate } = list[at - 3]!
     const isSameLocal =
       (opcode === OP.localGet || opcode === OP.localTee) && matches(list[at - 2], OP.localGet, immediate)
-    return isSameLocal && isLikely !== undefined ? control({ ...action, isLikely }) : instruction
+    return isSameLocal ? control({ ...action, isLikely }) : instruction
   })
 }

@@ -20,7 +20,7 @@ export interface Instruction {
 }
 
 const NO_BYTES = new Uint8Array(0)
-const scratch = new ByteWriter()
+const [scratch, encoded] = [new ByteWriter(), new ByteWriter()]
 
 export function control(action: ControlAction): Instruction {
   return { opcode: CONTROL, immediate: 0, bytes: NO_BYTES, start: 0, end: 0, action }
@@ -70,8 +70,10 @@ function readImmediate(reader: ByteReader, opcode: number, length: number): numb
   return opcode === OP.i32Const ? reader.s32() : reader.u32()
 }
 
+/** The result's `code` is valid until the next call. */
 export function encodeInstructions(list: readonly Instruction[]): Pick<LoweredFunction, 'code' | 'controls'> {
-  const code = new ByteWriter(list.length * 3)
+  const code = encoded
+  code.clear()
   const controls: ControlInstruction[] = []
   for (const { bytes, start, end, action } of list) {
     if (action === null) code.range(bytes, start, end)

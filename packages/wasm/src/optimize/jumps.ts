@@ -1,5 +1,6 @@
 import { OP } from '../instrument/sequences.ts'
 import { type Label, newLabel } from '../resumable/model.ts'
+import type { FunctionContext } from './context.ts'
 import { control, generated, type Instruction, matches } from './instructions.ts'
 
 /** A loop that begins with a `br_table` on a local. Go's compiler writes every jump as a turn of such a loop. */
@@ -19,7 +20,8 @@ const UNLIKELY = generated((out) => out.u8(OP.nop))
  * Turns a forward jump through a dispatcher into a direct branch that pays the header's fuel. When that uses up the step's fuel,
  * the jump refunds it and goes through the header, which suspends the task.
  */
-export function threadJumps(list: Instruction[]): Instruction[] {
+export function threadJumps(list: Instruction[], { lowered }: FunctionContext): Instruction[] {
+  if (!lowered.controls.some(({ action }) => action.kind === 'br-table')) return list
   const dispatchers = new Map<Label, Dispatcher | undefined>()
   const ended = new Set<Label>()
   const out: Instruction[] = []

@@ -53,6 +53,7 @@ interface Scope {
 /**
  * Rewrites a metered function body so that the operand stack is empty at every block boundary and after every call that may
  * unwind. At these points the locals hold the function's whole state, so execution can resume at any of them.
+ * @param code is overwritten with the result's `code`
  * @throws AskeeError `wasm/*` when the body exceeds a limit
  */
 export function lowerFunction(
@@ -60,9 +61,11 @@ export function lowerFunction(
   type: FunctionType,
   range: ByteRange,
   context: LoweringContext,
+  code = new ByteWriter(256),
 ): LoweredFunction {
+  code.clear()
   body.begin(type, range.start, range.end)
-  return new Lowering(body, type, context).run()
+  return new Lowering(body, type, context, code).run()
 }
 
 class Lowering {
@@ -71,7 +74,7 @@ class Lowering {
   readonly #context: LoweringContext
   /** Reads immediates again after the validator has accepted them. */
   readonly #immediates: ByteReader
-  readonly #code = new ByteWriter(256)
+  readonly #code: ByteWriter
   readonly #accesses: number[] = []
   readonly #controls: ControlInstruction[] = []
   readonly #locals: number[]
@@ -81,12 +84,14 @@ class Lowering {
   #level = this.#top
   #sites = 0
 
-  constructor(body: BodyValidator, type: FunctionType, context: LoweringContext) {
+  constructor(body: BodyValidator, type: FunctionType, context: LoweringContext, code: ByteWriter) {
+    this.#code = code
     this.#body = body
     this.#type = type
     this.#context = context
     this.#immediates = new ByteReader(body.context.bytes)
-    this.#locals = [...body.localTypes.subarray(0, body.localCount)]
+    this.#locals = []
+    for (let index = 0; index < body.localCount; index++) this.#locals.push(body.localTypes[index] as number)
   }
 
   run(): LoweredFunction {
@@ -97,17 +102,14 @@ class Lowering {
     /** While unreachable code is being skipped, the nesting depth of its block; otherwise 0. */
     let deadAt = 0
     for (let isLast = false; !isLast; ) {
+      this.#passStraightCode(deadAt === 0)
       const offset = body.reader.pos
       const opcode = body.context.bytes[offset] as number
-      const isStraight = opcode > OP.callIndirect
       const { depth, frame } = body
-      const pending =
-        !isStraight && SPILLING.has(opcode) && deadAt === 0 ? body.operands.typesAboveFloor() : NO_OPERANDS
+      const pending = deadAt === 0 && SPILLING.has(opcode) ? body.operands.typesAboveFloor() : NO_OPERANDS
       isLast = validateInstruction(body)
       this.#immediates.pos = offset + 1
-      if (isStraight) {
-        if (deadAt === 0) this.#copy(opcode, offset)
-      } else if (opcode === OP.else || opcode === OP.end) {
+      if (opcode === OP.else || opcode === OP.end) {
         if (deadAt !== 0 && depth > deadAt) continue
         if (deadAt === 0) this.#store(this.#transfers(frame.results))
         deadAt = 0
@@ -128,11 +130,20 @@ class Lowering {
     }
   }
 
-  #copy(opcode: number, offset: number): void {
-    this.#code.range(this.#body.context.bytes, offset, this.#body.reader.pos)
-    if (opcode < OP.localGet || opcode > OP.localTee) return
-    const local = this.#immediates.u32()
-    this.#accesses.push(opcode === OP.localGet ? local : ~local)
+  /** Advances to the next control instruction, and copies the code before it if that is reachable. */
+  #passStraightCode(isReachable: boolean): void {
+    const body = this.#body
+    const { reader } = body
+    const { bytes, pos: start } = reader
+    for (let offset = start; (bytes[offset] as number) > OP.callIndirect; offset = reader.pos) {
+      const opcode = bytes[offset] as number
+      validateInstruction(body)
+      if (!isReachable || opcode < OP.localGet || opcode > OP.localTee) continue
+      this.#immediates.pos = offset + 1
+      const local = this.#immediates.u32()
+      this.#accesses.push(opcode === OP.localGet ? local : ~local)
+    }
+    if (isReachable) this.#code.range(bytes, start, reader.pos)
   }
 
   /** Rewrites a control instruction, and returns whether the next instruction is reachable. */
@@ -186,18 +197,18 @@ class Lowering {
     const label = newLabel()
     if (opcode === OP.if) {
       const otherwise = newLabel()
-      this.#belowCondition([...spilled, ...values], [])
+      this.#belowCondition(concat(spilled, values), NO_OPERANDS)
       this.#pushScope(label, spilled, otherwise)
       this.#add({ kind: 'if', label, otherwise })
     } else if (opcode === OP.loop) {
       const level = newLoopOrFunctionBody(label)
-      this.#store([...spilled, ...values])
+      this.#store(concat(spilled, values))
       this.#pushScope(label, spilled, null, level)
       this.#add({ kind: 'loop', level })
-      level.before.position = this.#controls.length
+      level.before.position = this.#position
       this.#level = level
     } else {
-      this.#store([...spilled, ...values])
+      this.#store(concat(spilled, values))
       this.#pushScope(label, spilled)
       this.#add({ kind: 'block', label })
     }
@@ -209,7 +220,7 @@ class Lowering {
     const otherwise = scope.otherwise as Label
     scope.hasElse = true
     this.#add({ kind: 'else', label: scope.label, otherwise })
-    otherwise.position = this.#controls.length
+    otherwise.position = this.#position
     this.#load(this.#transfers(params))
   }
 
@@ -226,15 +237,15 @@ class Lowering {
     } else {
       const skipped = hasElse ? null : otherwise
       this.#add({ kind: 'end', label, otherwise: skipped })
-      label.position = this.#controls.length
-      if (skipped !== null) skipped.position = label.position - 0.5
+      label.position = this.#position
+      if (skipped !== null) skipped.position = label.position - 1
       if (this.#scopes.length === 0) return
       // A block around a resume target must begin outside the block that ends at that target.
       if (outer.targets.length > targetsBefore) {
         for (const one of otherwise === null ? [label] : [label, otherwise]) hoist(outer, one)
       }
     }
-    this.#load([...spilled, ...this.#transfers(results)])
+    this.#load(concat(spilled, this.#transfers(results)))
   }
 
   #call(opcode: number, offset: number, pending: readonly number[]): void {
@@ -261,8 +272,8 @@ class Lowering {
     this.#store(results)
     const label = newLabel()
     this.#add({ kind: 'call', site: this.#site(this.#level, label, label, results) })
-    label.position = this.#controls.length
-    this.#load([...spilled, ...results])
+    label.position = this.#position
+    this.#load(concat(spilled, results))
   }
 
   /** Adds a suspension point for a fuel check. It resumes at the start of the enclosing loop or function. */
@@ -283,7 +294,7 @@ class Lowering {
 
   #pushScope(
     label: Label,
-    spilled: number[],
+    spilled: readonly number[],
     otherwise: Label | null = null,
     inner: Scope['inner'] = null,
   ): void {
@@ -292,11 +303,16 @@ class Lowering {
     this.#scopes.push({ label, otherwise, spilled, outer, targetsBefore, inner, hasElse: false })
   }
 
+  /** Counts in steps of two, so that a label fits in between. A fraction would make V8 allocate every position. */
+  get #position(): number {
+    return 2 * this.#controls.length
+  }
+
   #labelAt(depth: number): Label {
     return (this.#scopes[this.#scopes.length - 1 - depth] as Scope).label
   }
 
-  #branchValues(depth: number): number[] {
+  #branchValues(depth: number): readonly number[] {
     return this.#transfers(labelTypes(this.#body.target(depth, 0)))
   }
 
@@ -329,7 +345,8 @@ class Lowering {
   }
 
   /** Returns the temporary locals that carry values to a branch target or receive a call's results. All labels reuse them. */
-  #transfers(types: ArrayLike<number>, from = 0): number[] {
+  #transfers(types: ArrayLike<number>, from = 0): readonly number[] {
+    if (types.length <= from) return NO_OPERANDS
     const locals: number[] = []
     for (let index = from; index < types.length; index++)
       locals.push(this.#local(-2 - index + from, types[index] as number))
@@ -337,7 +354,8 @@ class Lowering {
   }
 
   /** Returns the locals into which the first `count` operands are moved. `height` is the stack height of the first operand. */
-  #spillSlots(types: readonly number[], count: number, height: number): number[] {
+  #spillSlots(types: readonly number[], count: number, height: number): readonly number[] {
+    if (count <= 0) return NO_OPERANDS
     const locals: number[] = []
     for (let index = 0; index < count; index++)
       locals.push(this.#local(height + index, types[index] as number))
@@ -358,6 +376,11 @@ class Lowering {
   #refuse(what: string): never {
     refuseModule('wasm/not-checkpointable', this.#body.reader.pos, `function with too many ${what}`)
   }
+}
+
+/** Most blocks and calls have no operands below them, which saves a copy. */
+function concat(spilled: readonly number[], values: readonly number[]): readonly number[] {
+  return spilled.length === 0 ? values : [...spilled, ...values]
 }
 
 function hoist(level: LoopOrFunctionBody, label: Label): void {

@@ -146,7 +146,7 @@ function convertFunctions(
 
   const [code, resumeCode] = [new ChunkedWriter(), new ChunkedWriter()]
   const limit = maxInstrumentedBytes(module, plan)
-  const one = new ByteWriter(4096)
+  const [one, straight] = [new ByteWriter(4096), new ByteWriter(4096)]
   // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page
   // is for the two frames that the accounting leaves out: the entry and a leaf.
   const framePages = ((meteredCode.length > compactFrom ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
@@ -175,7 +175,7 @@ function convertFunctions(
       body = new BodyValidator({ ...declarations, bytes: meteredCode.chunks.shift()! })
     }
     const range = { start: start - chunkStart, end: end - chunkStart }
-    const lower = () => lowerFunction(body, plan.types[functions[index]!]!, range, context)
+    const lower = () => lowerFunction(body, plan.types[functions[index]!]!, range, context, straight)
     if (!mayUnwind) {
       if (start < compactFrom) optimizer?.addPlain(index, lower)
       appendBody(code, body.context.bytes.subarray(range.start, range.end), offset, limit)

@@ -2,7 +2,7 @@
  * A conversion's record has what is needed to rebuild the reference module from the optimized one. Checkpoints name the reference
  * module's digest, which depends on the memory size.
  */
-import { deflateSync, inflateSync } from 'node:zlib'
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 
@@ -30,6 +30,7 @@ export function encodeConversionRecord(
 ): Uint8Array[] {
   const parts = [new ByteWriter(32).u32(copies).u32(leaves).u32(slots).u32(framePages).view()]
   const replaced = new ByteWriter(BUFFER_BYTES)
+  const params = { [constants.ZSTD_c_compressionLevel]: 1 }
   let index = firstFunction
   for (const chunk of code) {
     replaced.clear()
@@ -39,7 +40,7 @@ export function encodeConversionRecord(
       if (isReplaced(index)) replaced.u32(index).range(chunk, start, reader.pos)
     }
     if (replaced.length === 0) continue
-    const compressed = deflateSync(replaced.view(), { level: 1, chunkSize: BUFFER_BYTES })
+    const compressed = zstdCompressSync(replaced.view(), { params, chunkSize: BUFFER_BYTES })
     parts.push(new ByteWriter(16).u32(replaced.length).u32(compressed.length).view(), compressed)
   }
   // The garbage collector would free it too late.
@@ -57,7 +58,7 @@ export function decodeConversionRecord(record: Uint8Array): {
   const bodies = new Map<number, Uint8Array>()
   while (!reader.atEnd) {
     const maxOutputLength = reader.u32()
-    const replaced = inflateSync(readSized(reader, record), {
+    const replaced = zstdDecompressSync(readSized(reader, record), {
       maxOutputLength,
       chunkSize: maxOutputLength + 64,
     })
