@@ -1,3 +1,4 @@
+import { joinParts, totalLength } from './chunked-writer.ts'
 import { ByteReader } from './reader.ts'
 import { ByteWriter } from './writer.ts'
 
@@ -22,27 +23,42 @@ export function* iterateSections(bytes: Uint8Array): Generator<SectionRange> {
   }
 }
 
+/** A section's content. A large one is given in parts, which saves a copy. */
+export type SectionContent = Uint8Array | readonly Uint8Array[]
+
+/** Returns the parts of a whole section: its id, its length and its content. */
+export function encodeSection(id: number, content: SectionContent): Uint8Array[] {
+  const parts = content instanceof Uint8Array ? [content] : content
+  return [new ByteWriter(8).u8(id).u32(totalLength(parts)).view(), ...parts]
+}
+
 /** Copies a module with new content in one section. */
-export function replaceSection(bytes: Uint8Array, section: SectionRange, content: ByteWriter): Uint8Array {
-  const out = new ByteWriter(bytes.byteLength + content.length).range(bytes, 0, section.offset)
-  return out.section(section.id, content.view()).range(bytes, section.end, bytes.byteLength).view().slice()
+export function replaceSection(
+  bytes: Uint8Array,
+  section: SectionRange,
+  content: SectionContent,
+): Uint8Array {
+  const [before, after] = [bytes.subarray(0, section.offset), bytes.subarray(section.end)]
+  return joinParts([before, ...encodeSection(section.id, content), after])
 }
 
 /** The required order of section ids. The tag (13) and data count (12) sections were added to the format later. */
 export const SECTION_ORDER = [1, 2, 3, 4, 5, 13, 6, 7, 8, 9, 12, 10, 11]
 
-/** Copies a module with some sections replaced, added, or removed (null). Custom sections are left out. */
+/**
+ * Copies a module with some sections replaced, added, or removed (null). Its custom sections are left out.
+ * @param customSections encoded sections that end the copy
+ */
 export function withSections(
   bytes: Uint8Array,
-  contents: ReadonlyMap<number, Uint8Array | null>,
+  contents: ReadonlyMap<number, SectionContent | null>,
+  customSections: readonly Uint8Array[] = [],
 ): Uint8Array {
   const kept = [...iterateSections(bytes)].filter(({ id }) => id !== 0 && !contents.has(id))
   const sections = [
     ...kept.map(({ id, start, end }) => ({ id, content: bytes.subarray(start, end) })),
     ...[...contents].flatMap(([id, content]) => (content === null ? [] : [{ id, content }])),
   ].sort((a, b) => SECTION_ORDER.indexOf(a.id) - SECTION_ORDER.indexOf(b.id))
-  const out = new ByteWriter(sections.reduce((sum, { content }) => sum + content.byteLength + 6, 16))
-  out.range(bytes, 0, 8)
-  for (const { id, content } of sections) out.section(id, content)
-  return out.view()
+  const parts = sections.flatMap(({ id, content }) => encodeSection(id, content))
+  return joinParts([bytes.subarray(0, 8), ...parts, ...customSections])
 }

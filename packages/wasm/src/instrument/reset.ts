@@ -31,7 +31,7 @@ export function withReset(encoded: EncodedModule, { memory, importedFunctions }:
     const { count, bytes } = entriesOf(id)
     const content = new ByteWriter().u32(count + 1).bytes(bytes)
     write(content)
-    head = replaceSection(head, sectionOf(id), content)
+    head = replaceSection(head, sectionOf(id), content.view())
     return count
   }
   const body = encodeReset(entriesOf(SECTION_ID.global), entriesOf(SECTION_ID.memory).count > 1)

@@ -1,3 +1,5 @@
+import { joinParts } from '../binary/chunked-writer.ts'
+import { encodeSection } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { DEEP_STACK_EXPORT } from '../constants.ts'
 import { quoteName, refuseModule } from '../errors.ts'
@@ -120,14 +122,13 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const global = (index: number): number =>
     index === ended ? flag : own.globals.length + (index === guard ? linked.globals.length : index)
   writeRemappedBodies(code, linked, { call: indexOf.library, global, memory: null })
-  const head = out.u8(SECTION_ID.code).u32(code.length).view().slice()
-  out.clear()
-  if (own.raw.has(SECTION_ID.data)) concatenate(SECTION_ID.data, [own])
-  return new ByteWriter(head.length + code.length + out.length)
-    .bytes(head)
-    .bytes(code.view())
-    .bytes(out.view())
-    .view()
+  const { count, bytes } = rawEntries(own, SECTION_ID.data)
+  const data = encodeSection(SECTION_ID.data, [new ByteWriter(8).u32(count).view(), bytes])
+  return joinParts([
+    out.view(),
+    ...encodeSection(SECTION_ID.code, code.view()),
+    ...(own.raw.has(SECTION_ID.data) ? data : []),
+  ])
 }
 
 /** Rewrites the program without exception instructions. `flag` is the index of the global that signals an exit or exception. */

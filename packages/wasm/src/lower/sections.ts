@@ -1,5 +1,5 @@
 import { ByteReader } from '../binary/reader.ts'
-import { iterateSections, withSections } from '../binary/sections.ts'
+import { iterateSections, type SectionContent, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
@@ -41,7 +41,7 @@ export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
     [SECTION_ID.element]: [LIMITS.elementSegments, (reader, out) => lowerElements(reader, out, constant)],
     [SECTION_ID.data]: [LIMITS.dataSegments, (reader, out) => lowerData(reader, out, constant)],
   }
-  const contents = new Map<number, Uint8Array | null>()
+  const contents = new Map<number, SectionContent | null>()
   for (const { id, offset, start, end } of iterateSections(bytes)) {
     const [limit = 0, rewrite] = rewrites[id] ?? []
     if (rewrite === undefined) continue
@@ -54,14 +54,38 @@ export function lowerSections(bytes: Uint8Array): PartlyLoweredModule {
   return { module, tags: tagTypes.map(paramsOf) }
 }
 
-function rewriteEntries(reader: ByteReader, limit: number, rewrite: Rewrite): Uint8Array {
+/** A module's functions, and the declarations that refer to them. */
+export type ModuleFunctions = Pick<
+  Module,
+  'bytes' | 'bodies' | 'types' | 'functions' | 'importedFunctions' | 'imports' | 'exports' | 'elements'
+>
+
+/** Like {@link lowerSections}, but copies neither code nor data. Only the ranges of `bodies` refer to `bytes`. */
+export function readFunctions(bytes: Uint8Array): ModuleFunctions {
+  const code = iterateSections(bytes).find(({ id }) => id === SECTION_ID.code)
+  const reader = new ByteReader(bytes, code?.start ?? 0, code?.end ?? 0)
+  const bodies = Array.from({ length: reader.count(LIMITS.functions, 'function bodies') }, () => {
+    const length = reader.u32()
+    reader.skip(length)
+    return { start: reader.pos - length, end: reader.pos }
+  })
+  const emptyBodies = new ByteWriter().u32(bodies.length).bytes(new Uint8Array(bodies.length))
+  const contents = new Map([
+    [SECTION_ID.dataCount, null],
+    [SECTION_ID.code, emptyBodies.view()],
+    [SECTION_ID.data, null],
+  ])
+  return { ...lowerSections(withSections(bytes, contents)).module, bytes, bodies }
+}
+
+function rewriteEntries(reader: ByteReader, limit: number, rewrite: Rewrite): SectionContent {
   const entries = new ByteWriter(reader.end - reader.pos + 16)
   let count = 0
   for (let left = reader.count(limit, 'entries of a section'); left > 0; left--) {
     if (rewrite(reader, entries) !== false) count++
   }
   if (!reader.atEnd) refuseModule('wasm/malformed', reader.pos, 'bytes after the end of a section')
-  return new ByteWriter(entries.length + 8).u32(count).bytes(entries.view()).view()
+  return [new ByteWriter(8).u32(count).view(), entries.view()]
 }
 
 function lowerType(reader: ByteReader, out: ByteWriter): void {

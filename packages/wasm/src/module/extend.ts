@@ -1,4 +1,4 @@
-import { withSections } from '../binary/sections.ts'
+import { type SectionContent, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
@@ -24,7 +24,7 @@ export function extendModule(module: Module, extension: ModuleExtension): Uint8A
   const { types, globals, functions, exports, start, code } = extension
   const own = (id: number): Entries => rawEntries(module, id)
   const ownCode = code === undefined ? own(SECTION_ID.code) : { count: module.bodies.length, bytes: code }
-  const contents = new Map<number, Uint8Array>([
+  const contents = new Map<number, SectionContent>([
     [SECTION_ID.type, encodeEntries(types, writeType, own(SECTION_ID.type))],
     [SECTION_ID.global, encodeEntries(globals.map(zeroGlobal), writeGlobal, own(SECTION_ID.global))],
     [
@@ -32,7 +32,13 @@ export function extendModule(module: Module, extension: ModuleExtension): Uint8A
       encodeEntries(functions, (out, { type }) => out.u32(type), own(SECTION_ID.function)),
     ],
     [SECTION_ID.export, encodeEntries(exports, writeExport)],
-    [SECTION_ID.code, encodeEntries(functions, (out, { body }) => out.sized(body), ownCode)],
+    [
+      SECTION_ID.code,
+      appendBodies(
+        ownCode,
+        functions.map(({ body }) => body),
+      ),
+    ],
   ])
   if (start !== undefined) contents.set(SECTION_ID.start, new ByteWriter(8).u32(start).view())
   return withSections(module.bytes, contents)
@@ -58,6 +64,31 @@ export function encodeEntries<T>(
   const out = new ByteWriter(own.bytes.byteLength + 4096).u32(own.count + added.length).bytes(own.bytes)
   for (const entry of added) write(out, entry)
   return out.view()
+}
+
+/** Returns the content of a code section with the `added` bodies, without copying the others. */
+export function appendBodies(own: Entries, added: readonly Uint8Array[]): Uint8Array[] {
+  const sized = added.reduce((out, body) => out.sized(body), new ByteWriter())
+  return [new ByteWriter(8).u32(own.count + added.length).view(), own.bytes, sized.view()]
+}
+
+/** Returns the content of a code section, without copying the bodies. `replace` gives new ones by function index. */
+export function encodeCodeSection(
+  { bytes, bodies, importedFunctions }: Pick<Module, 'bytes' | 'bodies' | 'importedFunctions'>,
+  replace: (index: number) => Uint8Array | undefined,
+  added: readonly Uint8Array[] = [],
+): Uint8Array[] {
+  const own = bodies.map(
+    ({ start, end }, at) => replace(importedFunctions + at) ?? bytes.subarray(start, end),
+  )
+  const all = [...own, ...added]
+  const lengths = new ByteWriter(5 * (all.length + 1)).u32(all.length)
+  const parts = [lengths.view()]
+  for (const body of all) {
+    const start = lengths.length
+    parts.push(lengths.u32(body.byteLength).view().subarray(start), body)
+  }
+  return parts
 }
 
 export function writeType(out: ByteWriter, { params, results }: FunctionType): void {

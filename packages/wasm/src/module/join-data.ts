@@ -45,7 +45,7 @@ export function withMergedDataSegments(module: Uint8Array): Uint8Array {
 
   const content = new ByteWriter(data.end - data.start + zeros).u32(groups.length)
   for (const group of groups) writeJoined(content, module, group)
-  return replaceSection(module, data, content)
+  return replaceSection(module, data, content.view())
 }
 
 /** Returns the data segments sorted by address, or none if they overlap or an address is not constant. */

@@ -1,8 +1,7 @@
 import { iterateSections, replaceSection } from '../binary/sections.ts'
-import { ByteWriter } from '../binary/writer.ts'
-import { lowerSections } from '../lower/sections.ts'
+import { readFunctions } from '../lower/sections.ts'
 import { decodeModule } from './decode.ts'
-import { encodeBodies } from './extend.ts'
+import { encodeCodeSection } from './extend.ts'
 import { KIND, SECTION_ID, signatureKey, typeOfFunction } from './model.ts'
 import { iterateFunctionNames } from './names.ts'
 
@@ -12,8 +11,10 @@ import { iterateFunctionNames } from './names.ts'
  * @throws Error unless each export matches exactly one function, in name and signature
  */
 export function withReplacedFunctions(program: Uint8Array, donor: Uint8Array): Uint8Array {
-  const [target, source] = [lowerSections(program).module, decodeModule(donor)]
-  const indices = Map.groupBy(iterateFunctionNames(program), ({ name }) => name)
+  const [target, source] = [readFunctions(program), decodeModule(donor)]
+  const names = new Set(source.exports.map(({ name }) => name))
+  const named = iterateFunctionNames(program).filter(({ name }) => names.has(name))
+  const indices = Map.groupBy(named, ({ name }) => name)
   const bodies = new Map<number, Uint8Array>()
   for (const { name, index } of source.exports.filter(({ kind }) => kind === KIND.function)) {
     const signature = signatureKey(typeOfFunction(source, index)!)
@@ -25,7 +26,6 @@ export function withReplacedFunctions(program: Uint8Array, donor: Uint8Array): U
     const { start, end } = source.bodies[index - source.importedFunctions]!
     bodies.set(matches[0]!.index, donor.subarray(start, end))
   }
-  const code = new ByteWriter(program.byteLength).u32(target.bodies.length)
-  encodeBodies(target, bodies, code)
+  const code = encodeCodeSection(target, (index) => bodies.get(index))
   return replaceSection(program, iterateSections(program).find(({ id }) => id === SECTION_ID.code)!, code)
 }

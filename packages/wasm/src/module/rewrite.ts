@@ -1,3 +1,4 @@
+import { joinParts } from '../binary/chunked-writer.ts'
 import { ByteReader } from '../binary/reader.ts'
 import { iterateSections, replaceSection } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
@@ -17,7 +18,7 @@ export function withMemoryMaximum(module: Uint8Array, bytes: number): Uint8Array
   if (reader.u32() !== 1 || reader.u8() !== 0) return module
   const min = reader.u32()
   const max = Math.max(min, Math.floor(bytes / PAGE_BYTES))
-  return replaceSection(module, section, new ByteWriter(16).u32(1).u8(1).u32(min).u32(max))
+  return replaceSection(module, section, new ByteWriter(16).u32(1).u8(1).u32(min).u32(max).view())
 }
 
 /** Adds the export `DEEP_STACK_EXPORT` to a task, for the larger stack budget. @throws AskeeError `wasm/malformed` */
@@ -27,15 +28,12 @@ export function withDeepStack(task: Uint8Array): Uint8Array {
   const reader = new ByteReader(task, section.start, section.end)
   const exports = new ByteWriter().u32(reader.u32() + 1).range(task, reader.pos, reader.end)
   // Any kind of export will do, and every task has a memory.
-  return replaceSection(task, section, exports.name(DEEP_STACK_EXPORT).u8(KIND.memory).u32(0))
+  return replaceSection(task, section, exports.name(DEEP_STACK_EXPORT).u8(KIND.memory).u32(0).view())
 }
 
 /** Removes custom sections, such as names and debug information. @throws AskeeError `wasm/malformed` */
 export function withoutCustomSections(module: Uint8Array): Uint8Array {
   if (iterateSections(module).every(({ id }) => id !== SECTION_ID.custom)) return module
-  const out = new ByteWriter(module.byteLength).range(module, 0, 8)
-  for (const { id, offset, end } of iterateSections(module)) {
-    if (id !== SECTION_ID.custom) out.range(module, offset, end)
-  }
-  return out.view().slice()
+  const kept = iterateSections(module).filter(({ id }) => id !== SECTION_ID.custom)
+  return joinParts([module.subarray(0, 8), ...kept.map(({ offset, end }) => module.subarray(offset, end))])
 }

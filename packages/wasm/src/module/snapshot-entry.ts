@@ -1,10 +1,10 @@
 /** Lets the default Python runtime save its memory and start from it: docs/internals/execution.md. */
-import { withSections } from '../binary/sections.ts'
+import { type SectionContent, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { lowerSections } from '../lower/sections.ts'
 import { I32 } from '../opcodes/types.ts'
-import { encodeEntries, rawEntries, writeExport } from './extend.ts'
+import { appendBodies, encodeEntries, rawEntries, writeExport } from './extend.ts'
 import { findExport, KIND, PAGE_BYTES, SECTION_ID } from './model.ts'
 import { iterateFunctionNames } from './names.ts'
 import { surveyModule } from './survey.ts'
@@ -47,15 +47,16 @@ export function withSnapshotEntry(program: Uint8Array): Uint8Array {
   const hasStackFirst = [I32, 1, ...i32(STACK_TOP)].every((byte, at) => globals[at] === byte)
   if (!hasStackFirst || Object.values(callees).includes(-1)) return program
 
-  const append = (id: number, entry: ByteWriter): [number, Uint8Array] => [
-    id,
-    encodeEntries([entry.view()], (out, bytes) => out.bytes(bytes), rawEntries(module, id)),
-  ]
   const index = module.functions.length
   const exports = module.exports.map((one) => (one.name === 'run' ? { ...one, index } : one))
-  const sections = new Map([
-    append(SECTION_ID.function, new ByteWriter().u32(module.functions[callees.run] as number)),
-    append(SECTION_ID.code, new ByteWriter().sized(Uint8Array.from([0, ...entryCode(callees), OP.end]))),
+  const types = [module.functions[callees.run] as number]
+  const body = Uint8Array.from([0, ...entryCode(callees), OP.end])
+  const sections = new Map<number, SectionContent>([
+    [
+      SECTION_ID.function,
+      encodeEntries(types, (out, type) => out.u32(type), rawEntries(module, SECTION_ID.function)),
+    ],
+    [SECTION_ID.code, appendBodies(rawEntries(module, SECTION_ID.code), [body])],
     [SECTION_ID.export, encodeEntries(exports, writeExport)],
   ])
   return withSections(program, sections)

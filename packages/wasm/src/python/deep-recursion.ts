@@ -1,13 +1,13 @@
 /** Lets the default Python runtime recurse as deeply as native Python: "Deep recursion in Python" in docs/internals/execution.md. */
 import { ByteReader } from '../binary/reader.ts'
-import { iterateSections, withSections } from '../binary/sections.ts'
+import { iterateSections, type SectionContent, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { DEEP_STACK_BUDGET } from '../constants.ts'
 import { refuseModule } from '../errors.ts'
 import { OP } from '../instrument/sequences.ts'
 import { readLocalGroups } from '../lower/instructions.ts'
 import { lowerSections } from '../lower/sections.ts'
-import { encodeBodies, encodeEntries, writeGlobal, writeType, zeroGlobal } from '../module/extend.ts'
+import { encodeCodeSection, encodeEntries, writeGlobal, writeType, zeroGlobal } from '../module/extend.ts'
 import { type Module, SECTION_ID } from '../module/model.ts'
 import { iterateFunctionNames } from '../module/names.ts'
 import { planTrampoline, type TrampolineEdits } from '../resumable/trampoline.ts'
@@ -142,16 +142,17 @@ function withEdits(runtime: Uint8Array, module: Module, edits: TrampolineEdits):
     const count = reader.u32()
     return [id, encodeEntries(added, write, { count, bytes: runtime.subarray(reader.pos, end) })] as const
   }
-  const code = new ByteWriter(runtime.byteLength).u32(module.bodies.length + edits.functions.length)
-  encodeBodies(module, edits.bodies, code)
-  for (const { body } of edits.functions) code.sized(body)
-  const contents = new Map([
+  const added = edits.functions.map(({ body }) => body)
+  const contents = new Map<number, SectionContent>([
     append(SECTION_ID.type, edits.types, writeType),
     append(SECTION_ID.function, edits.functions, (out, { type }) => out.u32(type)),
     append(SECTION_ID.global, edits.globals.map(zeroGlobal), writeGlobal),
-    [SECTION_ID.code, code.view()],
+    [SECTION_ID.code, encodeCodeSection(module, (index) => edits.bodies.get(index), added)],
   ])
-  const out = new ByteWriter(runtime.byteLength + 4 * MIB).bytes(withSections(runtime, contents))
-  for (const { id, offset, end } of sections) if (id === SECTION_ID.custom) out.range(runtime, offset, end)
-  return out.view()
+  const custom = sections.filter(({ id }) => id === SECTION_ID.custom)
+  return withSections(
+    runtime,
+    contents,
+    custom.map(({ offset, end }) => runtime.subarray(offset, end)),
+  )
 }

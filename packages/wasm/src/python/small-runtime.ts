@@ -1,12 +1,13 @@
 /** Derives the small form of the default Python runtime: "Omitted packages" in docs/internals/execution.md. */
 import { ByteReader } from '../binary/reader.ts'
-import { withSections } from '../binary/sections.ts'
+import { encodeSection, withSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { createOpcodeFilter, walkInstructions } from '../link/instructions.ts'
 import { readLocalGroups, skipExtensionImmediates } from '../lower/instructions.ts'
-import { lowerSections } from '../lower/sections.ts'
-import { KIND, type Module, SECTION_ID } from '../module/model.ts'
+import { type ModuleFunctions, readFunctions } from '../lower/sections.ts'
+import { encodeCodeSection } from '../module/extend.ts'
+import { KIND, SECTION_ID } from '../module/model.ts'
 import { iterateFunctionNames } from '../module/names.ts'
 import { EVALUATE } from '../module/snapshot-entry.ts'
 
@@ -34,7 +35,7 @@ const FUNCTION_NAMES = 1
  * @throws Error if the module is not that runtime
  */
 export function withoutLargePackages(runtime: Uint8Array, exitCode: number): Uint8Array {
-  const { module } = lowerSections(runtime)
+  const module = readFunctions(runtime)
   const names: string[] = []
   for (const { index, name } of iterateFunctionNames(runtime)) names[index] = name
   const indexOf = (name: string): number => {
@@ -55,23 +56,18 @@ export function withoutLargePackages(runtime: Uint8Array, exitCode: number): Uin
   const imports = module.imports.filter(({ kind }) => kind === KIND.function).map(({ name }) => name)
   const exit = new ByteWriter().u8(0).u8(OP.i32Const).s32(exitCode).op(OP.call, imports.indexOf('proc_exit'))
   const exitStub = exit.u8(OP.unreachable).u8(OP.end).view()
-  const code = new ByteWriter().u32(module.bodies.length)
-  for (const [at, { start, end }] of module.bodies.entries()) {
-    const index = module.importedFunctions + at
-    // Nothing can call an omitted function that is not in the table.
-    const stub = inTable.has(index) ? exitStub : TRAP
-    code.sized(kept.has(index) ? module.bytes.subarray(start, end) : stub)
-  }
+  // Nothing can call an omitted function that is not in the table.
+  const stubOf = (index: number): Uint8Array => (inTable.has(index) ? exitStub : TRAP)
+  const code = encodeCodeSection(module, (index) => (kept.has(index) ? undefined : stubOf(index)))
   // `withSnapshotEntry` needs this one name.
   const named = new ByteWriter().u32(1).u32(indexOf(EVALUATE)).name(EVALUATE)
   const nameSection = new ByteWriter().name('name').section(FUNCTION_NAMES, named.view())
-  const small = withSections(runtime, new Map([[SECTION_ID.code, code.view()]]))
-  const out = new ByteWriter(small.byteLength + nameSection.length + 8).bytes(small)
-  return out.section(SECTION_ID.custom, nameSection.view()).view()
+  const custom = encodeSection(SECTION_ID.custom, nameSection.view())
+  return withSections(runtime, new Map([[SECTION_ID.code, code]]), custom)
 }
 
 /** Returns the `roots` and every function that they reach by direct calls. */
-function findCalledFunctions(module: Module, roots: readonly number[]): Set<number> {
+function findCalledFunctions(module: ModuleFunctions, roots: readonly number[]): Set<number> {
   const found = new Set(roots)
   for (const index of found) {
     const body = module.bodies[index - module.importedFunctions]

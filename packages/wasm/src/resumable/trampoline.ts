@@ -52,6 +52,8 @@ export interface TrampolineEdits {
   readonly functions: readonly { readonly type: number; readonly body: Uint8Array }[]
 }
 
+const CALLS = createOpcodeFilter(OP.call, OP.block, OP.loop, OP.if)
+
 /** @throws AskeeError `wasm/*` */
 export function planTrampoline(module: Module, plan: TrampolinePlan): TrampolineEdits {
   const moved = [...new Set([...plan.entries, ...plan.recursive])].filter((index) => {
@@ -261,6 +263,6 @@ function replaceCalls(
     }
     return true
   }
-  walkInstructions(reader, visit, createOpcodeFilter(OP.call, OP.block, OP.loop, OP.if))
+  walkInstructions(reader, visit, CALLS)
   return out.range(module.bytes, copied, end).view()
 }
