@@ -5,11 +5,7 @@ import { digestOf } from '@askee/core'
 import { instrument, meteringKeyOf } from '@askee/wasm'
 import { buildLargeTask } from '@askee/wasm/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import {
-  convertModuleWithCache,
-  findMeteredModule,
-  LARGE_MODULE_THRESHOLD_BYTES,
-} from '../src/program/converted.ts'
+import { convertWithCache, findMeteredModule } from '../src/program/converted.ts'
 import { instrumentForThisMachine } from '../src/program/prepare.ts'
 
 function useEmptyCache(): string {
@@ -30,8 +26,7 @@ it.each<[string, (path: string) => void]>([
   const cache = useEmptyCache()
   const converted = 'x'.repeat(100)
   const convert = vi.fn(() => converted)
-  const load = () =>
-    convertModuleWithCache(new Uint8Array(LARGE_MODULE_THRESHOLD_BYTES), {}, '', convert, () => {}, 'a')
+  const load = () => convertWithCache('a', {}, '', convert, () => {})
   await load()
   damage(join(cache, globSync('*/result', { cwd: cache })[0]!))
   expect([await load(), await load()]).toEqual([converted, converted])

@@ -78,7 +78,7 @@ export interface RequesterComponents {
     /** Returns the blocks in which the referee has stored its modules, oldest first. */
     readIndex(): readonly { readonly key: string; readonly block: Digest }[]
     writeIndex(entries: { key: string; block: Digest }[]): void
-    /** Returns a module with this `meteringKeyOf` that a local run, such as that for a Python snapshot, has metered. */
+    /** Reads a module with this `meteringKeyOf` that a local run, such as for a Python snapshot, has metered. The caller may overwrite it. */
     findLocal(key: Digest): Promise<Uint8Array | undefined>
   }
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */

@@ -1,4 +1,4 @@
-import { existsSync, globSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,6 +15,13 @@ export const FOR_THIS_MACHINE = 'for this computer'
 const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 6
+const CODE_FOLDERS = [
+  'packages/jobs/src/program',
+  'packages/wasm/src',
+  'packages/wasi/src',
+  'packages/wasi/compiled',
+  'program',
+]
 
 let loadedCode: Digest | undefined
 
@@ -31,7 +38,6 @@ export function digestOfModule(module: Uint8Array): Digest {
  * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
  * @param options everything besides the module that the result depends on
  * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
- * @param identity stands for the module's content. Default: its digest
  * @internal
  */
 export async function convertModuleWithCache<T>(
@@ -40,10 +46,20 @@ export async function convertModuleWithCache<T>(
   purpose: string,
   convert: () => T | Promise<T>,
   emit: Emit,
-  identity?: string,
 ): Promise<T> {
   if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
-  const name = entryName(identity ?? digestOfModule(module), options, purpose)
+  return convertWithCache(digestOfModule(module), options, purpose, convert, emit)
+}
+
+/** Like {@link convertModuleWithCache}, for a large module for whose content `identity` stands. */
+export async function convertWithCache<T>(
+  identity: string,
+  options: object,
+  purpose: string,
+  convert: () => T | Promise<T>,
+  emit: Emit,
+): Promise<T> {
+  const name = entryName(identity, options, purpose)
   let fresh: T | undefined
   const load = async (): Promise<T | undefined> => {
     const folder = await ensureCachedFolder(
@@ -106,20 +122,17 @@ async function readEntry<T>(folder: string): Promise<T | undefined> {
  * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. In a checkout the
  * value is derived from the source files. In an installed package it is derived from the bundles, whose names contain digests, because `import.meta.url`
  * names no file there.
- * @param sources patterns of the source files that count besides those of the conversions
+ * @param sources the folders that count besides those of the conversions
  */
 export function digestOfCode(...sources: string[]): Digest {
   const here = fileURLToPath(import.meta.url)
   const root = join(here, '../../../../..')
-  const code = globSync(
-    [
-      'packages/jobs/src/program/converted.ts',
-      'packages/{wasm,wasi}/{src,compiled}/**/*.*',
-      'program/*.mjs',
-      ...sources,
-    ],
-    { cwd: root },
-  )
+  // Loading the code for glob patterns would take longer than all of this.
+  const code = [...CODE_FOLDERS, ...sources]
+    .filter((folder) => existsSync(join(root, folder)))
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
+    )
   const times = code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])
   return digestOf(utf8(JSON.stringify([root, times])))
 }

@@ -9,6 +9,7 @@ import { usesSmallRuntime } from '../python/packages.ts'
 import { isDefaultRuntime } from '../python/runtime.ts'
 import {
   convertModuleWithCache,
+  convertWithCache,
   digestOfModule,
   FOR_THIS_MACHINE,
   LARGE_MODULE_THRESHOLD_BYTES,
@@ -30,6 +31,7 @@ export async function readAndPrepareModule(
   options: ModuleOptions,
   emit: Emit,
 ): Promise<PreparedTask> {
+  if (isDefaultRuntime(path)) return preparePython(path, () => readModule(path), options, emit)
   return prepareModule(path, await readModule(path), options, emit)
 }
 
@@ -40,10 +42,10 @@ export async function readAndPrepareModule(
 export async function prepareModule(
   path: string,
   module: Uint8Array,
-  { omitted = [], ...options }: ModuleOptions,
+  { omitted, ...options }: ModuleOptions,
   emit: Emit,
 ): Promise<PreparedTask> {
-  if (isDefaultRuntime(path)) return preparePython(path, module, options, usesSmallRuntime(omitted), emit)
+  if (isDefaultRuntime(path)) return preparePython(path, async () => module, { ...options, omitted }, emit)
   const { prepareTask } = await import('@askee/wasi')
   const convert = async () => {
     const task = await prepareTask(module, options)
@@ -55,17 +57,18 @@ export async function prepareModule(
   return task
 }
 
-/** Links each form of the default Python runtime only once, for all memory sizes. */
+/** Links each form of the default Python runtime only once, for all memory sizes. Only then is the runtime read. */
 async function preparePython(
   path: string,
-  module: Uint8Array,
-  options: PrepareOptions,
-  isSmall: boolean,
+  read: () => Promise<Uint8Array>,
+  { omitted = [], ...options }: ModuleOptions,
   emit: Emit,
 ): Promise<PreparedTask> {
   const { prepareTask, resizePythonTask } = await import('@askee/wasi')
   const unsized = { ...options, memoryBytes: 2 * GIB, initialMemoryBytes: 0, isKnownAdmissible: true }
+  const isSmall = usesSmallRuntime(omitted)
   const link = async (): Promise<PreparedTask> => {
+    const module = await read()
     if (!isSmall) return prepareTask(module, unsized)
     const { withoutLargePackages } = await import('@askee/wasm')
     const task = await prepareTask(withoutLargePackages(module, OMITTED_PACKAGE_EXIT_CODE), unsized)
@@ -74,7 +77,7 @@ async function preparePython(
   }
   // Callers list their options in any order.
   const key = [isSmall, Object.entries(unsized).sort()]
-  return resizePythonTask(await convertModuleWithCache(module, key, 'as a task', link, emit, path), options)
+  return resizePythonTask(await convertWithCache(path, key, 'as a task', link, emit), options)
 }
 
 /** Adds the sandbox's metering to a task's module, for a run on this machine. */
@@ -93,6 +96,6 @@ export async function instrumentForThisMachine(
     return convertModuleWithCache(module, options, FOR_THIS_MACHINE, convert, emit)
   // One entry serves all memory sizes.
   const key = wasm.meteringKeyOf(module)
-  const { bytes } = await convertModuleWithCache(module, {}, FOR_THIS_MACHINE, convert, emit, key)
+  const { bytes } = await convertWithCache(key, {}, FOR_THIS_MACHINE, convert, emit)
   return fresh ?? wasm.reuseMeteredCode(bytes, module, options.maxMemoryBytes)
 }

@@ -136,7 +136,7 @@ function moduleAt(path: string): string {
 
 export async function listRuntimeContents({ library, module }: InterpreterRuntime): Promise<RuntimeContents> {
   const limits = pythonLimits(isDefaultRuntime(module))
-  const build = digestOfCode('packages/jobs/src/{inputs,program,python}/**/*.*')
+  const build = digestOfCode('packages/jobs/src/inputs', 'packages/jobs/src/python')
   const archives = new Set(
     library.filter(({ path }) => /^\/usr\/local\/lib\/[^/]+\.zip$/.test(path)).map(({ source }) => source),
   )

@@ -29,8 +29,10 @@ export async function meterModule(
   const key = `${INSTRUMENTATION_CACHE_VERSION}/${meteringKey}`
   const load = async (): Promise<Uint8Array | undefined> => {
     const block = meteredModules.readIndex().find((entry) => entry.key === key)?.block
-    const found = (block && (await blocks.get(block))) ?? (await meteredModules.findLocal(meteringKey))
-    return found && reuseMeteredCode(found, module.bytes, module.memoryBytes).bytes
+    const stored = block && (await blocks.get(block))
+    const local = stored === undefined ? await meteredModules.findLocal(meteringKey) : undefined
+    const found = stored ?? local
+    return found && reuseMeteredCode(found, module.bytes, module.memoryBytes, local).bytes
   }
   const cached = await load().catch(() => undefined)
   if (cached !== undefined) return cached
