@@ -210,7 +210,9 @@ const STEPS = {
 
   repair: ({ volunteers }) =>
     volunteers
-      .filter((one) => isSound(one) && !isAlarmed(one) && listProjects(one, 'live').length > 0)
+      // A repair has removed the file of lost rules.
+      .filter((one) => isSound(one) && !isAlarmed(one) && one.trafficGb !== 'lost')
+      .filter((one) => listProjects(one, 'live').length > 0)
       .flatMap((one) => [
         repair(one, ['consents.db'], () => one.consents.clear()),
         repair(one, RULES_FILES, () => Object.assign(one, { isPaused: true, trafficGb: 'lost' })),
