@@ -26,6 +26,8 @@ export interface Volunteer extends Computer {
   trafficGb: number | 'lost'
   /** The researcher's decision. */
   decision: 'none' | 'approved' | 'blocked'
+  /** What applies again after a false alarm. */
+  decisionBeforeAlarm?: Volunteer['decision']
   isOwn: boolean
   /** Whether an earlier computer of this person is lost. */
   isRestored: boolean

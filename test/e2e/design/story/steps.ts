@@ -251,7 +251,8 @@ const STEPS = {
   'copy a computer': (model) =>
     listWorkingHomes(model).map((one) => ({
       text: `a thief runs a copy of the computer of ${one.name}`,
-      update: () => Object.assign(one, { copy: 'alarmed', decision: 'blocked' }),
+      update: () =>
+        Object.assign(one, { copy: 'alarmed', decision: 'blocked', decisionBeforeAlarm: one.decision }),
       perform: (world) => copyComputer(world, one.name),
     })),
 
@@ -260,7 +261,7 @@ const STEPS = {
       .filter((one) => isAlarmed(one) && !one.isDiskFull && !lab.isDiskFull)
       .map((one) => ({
         text: `${one.name} and the projects dismiss their alarms`,
-        update: () => Object.assign(one, { copy: 'dismissed', decision: 'none' }),
+        update: () => Object.assign(one, { copy: 'dismissed', decision: one.decisionBeforeAlarm }),
         perform: (world) => dismissAlarms(world, one.name),
       })),
 

@@ -160,12 +160,14 @@ export class World {
   async joinByLink(name: VolunteerName): Promise<void> {
     const { ramMbMax, bandwidthMbpsMax } = limitsOf(name)
     const command = ['join', this.#guestLink, `--ram-mb=${ramMbMax}`, `--bandwidth-mbps=${bandwidthMbpsMax}`]
+    const listConsents = async (): Promise<string[]> =>
+      (await this.client(name).consents()).flatMap(({ requester, id, phase }) =>
+        requester === this.node('server') ? `${id} ${phase}` : [],
+      )
+    const before = await listConsents()
     const shown = await this.#deployment.run(HOSTS[name], ...command, '--json')
     const digest = shown.stdout.match(/[0-9a-f]{64}/g)?.at(-1) ?? assert.fail(shown.stdout + shown.stderr)
-    assert.deepEqual(
-      (await this.client(name).consents()).filter(({ requester }) => requester === this.node('server')),
-      [],
-    )
+    assert.deepEqual(await listConsents(), before, 'showing the terms has changed a consent')
     const { code, stderr } = await this.#deployment.run(HOSTS[name], ...command, '--accept-terms', digest)
     assert.equal(code, 0, stderr)
     await this.#makeCode(name)
