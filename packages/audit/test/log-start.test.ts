@@ -2,7 +2,12 @@ import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
-import { signCheckpoint, verifyAuditCheckpoint, verifyLogStartRecord } from '../src/index.ts'
+import {
+  openLogStartStore,
+  signCheckpoint,
+  verifyAuditCheckpoint,
+  verifyLogStartRecord,
+} from '../src/index.ts'
 import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import { TestLogFolder } from './support/logs.ts'
@@ -66,6 +71,22 @@ describe('a log start record', () => {
     const again = await network.logServices(fixture, { identity, owner, mesh })
     expect(again.name()).toBe(own.name())
     expect(fixture.log.size()).toBe(1)
+  })
+
+  it('AUD-1 reports the logs that it declares ended, so that a repair can repeat that', async () => {
+    const owner = createIdentity(systemRandom)
+    const { log, database } = await logs.open('audit', network.time)
+    const names: string[] = []
+    const components = { log, database, node: owner.id, owner, clock: network.time, random: systemRandom }
+    const open = () => openLogStartStore({ ...components, onLog: (name) => names.push(name) })
+    const store = await open()
+    const first = store.current().log
+    names.length = 0
+    const { log: second } = await store.begin('the copy has stopped', [{ log: A, size: 3 }])
+    const expected = [...[A, first].sort(), second]
+    expect(names.splice(0)).toEqual(expected)
+    await open()
+    expect(names).toEqual(expected)
   })
 
   it("AUD-1 is accepted by a witness that missed the node's last ten log starts", async () => {

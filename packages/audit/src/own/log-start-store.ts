@@ -22,7 +22,7 @@ export interface LogStartStoreComponents {
   readonly owner: Identity
   readonly clock: Clock
   readonly random: Random
-  /** Receives the current log's name when the store opens, and whenever a log starts. */
+  /** Receives the names of the ended logs and then that of the current one, when the store opens and whenever a log starts. */
   readonly onLog?: (name: string) => void
 }
 
@@ -58,6 +58,10 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
   }
   const endedSize = (name: string) =>
     database.prepare('SELECT size FROM audit_former WHERE log = ?').pluck().get(name) as number | undefined
+  const reportNames = (current: string): void => {
+    const ended = database.prepare('SELECT log FROM audit_former').pluck().all() as string[]
+    for (const name of [...ended, current]) components.onLog?.(name)
+  }
   // Backfill from records that predate the table of former logs.
   for (const { former } of all) markEnded(former)
   const begin = async (reason: string, more: readonly FormerLog[]): Promise<LogStartRecord> => {
@@ -79,12 +83,12 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
     })()
     all.push(record)
     pinCommits(database)
-    components.onLog?.(name)
+    reportNames(name)
     return record
   }
   if (all.length === 0) await begin('the first log of this data directory', [])
   const current = (): LogStartRecord => all.at(-1) as LogStartRecord
-  components.onLog?.(current().log)
+  reportNames(current().log)
   const startRecordFor: LogStartStore['startRecordFor'] = (name) => {
     const { log: own, at, reason, former, bytes } = current()
     if (name === '' || name === own || former.some((one) => one.log === name)) return bytes

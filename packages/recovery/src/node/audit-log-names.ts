@@ -3,7 +3,10 @@ import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import { readIfIntact, type StateFileContext } from './backup-state.ts'
 
-/** The names of this node's audit logs. A repair needs them to declare a lost log ended, or its witnesses would raise an alarm. */
+/**
+ * The names of this node's audit logs, including those of copies that its owner has declared ended. A repair must declare them
+ * all ended, or their witnesses would raise an alarm.
+ */
 export function openAuditLogNames(base: StateFileContext): StateFile<string[]> {
   return openStateFile(base, 'audit-logs', z.array(z.string()))
 }
