@@ -20,7 +20,6 @@ const CODE_FOLDERS = [
   'packages/wasm/src',
   'packages/wasi/src',
   'packages/wasi/compiled',
-  'program',
 ]
 
 let loadedCode: Digest | undefined
@@ -128,11 +127,13 @@ export function digestOfCode(...sources: string[]): Digest {
   const here = fileURLToPath(import.meta.url)
   const root = join(here, '../../../../..')
   // Loading the code for glob patterns would take longer than all of this.
-  const code = [...CODE_FOLDERS, ...sources]
-    .filter((folder) => existsSync(join(root, folder)))
-    .flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
-    )
+  const list = (folder: string, recursive: boolean): string[] =>
+    existsSync(join(root, folder))
+      ? readdirSync(join(root, folder), { recursive }).map((name) => `${folder}/${name}`)
+      : []
+  // Node's compile cache is beside the bundles, and changes with use.
+  const bundles = list('program', false).filter((path) => path.endsWith('.mjs'))
+  const code = [...bundles, ...[...CODE_FOLDERS, ...sources].flatMap((folder) => list(folder, true))]
   const times = code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])
   return digestOf(utf8(JSON.stringify([root, times])))
 }
