@@ -40,7 +40,9 @@ it('M-24 lets the young generation grow for a crowd, but not to the maximum of V
       peak = Math.max(peak, getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size)
     }
     process.stdout.write(String(peak))`
-  const mebibytes = Number(execFileSync(process.execPath, ['--input-type=module', '-e', script])) / 2 ** 20
+  // V8 exceeds the size for as long as it marks the old generation, which depends on the computer's load.
+  const args = ['--no-incremental-marking', '--input-type=module', '-e', script]
+  const mebibytes = Number(execFileSync(process.execPath, args)) / 2 ** 20
   expect(mebibytes).toBeGreaterThanOrEqual(16)
   expect(mebibytes).toBeLessThanOrEqual(32)
 })
