@@ -8,12 +8,14 @@ const SELF_COMPARISONS: ReadonlyMap<number, boolean> = new Map([
   [0x61, true],
   [0x62, false],
 ])
+const [FIRST_COMPARISON, LAST_COMPARISON] = [0x5b, 0x62]
 
 /**
  * Hints that a program's own tests find no NaN. Each complex product in C has such a test, and the call behind it would make
  * the engine spill registers in the hot path.
  */
 export function predictNaNTests(list: Instruction[]): Instruction[] {
+  if (!list.some(({ opcode }) => opcode >= FIRST_COMPARISON && opcode <= LAST_COMPARISON)) return list
   return list.map((instruction, at) => {
     const { action } = instruction
     if (action === null || at < 3) return instruction

@@ -115,7 +115,7 @@ export class VariantEmitter {
     if (this.#canResume) this.#close()
     let copied = 0
     for (const { action, codeEnd } of controls) {
-      out.range(code, copied, codeEnd)
+      if (codeEnd > copied) out.range(code, copied, codeEnd)
       copied = codeEnd
       this.#control(action)
     }

@@ -70,7 +70,8 @@ type Numbers = readonly number[] | Uint8Array
 /** Writes code that copies locals to consecutive i64 globals. Returns the number of globals used. */
 export function emitLocalsToGlobals(out: ByteWriter, types: Numbers, locals: Numbers, first: number): number {
   let global = first
-  for (const local of locals) {
+  for (let at = 0; at < locals.length; at++) {
+    const local = locals[at] as number
     const type = types[local] as number
     for (let lane = 0; lane < checkpointWordCount(type); lane++) {
       emitValueToWord(out.op(OP.localGet, local), type, lane)
@@ -81,7 +82,8 @@ export function emitLocalsToGlobals(out: ByteWriter, types: Numbers, locals: Num
 }
 
 export function emitGlobalsToLocals(out: ByteWriter, types: Numbers, locals: Numbers, global: number): void {
-  for (const local of locals) {
+  for (let at = 0; at < locals.length; at++) {
+    const local = locals[at] as number
     const type = types[local] as number
     for (let lane = 0; lane < checkpointWordCount(type); lane++)
       emitWordToValue(out.op(OP.globalGet, global++), type, lane)

@@ -46,7 +46,10 @@ export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) 
 }
 
 export function emptyLocalSet(locals: number): LocalSet {
-  return new Array<number>((locals + 31) >>> 5).fill(0)
+  // An array that is created with its length would have holes, which slow every access.
+  const set: LocalSet = []
+  while (32 * set.length < locals) set.push(0)
+  return set
 }
 
 export function isLive({ live }: Label, local: number): boolean {
@@ -56,10 +59,9 @@ export function isLive({ live }: Label, local: number): boolean {
 /** The locals that are live at a label, in ascending order. */
 export function liveLocals({ live }: Pick<Label, 'live'>): number[] {
   const locals: number[] = []
-  live?.forEach((word, index) => {
-    for (let rest = word; rest !== 0; rest &= rest - 1)
+  for (let index = 0; live !== null && index < live.length; index++)
+    for (let rest = live[index]!; rest !== 0; rest &= rest - 1)
       locals.push(index * 32 + 31 - Math.clz32(rest & -rest))
-  })
   return locals
 }
 

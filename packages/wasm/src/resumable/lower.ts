@@ -30,8 +30,11 @@ const MAX_SITES = 65_000
 /** Maximum size of a rewritten function. Moving operands to locals can make the code grow quadratically. */
 const MAX_CODE_BYTES = 4 * 1024 * 1024
 
-/** Instructions before which the operands of the current block are moved to locals. */
-const SPILLING: ReadonlySet<number> = new Set([OP.block, OP.loop, OP.if, OP.call, OP.callIndirect])
+/** A bit for each instruction before which the operands of the current block are moved to locals. */
+const SPILLING = [OP.block, OP.loop, OP.if, OP.call, OP.callIndirect].reduce(
+  (bits, one) => bits | (1 << one),
+  0,
+)
 
 const NO_OPERANDS: readonly number[] = []
 
@@ -105,8 +108,9 @@ class Lowering {
       this.#passStraightCode(deadAt === 0)
       const offset = body.reader.pos
       const opcode = body.context.bytes[offset] as number
-      const { depth, frame } = body
-      const pending = deadAt === 0 && SPILLING.has(opcode) ? body.operands.typesAboveFloor() : NO_OPERANDS
+      const { depth, frame, operands } = body
+      const spills = deadAt === 0 && (SPILLING & (1 << opcode)) !== 0 && operands.height > operands.floor
+      const pending = spills ? operands.typesAboveFloor() : NO_OPERANDS
       isLast = validateInstruction(body)
       this.#immediates.pos = offset + 1
       if (opcode === OP.else || opcode === OP.end) {
