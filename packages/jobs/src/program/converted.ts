@@ -37,6 +37,7 @@ export function digestOfModule(module: Uint8Array): Digest {
  * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
  * @param options everything besides the module that the result depends on
  * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
+ * @param identity stands for the module's content. Default: its digest
  * @internal
  */
 export async function convertModuleWithCache<T>(
@@ -45,9 +46,10 @@ export async function convertModuleWithCache<T>(
   purpose: string,
   convert: () => T | Promise<T>,
   emit: Emit,
+  identity?: string,
 ): Promise<T> {
   if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
-  return convertWithCache(digestOfModule(module), options, purpose, convert, emit)
+  return convertWithCache(identity ?? digestOfModule(module), options, purpose, convert, emit)
 }
 
 /** Like {@link convertModuleWithCache}, for a large module for whose content `identity` stands. */
