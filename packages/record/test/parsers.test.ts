@@ -69,6 +69,13 @@ it('CMP-24 refuses an archive whose end could lead another program to other file
   }
 })
 
+it('CMP-24 treats an uncompressed file with two different sizes as damaged', async () => {
+  const archive = await pack('one')
+  const directory = archive.readUInt32LE(archive.byteLength - 6)
+  const sizeFields = [22, directory + 24].map((at) => [at, 255] as const)
+  await expect(list(change(archive, sizeFields))).rejects.toThrow('incomplete or damaged')
+})
+
 it('CMP-24 refuses an empty folder outside the record', async () => {
   await expect(list(await pack('../up/'))).rejects.toMatchObject(refusal)
 })

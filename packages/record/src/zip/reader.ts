@@ -99,7 +99,8 @@ export async function* listZipEntries(file: StoredBytes): AsyncGenerator<ZipEntr
     const fields = [24, 20, 42].map((field) => head.readUInt32LE(field))
     const [size = 0, storedSize = 0, position = 0] = widen(rest.subarray(nameBytes), fields)
     const method = head.readUInt16LE(10)
-    const isPacked = method !== 0 || storedSize !== size || (head.readUInt16LE(8) & ENCRYPTED) !== 0
+    const isPacked = method !== 0 || (head.readUInt16LE(8) & ENCRYPTED) !== 0
+    check(isPacked || storedSize === size)
     const path = name.toString()
     if (UNSAFE_PATH.test(path.replace(/\/$/, '')))
       throw isPacked
