@@ -49,6 +49,8 @@ const alone = (patterns: string[]): string[] =>
   patterns.map((pattern) => pattern.replace('.test', '.alone.test'))
 
 const isThorough = process.env.ASKEE_CASES === 'thorough'
+/** At full size, the story runs three networks at a time. Beside other files, its seeds reach their time limit. */
+const E2E_ALONE = [...alone(E2E), ...(isThorough ? ['test/e2e/design/story.test.ts'] : [])]
 // Agents ignore the user's activity. A test that starts vitest itself must not inherit this run's progress or results.
 const env = { ASKEE_UNATTENDED: '1', ASKEE_TEST_PROGRESS: '', ASKEE_TEST_RESULTS: '' }
 const unit = {
@@ -97,9 +99,9 @@ export default defineConfig({
       project('unit', 0, shared, UNIT, [...TASKS, ...ISOLATED]),
       project('unit-isolated', 0, unit, ISOLATED),
       project('unit-tasks', 1, { ...shared, maxWorkers: 2 }, TASKS, ISOLATED),
-      project('e2e', 2, endToEnd, E2E, [...WAITING, ...alone(E2E)]),
+      project('e2e', 2, endToEnd, E2E, [...WAITING, ...E2E_ALONE]),
       project('e2e-waiting', 3, { ...endToEnd, maxWorkers: isThorough ? 3 : 6 }, WAITING),
-      project('e2e-alone', 4, { ...endToEnd, maxWorkers: 1 }, alone(E2E)),
+      project('e2e-alone', 4, { ...endToEnd, maxWorkers: 1 }, E2E_ALONE),
       project('soak', 5, endToEnd, SOAK, alone(SOAK)),
       project('soak-alone', 6, { ...endToEnd, maxWorkers: 1 }, alone(SOAK)),
     ],
