@@ -18,7 +18,7 @@ import { printNote } from '../terminal/output.ts'
 import { trackDrive } from './data-drive.ts'
 
 const CHECK_PERIOD = 5 * SECOND
-const { O_CREAT, O_NOFOLLOW, O_TRUNC, O_WRONLY } = constants
+const { O_CREAT, O_NOFOLLOW, O_WRONLY } = constants
 
 interface PresenceInit {
   readonly data: string
@@ -56,8 +56,13 @@ export function announcePresence(
   const write = (): void =>
     orUndefined(() => {
       // Root's data may be in the folder of a user, who could have put a link here.
-      const descriptor = openSync(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0o600)
-      orUndefined(() => writeSync(descriptor, JSON.stringify({ ...record, phase: current })))
+      const descriptor = openSync(path, O_WRONLY | O_CREAT | O_NOFOLLOW, 0o600)
+      orUndefined(() => {
+        // Spaces cover a longer record. If the file were emptied first, `askee stop` could take the agent for gone.
+        const bytes = Buffer.from(JSON.stringify({ ...record, phase: current }))
+        const rest = Math.max(0, fstatSync(descriptor).size - bytes.byteLength)
+        writeSync(descriptor, Buffer.concat([bytes, Buffer.alloc(rest, ' ')]))
+      })
       closeSync(descriptor)
     })
   const isOwn = (): boolean => findAgentProcess(data)?.pid === process.pid
