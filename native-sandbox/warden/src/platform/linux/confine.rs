@@ -212,7 +212,7 @@ fn report(child: &Child, step: Step, result: io::Result<()>) {
 }
 
 /// Executes the runner, and returns only on failure. If there is no private root file system, paths
-/// in the runner's arguments are first translated to host paths.
+/// in the runner's arguments and variables are first translated to host paths.
 fn execute(child: &Child, has_root: bool) -> io::Error {
     let mut arguments = [std::ptr::null(); MAX_ARGUMENTS + 1];
     for (slot, text) in arguments.iter_mut().take(MAX_ARGUMENTS).zip(child.arguments) {
@@ -220,7 +220,7 @@ fn execute(child: &Child, has_root: bool) -> io::Error {
     }
     let mut environment = [std::ptr::null(); MAX_VARIABLES + 1];
     for (slot, text) in environment.iter_mut().take(MAX_VARIABLES).zip(child.environment) {
-        *slot = text.as_ptr();
+        *slot = if has_root { text.as_ptr() } else { child.root.on_host(text).as_ptr() };
     }
     let nothing: &CStr = c"";
     // SAFETY: both arrays of C strings are null-terminated and outlive the call.

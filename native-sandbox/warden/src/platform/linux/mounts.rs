@@ -29,6 +29,7 @@ const MOVE_MOUNT_F_EMPTY_PATH: u64 = 4;
 /// Mount attributes: read-only, no set-user-id, and no device files.
 const MOUNT_ATTRIBUTES: u64 = 1 | 2 | 4;
 const MAX_FILES: usize = 48;
+const LIBRARY_PATH: &[u8] = b"LD_LIBRARY_PATH=";
 
 /// The contents of the new root, prepared before the fork.
 pub struct Root {
@@ -40,6 +41,8 @@ pub struct Root {
     /// Each file's path on the host, and its relative path in the root.
     files: Vec<(CString, CString)>,
     is_executable: Vec<bool>,
+    /// The variable that leads the dynamic loader to the host directories of the files in /lib.
+    library_path: CString,
 }
 
 impl Root {
@@ -62,6 +65,12 @@ impl Root {
             }
             files.push((CString::new(file.outside.as_os_str().as_encoded_bytes())?, CString::new(inside)?));
         }
+        let libraries = listed.iter().filter(|file| file.inside.starts_with("/lib/"));
+        let mut folders: Vec<&[u8]> = libraries
+            .filter_map(|file| file.outside.parent())
+            .map(|path| path.as_os_str().as_encoded_bytes())
+            .collect();
+        folders.dedup();
         // Creating mount points needs write permission, because AppArmor denies the capability that would bypass
         // it. The root is remounted read-only afterwards.
         let mode = if files.is_empty() { "0555" } else { "0755" };
@@ -73,12 +82,16 @@ impl Root {
             directories: directories.into_iter().map(CString::new).collect::<Result<_, _>>()?,
             files,
             is_executable: listed.iter().map(|file| file.is_executable).collect(),
+            library_path: CString::new([LIBRARY_PATH, &folders.join(&b':')].concat())?,
         })
     }
 
-    /// Translates the path of a file in the sandbox to its host path. Other arguments are
-    /// unchanged.
+    /// Translates the path of a file in the sandbox to its host path, and likewise the variable
+    /// `LD_LIBRARY_PATH`. Other arguments and variables are unchanged.
     pub fn on_host<'a>(&'a self, argument: &'a CStr) -> &'a CStr {
+        if argument.to_bytes().starts_with(LIBRARY_PATH) {
+            return &self.library_path;
+        }
         let relative = argument.to_bytes().strip_prefix(b"/");
         let listed = self.files.iter().find(|(_, inside)| Some(inside.to_bytes()) == relative);
         listed.map_or(argument, |(outside, _)| outside)
@@ -200,6 +213,7 @@ mod tests {
         assert_eq!(root.options.as_c_str(), c"size=64k,nr_inodes=9,mode=0755");
         assert_eq!(root.is_executable, [true, false, false, false]);
         assert_eq!([c"/c", c"c", c"/lib"].map(|text| root.on_host(text)), [c"/usr/lib/x", c"c", c"/lib"]);
+        assert_eq!(root.on_host(c"LD_LIBRARY_PATH=/lib"), c"LD_LIBRARY_PATH=/usr/lib");
         let empty = Root::of(&[]).unwrap();
         assert_eq!(empty.options.as_c_str(), c"size=64k,nr_inodes=2,mode=0555");
         assert!(Root::of(&vec![listed[0].clone(); MAX_FILES + 1]).is_err());
