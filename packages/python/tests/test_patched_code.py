@@ -136,6 +136,29 @@ class ScriptClasses(Cases):
                 ("N = typing.NewType('N', int)\nx = typing.ParamSpec('x')", "N(3), x.__name__"),
             )
 
+    def test_a_dataclass_sees_the_variables_in_its_annotations(self):
+        fields = "[(field.name, field.type.__name__) for field in dataclasses.fields(A)]"
+        self.assert_native(
+            ("N = typing.ClassVar\n@dataclasses.dataclass\nclass A:\n a: int\n b: N[int] = 4", fields),
+            ("class N: pass\n@dataclasses.dataclass\nclass A:\n a: N", fields),
+        )
+
+    if sys.version_info >= (3, 15):
+
+        def test_the_syntax_of_python_3_15_arrives(self):
+            self.assert_native(
+                ("class N: n = 1\nclass A[T](N): pass", "A[int]().n"),
+                ("type N = list[int]\n@dataclasses.dataclass\nclass A: a: N", "A([1]).a"),
+                ("@dataclasses.dataclass\nclass A: a: N | None\nclass N(A): b: A", "A(N(None)).a.a"),
+                ("class A: a: N\nclass N: b: A", "len([A(), N()])"),
+                ("x = frozendict(a=1)", "x['a']"),
+                ("x = sentinel('x')\ndef N(value=x): return value is x", "N()"),
+                ("lazy import math as x", "x.floor(1.5)"),
+                ("lazy from math import floor as x", "x(1.5)"),
+                ("import rounding as x", "x.round_down(1.5)"),
+                rounding="lazy import math\ndef round_down(x): return math.floor(x)",
+            )
+
     def test_a_method_that_attrs_has_generated_is_made_again(self):
         # Like attrs, this compiles `__init__` from a registered text, with a name that a class mangles.
         library = """import linecache

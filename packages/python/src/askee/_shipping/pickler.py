@@ -59,7 +59,7 @@ from .reduction import Reduction, reduce_to
 from .relative_imports import list_relative_imports
 from .session import closure_of, formula_names
 from .source import Source, function_source
-from .type_variables import pseudo_field_names, reduce_annotation
+from .type_variables import defined_before, pseudo_field_names, reduce_annotation
 
 #: The attributes of a function that are sent in addition to its `__dict__`.
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")
@@ -271,6 +271,9 @@ class CallPickler(pickle.Pickler):
         visible = visible_variables(kind, scope)
         statement_globals = self._collect_globals([code for code in codes if not _runs_later(code)], visible)
         method_globals = self._collect_globals([code for code in codes if _runs_later(code)], visible)
+        # From Python 3.14 on, annotations are functions. But `dataclass` calls them while the statement runs.
+        annotated = self._collect_globals([code for code in codes if code.co_name == "__annotate__"], visible)
+        statement_globals.update(defined_before(kind, annotated, scope))
         # Only the methods can use the class itself, which does not exist while its statement runs.
         statement_globals = {name: value for name, value in statement_globals.items() if value is not kind}
         # `Base` may have been redefined since `class Child(Base)` ran. The task needs the original base.
@@ -326,7 +329,10 @@ class CallPickler(pickle.Pickler):
         self.sent_globals.extend(names)
         used = {}
         for name in names:
-            value = scope[name]
+            value: Any = scope[name]
+            # In Python 3.15, `lazy import` binds a placeholder until its first use.
+            if type(value).__name__ == "lazy_import":
+                value = value.resolve()
             if isinstance(value, ModuleType):
                 value = _Import(value.__name__, list(_used_submodules(value.__name__, mentioned)))
             used[name] = value
@@ -426,7 +432,8 @@ def _runs_later(code: CodeType) -> bool:
     has_own_locals = bool(code.co_flags & inspect.CO_NEWLOCALS)
     # The code of a comprehension is named `<listcomp>`, `<genexpr>` and so on.
     is_comprehension = code.co_name.endswith(("comp>", "expr>"))
-    return has_own_locals and not is_comprehension
+    # The bases of `class Box[T](Base)` are evaluated in a scope of their own.
+    return has_own_locals and not is_comprehension and not code.co_name.startswith("<generic parameters")
 
 
 def _used_submodules(package: str, attributes: set[str]) -> Iterator[str]:

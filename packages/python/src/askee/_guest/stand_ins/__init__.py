@@ -144,7 +144,7 @@ class ImportHook:
     def exec_module(self, module: ModuleType) -> None:
         loader = self._real_loaders[module.__name__]
         # The module's code, and whatever inspects the module later, must see the real loader.
-        module.__loader__ = loader
+        module.__loader__ = loader  # type: ignore[assignment]
         module.__spec__.loader = loader  # type: ignore[union-attr]
         self._importing(module)
         loader.exec_module(module)
