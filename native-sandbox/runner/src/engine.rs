@@ -32,6 +32,8 @@ pub fn create() -> Result<Engine, String> {
         .consume_fuel(false)
         .epoch_interruption(false)
         .max_wasm_stack(STACK_BYTES)
+        // No task runs on such a stack, but wasmtime refuses a smaller one.
+        .async_stack_size(STACK_BYTES)
         // A trap is a hardware fault whose handler ends in rt_sigreturn, which the final seccomp
         // filter allows.
         .signals_based_traps(true)
@@ -64,4 +66,4 @@ pub fn hello(engine: &Engine) -> Vec<u8> {
 }
 
 /// The wasmtime version. A test checks that it matches the one pinned in Cargo.toml.
-pub const WASMTIME: &str = "36.0.25";
+pub const WASMTIME: &str = "52.0.1";

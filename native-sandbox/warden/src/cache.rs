@@ -176,7 +176,7 @@ mod tests {
             cache.put(&name, &vec![0; length]).unwrap();
             assert_eq!(cache.get(&name), Lookup::Compiled(vec![0; length]), "length {length}");
             let sealed = fs::read(cache.path(&name)).unwrap();
-            let mut blocks: Vec<&[u8]> = sealed[MAGIC.len() + TAG_BYTES..].chunks_exact(64).collect();
+            let mut blocks: Vec<&[u8; 64]> = sealed[MAGIC.len() + TAG_BYTES..].as_chunks().0.iter().collect();
             let count = blocks.len();
             blocks.sort_unstable();
             blocks.dedup();

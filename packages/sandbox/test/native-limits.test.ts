@@ -81,7 +81,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     const enforced = report?.filter((layer) => layer.state === 'enforced').map(({ name }) => name)
     expect(enforced).toContain(process.platform === 'linux' ? 'no-new-privileges' : 'parent-death')
     expect(layers.length).toBeGreaterThanOrEqual(enforced?.length ?? 0)
-    expect(engineVersion).toMatch(/^36\./)
+    expect(engineVersion).toMatch(/^52\./)
     const isolating: Record<string, string[]> = { darwin: ['sandbox'], win32: ['app-container'] }
     if (tier === 'contained')
       expect(enforced).toEqual(
