@@ -16,14 +16,17 @@ export function findNode() {
   if (!existsSync(MODULES)) exitWith("Askee's dependencies are missing: install them with npm ci.")
   const { name, program } = nodePackage(process.platform, process.arch)
   const installed = join(MODULES, name, program)
-  if (installed === process.execPath || spawnSync(installed, ['--version']).status === 0) {
+  const trial =
+    installed === process.execPath ? { status: 0, stderr: '' } : spawnSync(installed, ['--version'])
+  if (trial.status === 0) {
     linkNode(join('..', name, program))
     return installed
   }
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-  if (major > 24 || (major === 24 && minor >= 15)) return process.execPath
+  if (Number.parseInt(process.versions.node, 10) >= 26) return process.execPath
+  if (`${trial.stderr}`.includes('libatomic'))
+    exitWith("Install your system's package libatomic1 or libatomic, because Askee's Node 26 needs it.")
   return exitWith(
-    `Install Node 24.15 or newer from https://nodejs.org, because this is Node ${process.versions.node} and npm installed no newer one that runs on this ${process.platform}-${process.arch} computer.`,
+    `Install Node 26 or newer from https://nodejs.org, because this is Node ${process.versions.node} and npm installed no newer one that runs on this ${process.platform}-${process.arch} computer.`,
   )
 }
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { withCachedCrates } from './crate-cache.ts'
 
-const PYTHON_TOOLS = ['ruff==0.17.8', 'mypy==2.5.0']
+const PYTHON_TOOLS = ['ruff==0.17.9', 'mypy==2.5.0']
 const WINDOWS_COMMAND = 'installers/windows/command.rs'
 const CACHE = resolve('node_modules/.cache/lint')
 const PYTHON = join(CACHE, 'venv', process.platform === 'win32' ? 'Scripts' : 'bin', 'python')

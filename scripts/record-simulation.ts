@@ -51,7 +51,7 @@ try {
     images.push('-delay', `${delay}`, path)
   }
   const seen = new Set<string>()
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const title = (await page.textContent('h1')) ?? ''
     isLast =
       (await page.locator('[data-step=fragments][aria-current], .happening[data-type=step]').count()) === 2

@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: 120
     container:
       # A newer clippy has new warnings, which count as errors.
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
@@ -35,7 +35,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - uses: actions/setup-go@v6
         with:
@@ -62,7 +62,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - id: install
         run: npm ci
@@ -87,7 +87,8 @@ jobs:
           - { node: 20, npm: bundled }
           - { node: 22, npm: bundled }
           - { node: 24, npm: bundled }
-          - { node: 24, npm: 12 }
+          - { node: 26, npm: bundled }
+          - { node: 26, npm: 12 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:

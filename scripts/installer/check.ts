@@ -1,6 +1,6 @@
 /**
  * `check.ts install|containment|simulate|self-test|remove`: checks this system's installer in `dist`, one step at a time, so that
- * a workflow can continue after a failure. It installs Askee on this machine, and needs only Node 24.
+ * a workflow can continue after a failure. It installs Askee on this machine, and needs only Node 26.
  * Further arguments go to `askee self-test`, such as `-- --no-sandbox` for the tests' old Electron.
  */
 import { execFileSync, spawnSync } from 'node:child_process'

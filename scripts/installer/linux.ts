@@ -24,8 +24,8 @@ import {
 } from './build.ts'
 
 const DEB = join(ROOT, 'installers/linux/deb')
-/** SQLite's prebuilt library needs these versions. */
-const LIBRARIES = 'libc6 (>= 2.34), libstdc++6 (>= 11)'
+/** SQLite's prebuilt library needs these versions, and Node needs libatomic. */
+const LIBRARIES = 'libc6 (>= 2.34), libstdc++6 (>= 11), libatomic1'
 const OTHER_NOTICES = `Askee may be used under either license below. The notices of the code that it
 contains are the files with LICENSE in their names in /usr/lib/askee and
 /usr/lib/askee-desktop.

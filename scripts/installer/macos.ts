@@ -22,7 +22,7 @@ type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: st
 
 const DISK_IMAGE_ATTEMPTS = 10
 /**
- * Node 24 needs macOS 13.5. The WebRTC library for Apple silicon is built for 14, which all those Macs can run. That for Intel
+ * Node 26 needs macOS 13.5. The WebRTC library for Apple silicon is built for 14, which all those Macs can run. That for Intel
  * is built for 26, which most cannot, so they may have to use relays.
  */
 const MINIMUM_VERSIONS = { arm64: '14.0', x64: '13.5' }

@@ -74,7 +74,7 @@ export async function measureFragmentStorage(log: ProgressLogger, count: number)
     const [writer, reader] = meshes as [Mesh, Mesh]
     // Lookups fill the DHT's routing tables.
     for (const mesh of meshes) {
-      for (let lookups = 0; lookups < 20; ) {
+      for (let lookups = 0; lookups < 20;) {
         const near = await mesh.closestPeers(systemRandom.bytes(32), 20)
         if (near.length > FRAGMENT_KINDS.core.copies) lookups += 1
         else await systemTimers.sleep(100)

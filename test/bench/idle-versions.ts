@@ -45,7 +45,7 @@ function buildReleasedApp(): string {
 
 /** The test machine has a home of its own, which hides the cache with the release's dependencies. */
 function copyReleasedDependencies({ shared }: DesktopTestMachine): void {
-  const source = installReleasedDependencies()
+  const source = installReleasedDependencies('0.6.0')
   if (!source.startsWith(homedir())) return
   const target = join(shared, 'home', relative(homedir(), source))
   mkdirSync(dirname(target), { recursive: true })

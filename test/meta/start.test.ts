@@ -45,9 +45,15 @@ describe('the launcher of npm scripts', () => {
     write(INSTALLED, '#!/bin/sh\nexit 1')
     expect(start(OLD_NODE)).toMatchObject({
       status: 1,
-      stderr: expect.stringMatching(/^Install Node 24.15.*\n$/),
+      stderr: expect.stringMatching(/^Install Node 26.*\n$/),
     })
     expect(existsSync(join(cwd, 'node_modules/.bin/node'))).toBe(false)
+  })
+
+  it('OPS-6 names the library that the installed Node lacks', ({ skip }) => {
+    if (process.platform !== 'linux') skip('only for Linux')
+    write(INSTALLED, '#!/bin/sh\necho "error while loading shared libraries: libatomic.so.1" >&2; exit 127')
+    expect(start(OLD_NODE)).toMatchObject({ status: 1, stderr: expect.stringContaining('libatomic1') })
   })
 
   it('OPS-6 asks for npm ci in a fresh clone', () => {

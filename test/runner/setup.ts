@@ -1,7 +1,7 @@
 /** Setup for every test file. */
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 // A fixed seed makes a failure in CI reproducible.
 fc.configureGlobal({ seed: 20_261_224 })

@@ -5,7 +5,7 @@ import { connect as connectTls } from 'node:tls'
 import { controlAddress, ROUTES } from '@askee/client'
 import { concat, encode, silentLogger, systemClock, systemRandom } from '@askee/core'
 import { chooseCaseCount, eventually } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import {
   endings,

@@ -38,9 +38,7 @@ if (npm !== undefined || older !== undefined) {
   }, 1000).unref()
 }
 
-const [major, minor] = process.versions.node.split('.').map(Number)
-
-if (major > 24 || (major === 24 && minor >= 15)) {
+if (Number.parseInt(process.versions.node, 10) >= 26) {
   const { run } = await import('./bundle.js')
   await run('apps/cli/src/main.ts')
 } else {

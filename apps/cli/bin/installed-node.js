@@ -31,7 +31,7 @@ function installedNode() {
     return join(dirname(createRequire(import.meta.url).resolve(`${name}/package.json`)), program)
   } catch {
     process.stderr.write(
-      `askee needs Node 24.15 or newer (this is ${process.version}), and the package ${name} is not installed\n`,
+      `askee needs Node 26 or newer (this is ${process.version}), and the package ${name} is not installed\n`,
     )
     process.exit(1)
   }

@@ -7,7 +7,7 @@ import { connect as connectSocket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createRemoteTransport } from '../../../packages/client/src/http.ts'
 import { createProgram } from '../src/program.ts'
@@ -24,8 +24,8 @@ it.each([
   expect(parseHost(text)).toEqual(host)
 })
 
-it('OPS-3 --host never passes an option or shell syntax to ssh', () => {
-  fc.assert(
+it('OPS-3 --host never passes an option or shell syntax to ssh', async () => {
+  await fc.assert(
     fc.property(fc.stringMatching(/^[a-z]{0,5}$/), fc.constantFrom(...' ;$`\'"\n|'), (word, character) => {
       for (const text of [`-${word}`, `me@-${word}`, `a${word}${character}b`, `a${character}${word}@b`])
         expect(() => parseHost(text)).toThrow('expected user@server')

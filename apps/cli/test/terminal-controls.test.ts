@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { escapeTerminalControls } from '../src/terminal/controls.ts'
 
@@ -14,9 +14,9 @@ it.each([
   expect(escapeTerminalControls(text)).toBe(shown)
 })
 
-it('CLI-1 keeps the meaning of JSON on a terminal', () => {
+it('CLI-1 keeps the meaning of JSON on a terminal', async () => {
   const texts = fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('latin1'))
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => JSON.parse(escapeTerminalControls(JSON.stringify(text))) === text),
     { seed: 1 },
   )

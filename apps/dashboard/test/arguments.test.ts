@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { joinArguments, splitArguments } from '../src/job/arguments.ts'
 
@@ -13,16 +13,16 @@ describe('splitArguments', () => {
     expect(splitArguments(line)).toEqual(args)
   })
 
-  it('DSK-8 restores the arguments of a job that is repeated', () => {
+  it('DSK-8 restores the arguments of a job that is repeated', async () => {
     const word = fc.string({ unit: fc.constantFrom(...`a{ \t'"“”„\\`) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word), (args) => void expect(splitArguments(joinArguments(args))).toEqual(args)),
     )
   })
 
-  it('DSH-1 keeps the text between single quotes unchanged, as one argument', () => {
+  it('DSH-1 keeps the text between single quotes unchanged, as one argument', async () => {
     const words = fc.array(fc.string().filter((word) => !word.includes("'")))
-    fc.assert(
+    await fc.assert(
       fc.property(words, (args) => {
         expect(splitArguments(args.map((word) => `'${word}'`).join(' '))).toEqual(args)
       }),

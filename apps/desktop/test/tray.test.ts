@@ -1,6 +1,6 @@
 import type { ConsentView, ExpiringConsentView, WorkStateView } from '@askee/client'
 import { getMessages } from '@askee/dashboard/i18n'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import { createLoginItemRelease } from '../src/login-release.ts'
@@ -221,7 +221,7 @@ describe('the tray', () => {
     ])
   })
 
-  it("DSK-1 keeps a requester's name short and on one line", () => {
+  it("DSK-1 keeps a requester's name short and on one line", async () => {
     // Mostly low code points, because most others are unassigned and get removed. The unit `binary` takes a second to build.
     const unit = fc
       .oneof(
@@ -230,7 +230,7 @@ describe('the tray', () => {
         fc.constantFrom(0xfeff, 0x1f600, 0xe0041),
       )
       .map((point) => String.fromCodePoint(point))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, maxLength: 100, size: 'max' }), (name) => {
         const status = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])
         for (const label of labels(modelOf(status).items)) {

@@ -1,6 +1,6 @@
 import { type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint } from '../src/index.ts'
 import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
@@ -21,7 +21,7 @@ afterEach(async () => {
 const id = (text: string) => text as NodeId
 
 describe('a witness at capacity', () => {
-  it('AUD-1 evicts no consented, connected or long-witnessed node when many new identities ask for cosignatures', () => {
+  it('AUD-1 evicts no consented, connected or long-witnessed node when many new identities ask for cosignatures', async () => {
     const HOUR = 3_600_000
     // An attacker can join with a new id, return with an old one to age it, or wait.
     const step = fc.oneof(
@@ -29,7 +29,7 @@ describe('a witness at capacity', () => {
       fc.record({ kind: fc.constant('again' as const), which: fc.nat(30) }),
       fc.record({ kind: fc.constant('wait' as const), hours: fc.integer({ min: 1, max: 30 }) }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const limit = 12
         let now = 1_000 * HOUR

@@ -1,7 +1,7 @@
 import { type NodeId, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { listPurges } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyLog } from '../src/index.ts'
 import { CheckpointTable } from '../src/own/checkpoint-table.ts'
@@ -24,7 +24,7 @@ describe('pruning checkpoints', () => {
     const entry = fc.record({ minutes: fc.integer({ min: 1, max: 900 }), by: fc.constantFrom(0, 0, 0, 1, 2) })
     let opened = 0
     await fc.assert(
-      fc.asyncProperty(fc.array(entry, { minLength: 1, maxLength: 40 }), async (entries) => {
+      fc.property(fc.array(entry, { minLength: 1, maxLength: 40 }), async (entries) => {
         const { database } = await logs.open(`log-${opened++}`)
         const checkpoints = new CheckpointTable(database)
         let at = NOW - entries.reduce((sum, { minutes }) => sum + minutes, 0) * 60_000

@@ -1,6 +1,6 @@
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { cosign, MAX_NOTE_CHARACTERS, signCheckpoint, verifyAuditCheckpoint } from '../src/checkpoint.ts'
 
@@ -45,9 +45,9 @@ describe('checkpoints', () => {
     expect(verifyAuditCheckpoint(note).cosignatures).toEqual([])
   })
 
-  it('AUD-1 are rejected if any character is changed', () => {
+  it('AUD-1 are rejected if any character is changed', async () => {
     const note = signCheckpoint(log, state)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(note.length - 1), fc.integer({ min: 32, max: 126 }), (at, code) => {
         const character = String.fromCharCode(code)
         fc.pre(note[at] !== character)

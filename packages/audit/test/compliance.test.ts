@@ -2,7 +2,7 @@ import { type AuditEvent, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { listPurges } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { findRetentionRule } from '../src/compliance/profile.ts'
 import {
@@ -156,7 +156,7 @@ describe('retention', () => {
   it('AUD-2 purges exactly the contents that exceed their maximum age', async () => {
     let round = 0
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 0, max: 60 }), { minLength: 1, maxLength: 12 }),
         async (gaps) => {
           const { write, clock, retention, log } = await opened(`round-${round++}`)

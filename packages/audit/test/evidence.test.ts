@@ -1,7 +1,7 @@
 import { decode, encode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   createEvidenceStore,
@@ -59,7 +59,7 @@ describe('fork evidence', () => {
     const note = (size: number) =>
       signCheckpoint(honest, { log: LOG, size, root: log.root(size), extensions: [] })
     const size = fc.integer({ min: 0, max: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(size, size, size, size, (kept, from, to, other) => {
         fc.pre(from <= to)
         const claim = signConsistencyClaim(honest, {
@@ -82,7 +82,7 @@ describe('fork evidence', () => {
     )
   })
 
-  it('AUD-1 is rejected if it mixes logs or nodes, or any byte is changed', () => {
+  it('AUD-1 is rejected if it mixes logs or nodes, or any byte is changed', async () => {
     const forger = createIdentity(systemRandom)
     const other = createIdentity(systemRandom)
     const { bytes } = fork(forger)
@@ -94,7 +94,7 @@ describe('fork evidence', () => {
       const document = encode({ v: 1, kind: 'fork', kept: noteOf(forger, 5, 1), received })
       expect(() => verifyForkEvidence(document)).toThrow(expect.objectContaining({ code: 'audit/evidence' }))
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const changed = Uint8Array.from(bytes)
         changed[at] = (changed[at] as number) ^ flip

@@ -1,7 +1,7 @@
 import { digestOf, systemRandom } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { listRemovals, type PurgeResult, signCheckpoint, verifyExport } from '../src/index.ts'
 import { alterExport, setupExporter } from './support/exports.ts'
@@ -266,9 +266,9 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 are rejected if truncated or extended', () => {
+  it('AUD-3 are rejected if truncated or extended', async () => {
     const whole = file(1)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.byteLength - 1), (length) => {
         expect(() => verifyExport(whole.subarray(0, length))).toThrow(
           expect.objectContaining({ code: 'audit/export-truncated' }),
@@ -281,9 +281,9 @@ describe('exports', () => {
     )
   })
 
-  it('AUD-3 are rejected if any byte is changed', () => {
+  it('AUD-3 are rejected if any byte is changed', async () => {
     const whole = file(2)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
         const changed = Uint8Array.from(whole)
         changed[at]! ^= by

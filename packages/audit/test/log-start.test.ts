@@ -1,6 +1,6 @@
 import { systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
   openLogStartStore,
@@ -131,10 +131,10 @@ describe('a log start record', () => {
     ])
   })
 
-  it('AUD-1 is rejected if any byte is changed', () => {
+  it('AUD-1 is rejected if any byte is changed', async () => {
     const owner = createIdentity(systemRandom)
     const { bytes } = signLogStartRecord(owner, { node: owner.id, log: A, at: 1, reason: 'x', former: [] })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.byteLength - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const changed = Uint8Array.from(bytes)
         changed[at] = (changed[at] as number) ^ flip

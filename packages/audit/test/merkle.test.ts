@@ -1,6 +1,6 @@
 import { fromHex, toHex } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MerkleFrontier } from '../src/frontier.ts'
 import {
@@ -115,9 +115,9 @@ describe('the Merkle tree', () => {
     }
   })
 
-  it('AUD-1 rejects proofs that are modified, shortened, extended or for another index', () => {
+  it('AUD-1 rejects proofs that are modified, shortened, extended or for another index', async () => {
     const tree = treeOf(130)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 130 }), fc.nat(), fc.nat(), fc.nat(), (size, a, b, c) => {
         const index = a % size
         const root = merkleRootHash(size, tree)

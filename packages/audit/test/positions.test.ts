@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EntryIndexSet, RemovedEntryTracker } from '../src/removals/coverage.ts'
 import {
@@ -13,8 +13,8 @@ const positions = fc
   .map((all) => all.sort((a, b) => a - b))
 
 describe('the entry indexes in a purge or erasure event', () => {
-  it('AUD-2 round-trip through their text form', () => {
-    fc.assert(
+  it('AUD-2 round-trip through their text form', async () => {
+    await fc.assert(
       fc.property(positions, (all) => {
         const ranges = parseEntryIndexes(formatEntryIndexes(all))
         expect(countEntryIndexes(ranges)).toBe(all.length)
@@ -59,8 +59,8 @@ describe('the entry indexes in a purge or erasure event', () => {
     ranges: parseEntryIndexes(formatEntryIndexes(all)),
   })
 
-  it('AUD-2 still count as removed when a second removal lists them again and is cancelled', () => {
-    fc.assert(
+  it('AUD-2 still count as removed when a second removal lists them again and is cancelled', async () => {
+    await fc.assert(
       fc.property(positions, positions, (first, second) => {
         const set = new EntryIndexSet()
         for (const at of first) set.add(at)
@@ -74,8 +74,8 @@ describe('the entry indexes in a purge or erasure event', () => {
     )
   })
 
-  it('AUD-2 no longer count as removed when an erasure that spans several events is cancelled', () => {
-    fc.assert(
+  it('AUD-2 no longer count as removed when an erasure that spans several events is cancelled', async () => {
+    await fc.assert(
       fc.property(positions, positions, fc.constantFrom(1, 2), (first, second, named) => {
         const both = () => {
           const coverage = new RemovedEntryTracker()

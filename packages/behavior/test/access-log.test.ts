@@ -1,5 +1,5 @@
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { mutationsOf } from '../../core/test/hostile-input.ts'
 import { parseAccessLogLine } from '../src/telemetry/access-log.ts'
@@ -86,7 +86,7 @@ describe('the parser of access logs', () => {
     ])
   })
 
-  it('MON-4 returns the true client, time and status, whatever the client sends', () => {
+  it('MON-4 returns the true client, time and status, whatever the client sends', async () => {
     const pieces = fc.constantFrom('"', '\\', ' ', '] "', ' [', '" 302 0 "', `${TIME} `, '-', '\n', 'é')
     const text = fc.array(fc.oneof(pieces, fc.string())).map((parts) => parts.join(''))
     const entries = fc.record({
@@ -103,10 +103,10 @@ describe('the parser of access logs', () => {
       const parsed = parseAccessLogLine(site === null ? line : `${site}:80 ${line}`)
       expect(parsed).toMatchObject({ site: site ?? undefined, client, time, status })
     })
-    fc.assert(property, { numRuns })
+    await fc.assert(property, { numRuns })
   })
 
-  it('MON-4 returns a valid event or a reason for any mutation of an entry', () => {
+  it('MON-4 returns a valid event or a reason for any mutation of an entry', async () => {
     const property = fc.property(mutationsOf(...FAILED_LOGINS.map(([, line]) => line)), (bytes) => {
       for (const event of parse(bytes.toString())) {
         if (typeof event === 'string') continue
@@ -114,7 +114,7 @@ describe('the parser of access logs', () => {
         expect(event.agent).toMatch(/^.{1,200}$/s)
       }
     })
-    fc.assert(property, { numRuns })
+    await fc.assert(property, { numRuns })
   })
 
   // A quadratic step would exceed the test's timeout.

@@ -27,7 +27,7 @@ export function generateEvents(
   const random = seededRandom(seed)
   const share = (): number => (random.below(2 ** 32) + 1) / 2 ** 32
   const events: BehavioralEvent[] = []
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     at += (-Math.log(share()) / patternAt(at).perMinute) * MINUTE
     if (at >= to) return events
     const { types } = patternAt(at)

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
 import { type BehavioralEvent, readFolder, type TelemetryFileState } from '../src/monitor/index.ts'
@@ -228,10 +228,9 @@ describe('reading access logs from a folder', () => {
   })
 
   it('MON-4 reads each entry once, at whichever steps of a rotation it polls', async () => {
-    const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 500 }), fc.infiniteStream(fc.boolean())), {
-      maxLength: 3,
-    })
-    const property = fc.asyncProperty(steps, async (days) => {
+    const choices = fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY })
+    const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 500 }), choices), { maxLength: 3 })
+    const property = fc.property(steps, async (days) => {
       rmSync(folder, { recursive: true })
       mkdirSync(folder)
       files = []

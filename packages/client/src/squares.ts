@@ -20,7 +20,7 @@ export function divideIntoSquares<State extends string>(
   let square: Partial<Record<State, number>> = {}
   let position = 0
   for (const [state, count] of runs) {
-    for (const end = position + count; position < end; ) {
+    for (const end = position + count; position < end;) {
       if (position % size === 0) {
         square = {}
         squares.push(square)

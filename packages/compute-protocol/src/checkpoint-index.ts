@@ -21,7 +21,7 @@ const GEAR = Int32Array.from({ length: 256 }, (_, byte) => sha256(Uint8Array.of(
  * if it moves. All nodes must split identically, because replicas compare the digests of their chunk indexes.
  */
 export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> {
-  for (let start = 0; start < checkpoint.byteLength; ) {
+  for (let start = 0; start < checkpoint.byteLength;) {
     const limit = Math.min(checkpoint.byteLength, start + MAX_CHUNK_BYTES)
     let end = Math.min(limit, start + MIN_CHUNK_BYTES)
     for (let hash = -1; end < limit && hash >>> 14 !== 0; end++) {
@@ -37,7 +37,7 @@ export async function* splitCheckpointStream(parts: AsyncIterable<Uint8Array>): 
   const buffer = new Uint8Array(MAX_CHUNK_BYTES)
   let filled = 0
   for await (const part of parts) {
-    for (let at = 0; at < part.byteLength; ) {
+    for (let at = 0; at < part.byteLength;) {
       const piece = part.subarray(at, at + MAX_CHUNK_BYTES - filled)
       buffer.set(piece, filled)
       at += piece.byteLength

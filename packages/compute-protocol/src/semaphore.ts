@@ -59,7 +59,7 @@ export class Semaphore {
   }
 
   #next(): void {
-    for (let first = this.#waiting[0]; first !== undefined && first.amount <= this.#free; ) {
+    for (let first = this.#waiting[0]; first !== undefined && first.amount <= this.#free;) {
       this.#waiting.shift()
       this.#free -= first.amount
       first.grant()

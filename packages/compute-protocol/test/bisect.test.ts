@@ -1,5 +1,5 @@
 import { type Digest, digestOf, type Fuel, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type DivergenceInterval,
@@ -28,9 +28,9 @@ function placeAt({ steps, lie }: Run, at: bigint): TracePoint {
 }
 
 describe('dispute bisection', () => {
-  it('CMP-8 finds the step where any two runs diverge, in a number of queries logarithmic in the fuel', () => {
+  it('CMP-8 finds the step where any two runs diverge, in a number of queries logarithmic in the fuel', async () => {
     const steps = fc.array(fc.integer({ min: 64, max: 1_000_000_000 }), { minLength: 1, maxLength: 200 })
-    fc.assert(
+    await fc.assert(
       fc.property(steps, fc.nat(), (taken, where) => {
         const lie = where % taken.length
         const runs: Pair<Run> = [

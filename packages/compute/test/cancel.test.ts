@@ -1,7 +1,7 @@
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, encode } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   type ChaosNodeBehavior,
@@ -125,7 +125,7 @@ describe('campaign cancellation', () => {
     expect(driver.state.cancelled).toBeUndefined()
   })
 
-  it('CMP-4 ends a running campaign at once, whatever state it is in', () => {
+  it('CMP-4 ends a running campaign at once, whatever state it is in', async () => {
     const pool = fc.record({
       f: fc.integer({ min: 0, max: 2 }),
       tasks: fc.integer({ min: 1, max: 5 }),
@@ -136,7 +136,7 @@ describe('campaign cancellation', () => {
       crashEvery: fc.constantFrom(0, 13),
       engines: fc.constantFrom('any' as const, 'diverse' as const),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(pool, fc.nat({ max: 150 }), (init, steps) => {
         const chaos = new ChaosSimulation(init)
         chaos.run(steps)

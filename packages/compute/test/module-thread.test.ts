@@ -8,7 +8,7 @@ import { EMPTY_MODULE } from './support/function-executor.ts'
 
 function leb(value: number): number[] {
   const out: number[] = []
-  for (let left = value; ; ) {
+  for (let left = value; ;) {
     const byte = left & 0x7f
     left >>>= 7
     out.push(left === 0 ? byte : byte | 0x80)

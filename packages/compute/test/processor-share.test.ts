@@ -6,7 +6,7 @@ import {
   locateNativeBinaries,
   type RunningTaskHandle,
 } from '@askee/sandbox'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../../worker/src/limits/task-cpu-percent.ts'
 import { Cluster, createCampaignSpec, expectFinished, TEST_PERMISSIONS } from './support/cluster.ts'
@@ -34,14 +34,14 @@ function allowing(cpuPercentMax: number): typeof TEST_PERMISSIONS {
 }
 
 describe('the CPU limit of one task', () => {
-  it("GOV-7 is low enough for all tasks together to stay within the consent's limit, but never below 1 %", () => {
+  it("GOV-7 is low enough for all tasks together to stay within the consent's limit, but never below 1 %", async () => {
     expect(taskCpuPercent(25, 1, 2)).toBe(25)
     expect(taskCpuPercent(25.9, 2, 2)).toBe(25)
     expect(taskCpuPercent(50, 4, 2)).toBe(25)
     expect(taskCpuPercent(1, 64, 1)).toBe(1)
     const percent = fc.double({ min: 1, max: 100, noNaN: true })
     const count = fc.integer({ min: 1, max: 256 })
-    fc.assert(
+    await fc.assert(
       fc.property(percent, count, count, (cpuPercentMax, slots, processors) => {
         const share = taskCpuPercent(cpuPercentMax, slots, processors)
         expect(Number.isInteger(share) && share >= 1 && share <= 100).toBe(true)

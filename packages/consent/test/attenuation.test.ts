@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type ConsentTerms,
@@ -67,8 +67,8 @@ function wider(before: ConsentTerms, after: ConsentTerms): readonly string[] {
 }
 
 describe('narrowing a consent', () => {
-  it('CON-3 grants only what the requester asked for and the user also chose', () => {
-    fc.assert(
+  it('CON-3 grants only what the requester asked for and the user also chose', async () => {
+    await fc.assert(
       fc.property(arbitraryTerms, anyChoices, (asked, choices) => {
         let terms: ConsentTerms
         try {
@@ -89,8 +89,8 @@ describe('narrowing a consent', () => {
     )
   })
 
-  it('CON-6 reports each changed term as either wider or narrower', () => {
-    fc.assert(
+  it('CON-6 reports each changed term as either wider or narrower', async () => {
+    await fc.assert(
       fc.property(arbitraryTerms, arbitraryTerms, (a, b) => {
         const there = diffTerms(a, b)
         const back = diffTerms(b, a)
@@ -104,8 +104,8 @@ describe('narrowing a consent', () => {
     )
   })
 
-  it('CON-4 never derives a token that allows more than any of its ancestors', () => {
-    fc.assert(
+  it('CON-4 never derives a token that allows more than any of its ancestors', async () => {
+    await fc.assert(
       fc.property(
         arbitraryTerms,
         fc.array(anyChoices, { minLength: 1, maxLength: 2 }),
@@ -226,7 +226,7 @@ describe('narrowing a consent', () => {
     expect(thrownErrorCode(() => renewConsent(volunteer, first.claims, [], longer))).toBe('consent/widened')
   })
 
-  it('CON-4 accepts a derived token if and only if it allows no more than its ancestors', () => {
+  it('CON-4 accepts a derived token if and only if it allows no more than its ancestors', async () => {
     let taken = 0
     const claims = fc.record({
       terms: arbitraryTerms,
@@ -234,7 +234,7 @@ describe('narrowing a consent', () => {
       depth: fc.constantFrom(1, 2),
       narrow: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(claims, ({ terms, child, depth, narrow }) => {
         let parent = grantTestConsent(terms)
         if (depth === 2) {
@@ -259,13 +259,13 @@ describe('narrowing a consent', () => {
     expect(taken).toBeGreaterThan(10)
   })
 
-  it('CON-6 keeps a renewal chain within the granted terms, lifetime and renewal count', () => {
+  it('CON-6 keeps a renewal chain within the granted terms, lifetime and renewal count', async () => {
     const step = fc.record({
       terms: arbitraryTerms,
       after: fc.integer({ min: 0, max: 5000 }),
       honest: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryTerms, fc.array(step, { maxLength: 8 }), (terms, steps) => {
         const first = grantTestConsent({ ...terms, lifetime: 10_000_000 })
         const line = [first.claims]

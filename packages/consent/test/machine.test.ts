@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentAction, type ConsentState, type ConsentTerms, diffTerms } from '../src/index.ts'
 import {
@@ -94,8 +94,8 @@ const given = (state: ConsentState): ConsentTerms | null =>
   'given' in state && state.given !== null ? state.given.terms : null
 
 describe('the consent state machine', () => {
-  it('CON-3 never allows work unless the user granted the reviewed text', () => {
-    fc.assert(
+  it('CON-3 never allows work unless the user granted the reviewed text', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, action, now } of visits) {
           if (allowsWork(before, now) || !allowsWork(after, now) || action.type === 'Resume') continue
@@ -114,8 +114,8 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-5 never leaves the revoked, expired or refused phase', () => {
-    fc.assert(
+  it('CON-5 never leaves the revoked, expired or refused phase', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects } of visits) {
           if (!['revoked', 'expired', 'refused'].includes(before.phase)) continue
@@ -127,8 +127,8 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-6 never widens the terms after the grant', () => {
-    fc.assert(
+  it('CON-6 never widens the terms after the grant', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after } of visits) {
           const [old, now] = [given(before), given(after)]
@@ -140,8 +140,8 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-1 refuses work with the matching error code once a consent is suspended or has ended', () => {
-    fc.assert(
+  it('CON-1 refuses work with the matching error code once a consent is suspended or has ended', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { after, now } of visits) {
           const open = allowsWork(after, now)
@@ -154,8 +154,8 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-5 closes the gate and kills work before the other effects of a revocation', () => {
-    fc.assert(
+  it('CON-5 closes the gate and kills work before the other effects of a revocation', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects, now } of visits) {
           const types = effects.map(({ type }) => type)
@@ -170,8 +170,8 @@ describe('the consent state machine', () => {
     )
   })
 
-  it('CON-7 changes phase only on an accepted action, and records each change', () => {
-    fc.assert(
+  it('CON-7 changes phase only on an accepted action, and records each change', async () => {
+    await fc.assert(
       fc.property(anyLife, (visits) => {
         for (const { before, after, effects } of visits) {
           const types = effects.map(({ type }) => type)

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { deflateSync } from 'node:zlib'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
@@ -146,8 +146,8 @@ describe('status list', () => {
   const list = (statuses: [number, 'invalid' | 'suspended'][], now = NOW): string =>
     signStatusList(volunteer, { uri, now, lifetime: 24 * HOUR, entries: 4096, statuses: new Map(statuses) })
 
-  it('CON-5 round-trips every status within the size limit of a DHT record', () => {
-    fc.assert(
+  it('CON-5 round-trips every status within the size limit of a DHT record', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.integer({ min: 0, max: 4095 }), { maxLength: 300 }), (places) => {
         const marks = places.map((place, i): [number, 'invalid' | 'suspended'] => [
           place,
@@ -316,7 +316,7 @@ describe('the verifier', () => {
     expect(await verify()).toBeUndefined()
   })
 
-  it('CON-5 refuses a token as stale exactly when its last confirmation is older than its data category allows', () => {
+  it('CON-5 refuses a token as stale exactly when its last confirmation is older than its data category allows', async () => {
     const MINUTE = 60_000
     const ages = fc.record({
       issued: fc.integer({ min: 0, max: 3000 }),
@@ -324,7 +324,7 @@ describe('the verifier', () => {
       data: fc.subarray(['task', 'machine', 'personal'] as const),
     })
     const { claims } = grantTestConsent()
-    fc.assert(
+    await fc.assert(
       fc.property(ages, ({ issued, listed, data }) => {
         const now = NOW + 10_000 * MINUTE
         const list =
@@ -342,7 +342,7 @@ describe('the verifier', () => {
     )
   })
 
-  it('CON-5 keeps an issuer’s highest epoch across restarts, in whatever order the certificates arrive', () => {
+  it('CON-5 keeps an issuer’s highest epoch across restarts, in whatever order the certificates arrive', async () => {
     const told = fc.array(fc.tuple(fc.integer({ min: 1, max: 5 }), fc.boolean()), {
       minLength: 1,
       maxLength: 6,
@@ -357,7 +357,7 @@ describe('the verifier', () => {
         minEpoch: Math.max(1, minEpoch),
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(told, (epochs) => {
         const database = openDatabase(':memory:', CONSENT_MIGRATIONS)
         let known = book(undefined, database)

@@ -2,7 +2,7 @@ import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   CONSENT_MIGRATIONS,
@@ -143,7 +143,7 @@ describe('the revocation store', () => {
     const [real, ...others] = parties as [Identity, ...Identity[]]
     const own = Array.from({ length: 3 }, () => tokenOf(real, real.id))
     const shows = parties.map((each) => Array.from({ length: 10 }, () => tokenOf(each, each.id)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), fc.nat(2), (steps, which) => {
         const { database, open } = setUp()
         let book = open()

@@ -1,6 +1,6 @@
 import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity, type Identity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ConsentTerms, DATA_CATEGORIES, TASK_KINDS } from '../src/index.ts'
 import { claimsToPayload } from '../src/token/claims.ts'
 import { grantConsent, type SignedConsent } from '../src/token/grant.ts'

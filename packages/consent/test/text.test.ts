@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
 import { listRecentWordings, toOldestConsentText } from '../src/life/earlier-text.ts'
@@ -75,8 +75,8 @@ function variants(): string[] {
 }
 
 describe('the consent text', () => {
-  it('CON-3 differs whenever any term differs', () => {
-    fc.assert(
+  it('CON-3 differs whenever any term differs', async () => {
+    await fc.assert(
       fc.property(anyChange, (terms) => {
         const changed = diffTerms(SAMPLE_CONSENT_TERMS, terms)
         if (changed.length > 0) {

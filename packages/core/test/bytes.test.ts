@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { bytesEqual, fromBase64, fromHex, toBase64, toHex } from '../src/index.ts'
 
@@ -6,8 +6,8 @@ const bytes = fc.uint8Array({ maxLength: 20_000 })
 const options = { seed: 4, numRuns: 200 }
 
 describe('byte helpers', () => {
-  it('DSH-1 round-trips hex and base64, matching Node’s encoding', () => {
-    fc.assert(
+  it('DSH-1 round-trips hex and base64, matching Node’s encoding', async () => {
+    await fc.assert(
       fc.property(bytes, (given) => {
         expect(toHex(given)).toBe(Buffer.from(given).toString('hex'))
         expect(toBase64(given)).toBe(Buffer.from(given).toString('base64'))

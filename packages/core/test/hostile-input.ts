@@ -1,7 +1,7 @@
 /** Tools for the tests which show that no input on a listener ends the process. */
 import type { Socket } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished } from 'vitest'
 
 /** Generates random bytes, and copies of valid samples in which a few places are overwritten, inserted or deleted. */
@@ -38,7 +38,7 @@ export async function expectToSurvive<T>(
   send: (input: T) => Promise<unknown>,
 ): Promise<void> {
   const expectNoCrash = watchForCrashes()
-  const property = fc.asyncProperty(inputs, (input) =>
+  const property = fc.property(inputs, (input) =>
     send(input)
       .finally(expectNoCrash)
       .then(() => true),

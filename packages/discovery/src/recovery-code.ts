@@ -110,7 +110,7 @@ function isIntact(part: Uint8Array): boolean {
 /** Reads the addresses that begin at the word `start`. A damaged one is undefined, and the next colon ends it. */
 function readAddresses(words: readonly Base32Word[], start: number): (string | undefined)[] {
   const addresses: (string | undefined)[] = []
-  for (let at = start; at < words.length && addresses.length < MAX_ADDRESSES; ) {
+  for (let at = start; at < words.length && addresses.length < MAX_ADDRESSES;) {
     const run = readBase32Run(words, at, ADDRESS_BYTES, isIntact)
     if (run !== undefined) {
       const address = orUndefined(() => multiaddr(run.bytes.slice(0, -CHECK_BYTES)).toString())

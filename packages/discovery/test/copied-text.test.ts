@@ -12,7 +12,7 @@ import {
   splitBase32Words,
   toBase32,
 } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { findInvitationLink, listLinkWarnings } from '../src/find-link.ts'
 import { buildFullLink, buildShortLink, parseInvitationLink } from '../src/link.ts'
@@ -76,8 +76,8 @@ const copiers = fc
   )
 const separators = fc.constantFrom('-', ' ', '', ' - ')
 
-it('PER-8 reads a recovery code however it was copied', () => {
-  fc.assert(
+it('PER-8 reads a recovery code however it was copied', async () => {
+  await fc.assert(
     fc.property(seeds, copiers, separators, fc.boolean(), (seed, copy, separator, hasPeriod) => {
       const code = codeOf(seed).replaceAll('-', separator)
       expect(parseRecoveryCode(copy(hasPeriod ? code : code.slice(0, -1)))).toEqual({ seed, addresses })
@@ -86,8 +86,8 @@ it('PER-8 reads a recovery code however it was copied', () => {
   )
 })
 
-it('PER-8 refuses a typo in the seed without quoting it, and drops only a mistyped address', () => {
-  fc.assert(
+it('PER-8 refuses a typo in the seed without quoting it, and drops only a mistyped address', async () => {
+  await fc.assert(
     fc.property(
       seeds,
       copiers,
@@ -115,7 +115,7 @@ it('PER-8 refuses a typo in the seed without quoting it, and drops only a mistyp
 
 it('KEY-1 reads shares and keys however they were copied', async () => {
   const { root, shares } = await createOwnerRoot({ total: 3, threshold: 3 }, random)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...shares), copiers, separators, (share, copy, separator) => {
       expect(extractShares(copy(share.replaceAll('-', separator)))).toEqual([share])
       expect(decodePaperKey(copy(encodePaperKey(root).replaceAll('-', separator))).id).toBe(root.id)
@@ -125,8 +125,8 @@ it('KEY-1 reads shares and keys however they were copied', async () => {
   expect((await recoverKeyFromShares([shares.join('\nand ')])).root.id).toBe(root.id)
 })
 
-it('DIS-4 reads pairing codes and links however they were copied', () => {
-  fc.assert(
+it('DIS-4 reads pairing codes and links however they were copied', async () => {
+  await fc.assert(
     fc.property(seeds, copiers, fc.constantFrom('', '@192.168.1.10:4001'), (seed, copy, address) => {
       const characters = `7K${toBase32(seed).replaceAll('-', '').slice(0, 10)}`
       const code = formatPairingCode({ characters, address: undefined }) + address

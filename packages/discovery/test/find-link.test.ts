@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { findInvitationLink } from '../src/find-link.ts'
 import { buildFullLink, buildShortLink } from '../src/link.ts'
@@ -50,16 +50,16 @@ const mails = fc
   })
 
 describe('findInvitationLink', () => {
-  it('DIS-4 recovers a link that was wrapped across lines, quoted, bracketed or surrounded by prose', () => {
-    fc.assert(
+  it('DIS-4 recovers a link that was wrapped across lines, quoted, bracketed or surrounded by prose', async () => {
+    await fc.assert(
       fc.property(mails, ({ link, text }) => void expect(findInvitationLink(text)).toBe(link)),
       { seed: 26, numRuns: 500 },
     )
   })
 
-  it('DIS-4 reads a mangled link from a file in UTF-8, UTF-16 or Latin-1', () => {
+  it('DIS-4 reads a mangled link from a file in UTF-8, UTF-16 or Latin-1', async () => {
     const encodings = fc.constantFrom<BufferEncoding>('utf8', 'utf16le', 'latin1')
-    fc.assert(
+    await fc.assert(
       fc.property(mails, encodings, ({ link, text }, encoding) => {
         const saved = encoding === 'latin1' ? text.replace(/[“”\u200b]/g, ' ') : `\ufeff${text}`
         expect(readLinkFromFile(Buffer.from(saved, encoding))).toBe(link)

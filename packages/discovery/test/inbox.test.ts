@@ -2,7 +2,7 @@ import { errorCode, type NodeId, systemRandom as random, utf8 } from '@askee/cor
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { DAY } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { InboxComponents } from '../src/inbox/inbox.ts'
 import {
@@ -126,8 +126,8 @@ describe('a readiness code', () => {
       expect(() => verifyReadinessCode(code, now)).toThrow('more than a year old')
   })
 
-  it('DIS-2 is refused if any character was changed or lost', () => {
-    fc.assert(
+  it('DIS-2 is refused if any character was changed or lost', async () => {
+    await fc.assert(
       fc.property(fc.nat(code.length - 2), fc.constantFrom('', 'A', '7', 'é'), (at, character) => {
         fc.pre(code[at] !== character)
         expect(() => verifyReadinessCode(code.slice(0, at) + character + code.slice(at + 1), DAY)).toThrow(

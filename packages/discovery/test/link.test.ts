@@ -1,5 +1,5 @@
 import { digestOf, digestToBytes, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { getAddressScope, sortByAddressScope, sortForCode, sortForLink } from '../src/addresses.ts'
 import { buildFullLink, buildShortLink, parseInvitationLink } from '../src/link.ts'
@@ -78,7 +78,7 @@ describe('invitation links', () => {
     )
   })
 
-  it('DIS-4 throws only invitation errors for arbitrary input', () => {
+  it('DIS-4 throws only invitation errors for arbitrary input', async () => {
     const text = fc.oneof(
       // Arbitrary code points. fast-check's `binary` unit takes a second to build.
       fc.string({ unit: fc.nat(0x10ffff).map((point) => String.fromCodePoint(point)) }),
@@ -95,7 +95,7 @@ describe('invitation links', () => {
         .map((t) => t.join('')),
       fc.uint8Array().map((bytes) => `askee://join/1/${Buffer.from(bytes).toString('hex')}`),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(text, (one) => {
         expect(captureError(() => parseInvitationLink(one)).code).toMatch(
           /^(nothing|invitation\/(not-askee|damaged|version))$/,

@@ -1,6 +1,6 @@
 import { chooseCaseCount } from '@askee/core/testing'
 import { type MachineActivitySignals, signalsWithoutUser, unknownSignals } from '@askee/profile'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { evaluateRules, initialGovernorState, observeSignals, stepGovernorState } from '../src/index.ts'
 import { DEFAULT_RULES, mergeSpans, type Rules, UNATTENDED_RULES } from '../src/rules/index.ts'
@@ -101,7 +101,7 @@ describe('rule evaluation', () => {
     expect(actions).toEqual(['freeze', 'freeze', 'stop'])
   })
 
-  it('GOV-4 explains its decision for every combination of signals, consents and overrides', () => {
+  it('GOV-4 explains its decision for every combination of signals, consents and overrides', async () => {
     const number = (...values: readonly number[]) => fc.constantFrom(null, ...values)
     const signals: fc.Arbitrary<MachineActivitySignals> = fc.record({
       at: fc.constant(NOON),
@@ -134,7 +134,7 @@ describe('rule evaluation', () => {
     const stopped = fc.constantFrom([], [{ ...none, code: 'stop/paranoid' }])
     const override = fc.constantFrom(null, 'pause' as const, 'finish' as const, 'run' as const)
     const running = fc.constantFrom(0, 2)
-    fc.assert(
+    await fc.assert(
       fc.property(
         signals,
         rules,

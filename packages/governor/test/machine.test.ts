@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type GovernorEvent,
@@ -138,7 +138,7 @@ describe('the governor state machine', () => {
     expect(paused.verdict.until).toBe(3 * HOUR)
   })
 
-  it('GOV-4 permits only the work that the strictest reason allows', () => {
+  it('GOV-4 permits only the work that the strictest reason allows', async () => {
     const now = fc.nat(10)
     const source = fc.constantFrom('consent', 'stop', 'safety', 'rules', 'work')
     const event: fc.Arbitrary<GovernorEvent> = fc.oneof(
@@ -153,7 +153,7 @@ describe('the governor state machine', () => {
         reasons: fc.subarray([NO_WORK, HELD, BUSY, TOUCHED, AWAY, UNUSED]),
       }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 12 }), (events) => {
         let state = initialGovernorState(null, 0)
         let admitted: string = state.verdict.admitted

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   DEFAULT_RULES,
@@ -160,7 +160,7 @@ describe('the rules file', () => {
     ])
   })
 
-  it('GOV-3 preserves arbitrary rules when it is written and read back', () => {
+  it('GOV-3 preserves arbitrary rules when it is written and read back', async () => {
     const minute = fc.integer({ min: 0, max: MINUTES_PER_WEEK })
     const span = fc
       .tuple(minute, minute)
@@ -184,7 +184,7 @@ describe('the rules file', () => {
       metered: fc.constantFrom('work', 'wait'),
       programs: fc.uniqueArray(fc.constantFrom('steam', 'obs', 'Final Cut Pro'), { maxLength: 3 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(rules, (any) => {
         const { processorFor, networkFor, ...read } = parseRulesFile(formatRulesFile(rulesSchema.parse(any)))
         const { processorFor: a, networkFor: b, ...meant } = any

@@ -1,5 +1,5 @@
 import { utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { compareOutputs, judgeLines } from '../src/comparison/difference.ts'
 
@@ -65,12 +65,12 @@ it.each([
   expect(compareOutputs(output(task), natives.map(output)).type).toBe(type)
 })
 
-it('WSM-9 accepts rounding and notices an error of one percent, at any magnitude', () => {
+it('WSM-9 accepts rounding and notices an error of one percent, at any magnitude', async () => {
   const property = fc.property(fc.double({ min: 1e-9, max: 1e100, noNaN: true }), (x) => {
     const line = (factor: number): string => `a,${(x * factor).toExponential(12)};b`
     expect([1 + 1e-9, 1.01].map((factor) => judgeLines(line(1), line(factor)))).toEqual(['same', 'different'])
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 it.each([

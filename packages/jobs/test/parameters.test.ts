@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseSweep } from '../src/parameters/sweep.ts'
 import { parseTable } from '../src/parameters/table.ts'
@@ -47,7 +47,7 @@ describe('the table of --params', () => {
       ).toBe(expected)
   })
 
-  it('CMP-11 never loses a row to stray quotation marks', () => {
+  it('CMP-11 never loses a row to stray quotation marks', async () => {
     const notes = fc.array(fc.string({ unit: fc.constantFrom(...'"x '), maxLength: 3 }), { minLength: 1 })
     const property = fc.property(notes, (cells) => {
       let rows: (readonly string[])[]
@@ -58,7 +58,7 @@ describe('the table of --params', () => {
       }
       expect(rows.slice(1).map(([id, , n]) => [id, n])).toEqual(cells.map((_, i) => [`S${i}`, `${i}`]))
     })
-    fc.assert(property, { seed: 1, numRuns: 300 })
+    await fc.assert(property, { seed: 1, numRuns: 300 })
   })
 
   it('CMP-9 may start with a title row, because the header is recognized by the column names that the command uses', () => {
@@ -78,7 +78,7 @@ describe('the table of --params', () => {
     expect(() => cellsOf(content)).toThrow(message)
   })
 
-  it('CMP-9 is either parsed into rows of equal width or refused with a usage error, whatever text it contains', () => {
+  it('CMP-9 is either parsed into rows of equal width or refused with a usage error, whatever text it contains', async () => {
     const text = fc.string({ unit: fc.constantFrom(...'ab1,;\t"\r\n ') })
     const property = fc.property(text, (content) => {
       let widths: number[]
@@ -89,7 +89,7 @@ describe('the table of --params', () => {
       }
       expect(new Set(widths).size).toBe(1)
     })
-    fc.assert(property, { seed: 1, numRuns: 200 })
+    await fc.assert(property, { seed: 1, numRuns: 200 })
   })
 })
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import type { Emit } from '../src/events.ts'
 import { parseSweep } from '../src/parameters/sweep.ts'
@@ -26,13 +26,13 @@ async function plan(table: string | Uint8Array, word: string, options: Partial<J
   return { tasks, warnings: warnings.join('\n') }
 }
 
-it('CMP-11 refuses a column name with a typo, whatever characters the name has', () => {
+it('CMP-11 refuses a column name with a typo, whatever characters the name has', async () => {
   const names = fc.string({ unit: fc.constantFrom(...'aé温1$"(%,;=°'), minLength: 3 })
   const property = fc.property(names, fc.nat(), fc.nat(1), (name, position, removed) => {
     const typo = [...name].toSpliced(position % name.length, removed, 'z').join('')
     expect(() => parseTemplate(`{${typo}}`, '{}', [name])).toThrow('is no parameter')
   })
-  fc.assert(property, { seed: 1 })
+  await fc.assert(property, { seed: 1 })
 })
 
 it.each([

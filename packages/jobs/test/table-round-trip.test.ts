@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import { parseTable } from '../src/parameters/table.ts'
 import { formatResultsTable, writeTable } from '../src/results/table.ts'
@@ -34,14 +34,14 @@ function read(content: Buffer | string, width: number): (readonly string[])[] {
   return [columns, ...rows.map(({ cells }) => cells)].map((cells) => cells.slice(0, width))
 }
 
-it('CMP-9 reads back every name and value of a table that it wrote', () => {
+it('CMP-9 reads back every name and value of a table that it wrote', async () => {
   const property = fc.property(tables, ([names, rows]) => {
     expect(read(write(names, rows), names.length)).toEqual([names, ...rows])
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
-it('DIS-6 writes no formula, at whichever separator a spreadsheet splits the table', () => {
+it('DIS-6 writes no formula, at whichever separator a spreadsheet splits the table', async () => {
   const isFormula = (text: string): boolean => /^ *(?:[=@＝]|[-+][^;,"]*x)/.test(text)
   const property = fc.property(tables, ([names, rows]) => {
     const text = String(
@@ -55,7 +55,7 @@ it('DIS-6 writes no formula, at whichever separator a spreadsheet splits the tab
     const unquoted = pieces.map((piece) => piece.replace(/^"+/, ''))
     expect([...parse(text, { bom: true }).flat(), ...unquoted].filter(isFormula)).toEqual([])
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })
 
 it.each(['-/-', '+/-', '-', '-inf', '+Infinity', '-nan', '-5.', '-.5e-3', '-1,5', '1;-2', "'tis", 'a-b'])(

@@ -4,6 +4,7 @@ import {
   diffieHellman,
   generateKeyPairSync,
   hkdfSync,
+  type KeyObject,
   sign,
   verify,
 } from 'node:crypto'
@@ -102,7 +103,7 @@ async function rate(count: number, one: (index: number) => void | Promise<void>)
 }
 
 interface RawEnvelope {
-  readonly ephemeral: ReturnType<typeof generateKeyPairSync>['publicKey']
+  readonly ephemeral: KeyObject
   readonly ct: Buffer
   readonly tag: Buffer
   readonly signature: Buffer

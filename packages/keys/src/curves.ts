@@ -3,13 +3,13 @@ import {
   createPrivateKey,
   createPublicKey,
   generateKeyPairSync,
-  type JsonWebKey,
   type KeyObject,
+  type webcrypto,
 } from 'node:crypto'
 import { concat, fromHex, sha256 } from '@askee/core'
 
 /** Derives a P-256 key from a 32-byte seed, as a JSON Web Key and as a 65-byte uncompressed public point. */
-export function deriveP256Key(seed: Uint8Array): { jwk: JsonWebKey; publicKey: Uint8Array } {
+export function deriveP256Key(seed: Uint8Array): { jwk: webcrypto.JsonWebKey; publicKey: Uint8Array } {
   const ecdh = createECDH('prime256v1')
   try {
     ecdh.setPrivateKey(seed)
@@ -24,7 +24,7 @@ export function deriveP256Key(seed: Uint8Array): { jwk: JsonWebKey; publicKey: U
   }
 }
 
-export function p256PointToJwk(point: Uint8Array): JsonWebKey {
+export function p256PointToJwk(point: Uint8Array): webcrypto.JsonWebKey {
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url')
   return { kty: 'EC', crv: 'P-256', x: text(point.subarray(1, 33)), y: text(point.subarray(33)) }
 }

@@ -1,5 +1,5 @@
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   createEmptyKeyChain,
@@ -197,7 +197,7 @@ describe('key chain state machine', () => {
     expect(answered.effects).toEqual([{ type: 'destroy', kid: 'late' }])
   })
 
-  it('KEY-1 keeps its invariants under any sequence of ticks, rotations, emergencies and restarts', () => {
+  it('KEY-1 keeps its invariants under any sequence of ticks, rotations, emergencies and restarts', async () => {
     const action = fc.oneof(
       {
         weight: 6,
@@ -214,7 +214,7 @@ describe('key chain state machine', () => {
         }),
       },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const chain = begun()
         const void_ = new Set<string>()

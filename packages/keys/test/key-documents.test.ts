@@ -1,6 +1,6 @@
 import { encode, errorCode, systemRandom as random, toHex } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   computeKeyId,
@@ -234,7 +234,7 @@ describe('peer keys', () => {
     expect(known).toEqual(['keys/no-peer-key', 'keys/no-peer-key', 'keys/no-peer-key', 'taken', 'taken'])
   })
 
-  it('KEY-1 never returns a revoked, expired or superseded key, whatever the order in which keys and revocations arrive', () => {
+  it('KEY-1 never returns a revoked, expired or superseded key, whatever the order in which keys and revocations arrive', async () => {
     const act = fc.oneof(
       fc.record({ do: fc.constant('bundle' as const), sequence: fc.integer({ min: 1, max: 6 }) }),
       fc.record({ do: fc.constant('revoke' as const), sequence: fc.integer({ min: 1, max: 5 }) }),
@@ -244,7 +244,7 @@ describe('peer keys', () => {
       signKeyBundle(identity, bundleAt(i + 1, start + i * HOUR)),
     )
     const revocations = Array.from({ length: 7 }, (_, i) => signKeyRevocation(identity, revocation(i, start)))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 12 }), fc.integer({ min: 0, max: 40 }), (acts, hours) => {
         const clock = new VirtualTime(start + hours * HOUR)
         const keys = createPeerKeyCache(clock)

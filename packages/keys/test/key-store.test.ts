@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { errorCode, systemRandom as random, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   backUpKeys,
@@ -142,7 +142,7 @@ describe('the key store', () => {
       fc.record({ kind: fc.constant('reopen' as const), name }),
     )
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { maxLength: 12 }), async (commands) => {
+      fc.property(fc.array(command, { maxLength: 12 }), async (commands) => {
         const at = await home()
         let store = await at.open()
         const model = new Map<string, Uint8Array>()

@@ -1,6 +1,6 @@
 import { encode, errorCode, fromHex, toHex, utf8 } from '@askee/core'
 import { seededRandom } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import {
@@ -78,8 +78,8 @@ describe('identity', () => {
     }
   })
 
-  it('NET-1 converts between a public key and its libp2p peer ID', () => {
-    fc.assert(
+  it('NET-1 converts between a public key and its libp2p peer ID', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {
         const id = nodeIdFromPublicKey(key)
         expect(id).toMatch(/^12D3KooW/)

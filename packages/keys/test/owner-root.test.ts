@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encode, errorCode, systemRandom as random, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, eventually, VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   certifyNode,
@@ -152,7 +152,7 @@ describe('owner root shares', () => {
 
   it('KEY-1 do not reveal the seed if fewer shares than the threshold are combined', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
+      fc.property(fc.integer({ min: 2, max: 8 }), fc.nat(6), async (threshold, more) => {
         const { root, shares } = await createOwnerRoot({ total: threshold + more, threshold }, random)
         expect((await recoverKeyFromShares(shares.slice(-threshold))).root.id).toBe(root.id)
         const few = shares
@@ -174,8 +174,8 @@ describe('owner root shares', () => {
     }
   })
 
-  it('KEY-1 use a base32 encoding that round-trips any bytes', () => {
-    fc.assert(
+  it('KEY-1 use a base32 encoding that round-trips any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expect(fromBase32(toBase32(bytes))).toEqual(bytes)
       }),

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { errorCode, systemRandom as random, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   createEnvelopeOpener,
@@ -304,7 +304,7 @@ describe('paranoid mode', () => {
     for (const one of [alice, bob]) await one.ring.stop()
   })
 
-  it('MSG-2 accepts each alert only once and in sequence order', () => {
+  it('MSG-2 accepts each alert only once and in sequence order', async () => {
     const [self, owner, thief] = Array.from({ length: 3 }, () => createIdentity(random).id) as [
       Identity['id'],
       Identity['id'],
@@ -327,7 +327,7 @@ describe('paranoid mode', () => {
       fc.constant({ type: 'rotated' as const }),
       fc.constant({ type: 'loaded' as const }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 30 }), (events: ParanoidEvent[]) => {
         let state: ParanoidState = INITIAL_PARANOID_STATE
         for (const one of events) {

@@ -1,5 +1,5 @@
 import { errorCode } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { EnvelopeHeader } from '../src/index.ts'
 import { ReplayGuard } from '../src/sealing/replay-guard.ts'
@@ -67,7 +67,7 @@ describe('replay cache', () => {
     expect(claim(guard, header('a', 2, 5, START + 4 * MINUTE, 'other'), now)).toBe('envelope/replay')
   })
 
-  it('MSG-1 never accepts a message twice or out of order, for any input', () => {
+  it('MSG-1 never accepts a message twice or out of order, for any input', async () => {
     const arrival = fc.record({
       from: fc.constantFrom('a', 'b'),
       mid: fc.integer({ min: 0, max: 6 }),
@@ -76,7 +76,7 @@ describe('replay cache', () => {
       pause: fc.integer({ min: 0, max: 3 * MINUTE }),
       age: fc.integer({ min: 0, max: 5 * MINUTE }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arrival, { maxLength: 40 }), (arrivals) => {
         const guard = new ReplayGuard(0, { ...ROOM, messagesPerSender: 5, messages: 8 })
         const taken = new Map<string, number>()

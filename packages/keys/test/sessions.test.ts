@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto'
 import { concat, systemRandom as random, toHex, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createIdentity } from '../src/index.ts'
 import { hashMessageDigests, type SessionCheckpoint, signCheckpoint } from '../src/sessions/checkpoint.ts'
@@ -240,11 +240,11 @@ describe('a session', () => {
     if (isFatal) expect(thrownErrorCode(() => encryptTestRequest(pair.b))).toBe('session/ended')
   })
 
-  it('MSG-1 rejects a message with any bit flipped', () => {
+  it('MSG-1 rejects a message with any bit flipped', async () => {
     const pair = createSessionPair(new VirtualTime(TEST_START_TIME))
     const bytes = encryptTestRequest(pair.a)
     const at = fc.nat(bytes.byteLength * 8 - 1)
-    fc.assert(
+    await fc.assert(
       fc.property(at, (bit) => {
         const changed = Uint8Array.from(bytes)
         changed[bit >> 3] = (changed[bit >> 3] as number) ^ (1 << (bit & 7))
@@ -257,9 +257,9 @@ describe('a session', () => {
     expect(thrownErrorCode(() => receiveFrame(pair.b, bytes))).toBe('opened')
   })
 
-  it('MSG-1 accepts each sequence number once, and none that is behind the replay window', () => {
+  it('MSG-1 accepts each sequence number once, and none that is behind the replay window', async () => {
     const sequences = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 12 }), sequences, (size, seqs) => {
         const window = new ReplayWindow(size)
         const taken = new Set<number>()
@@ -275,9 +275,9 @@ describe('a session', () => {
     )
   })
 
-  it('MSG-1 accepts messages in any order, except duplicates and those behind the replay window', () => {
+  it('MSG-1 accepts messages in any order, except duplicates and those behind the replay window', async () => {
     const delivery = fc.record({ delay: fc.nat(20), copies: fc.constantFrom(0, 1, 1, 1, 2) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(delivery, { minLength: 150, maxLength: 400 }), (plan) => {
         const { a, b } = createSessionPair(new VirtualTime(TEST_START_TIME), { window: 32 })
         const due = plan.flatMap(({ delay, copies }, i) => {

@@ -63,7 +63,7 @@ export function listConcepts(query: string, isIndexed: (term: string) => boolean
   const words = splitWords(query.replace(ERROR_CODE, (code) => (isIndexed(code) ? '' : code)))
   const stemmed = words.map(stem)
   const found = new Map<string, Concept>(codes.map((code) => [code, new Map([[code, 1]])]))
-  for (let position = 0; position < words.length; ) {
+  for (let position = 0; position < words.length;) {
     const term = findPhrases(stemmed, position).at(-1) ?? stemmed[position] ?? ''
     const parts = words.slice(position, position + term.split(' ').length)
     position += parts.length

@@ -37,17 +37,18 @@ describe('peer discovery', () => {
 
 const address = (i: number) => multiaddr(`/ip4/10.${i >> 16}.${(i >> 8) & 255}.${i & 255}/tcp/4001`)
 
-/** Makes the node answer every FIND_NODE with these peers, each with the given number of addresses. */
+/** Makes the node answer every FIND_NODE with these peers, also as providers, each with the given number of addresses. */
 function advertisePeers(hostile: HostileNode, names: readonly NodeId[], addresses: number): void {
+  const peers = names.map((id) => ({
+    id: peerIdFromString(id).toMultihash().bytes,
+    multiaddrs: Array.from({ length: addresses }, (_, i) => address(i).bytes),
+  }))
   const internals = hostile.services.dht as unknown as { rpc: { handlers: Record<string, object> } }
   internals.rpc.handlers[MessageType.FIND_NODE.toString()] = {
     handle: async (_from: unknown, message: object) => ({
       ...message,
-      closer: names.map((id) => ({
-        id: peerIdFromString(id).toMultihash().bytes,
-        multiaddrs: Array.from({ length: addresses }, (_, i) => address(i).bytes),
-      })),
-      providers: [],
+      closer: peers,
+      providers: peers.toReversed(),
     }),
   }
 }

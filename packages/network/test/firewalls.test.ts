@@ -10,7 +10,7 @@ import {
   type Server,
 } from 'node:net'
 import { promisify } from 'node:util'
-import { type ProtocolName, systemTimers } from '@askee/core'
+import type { ProtocolName } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { type Libp2pMesh, type Libp2pMeshInit, mayBePrivate, proxyFromEnvironment } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -107,26 +107,34 @@ describe('WebSockets', () => {
     return { client, closed: once(silent, 'close', { signal: AbortSignal.timeout(60_000) }) }
   }
 
+  /** Keeps the listener's handshake timers from firing. Returns the callbacks of those that have not been cleared. */
+  function holdHandshakeDeadlines() {
+    const deadlines = new Map<unknown, () => void>()
+    const { setTimeout, clearTimeout } = globalThis
+    vi.stubGlobal('setTimeout', (run: () => void, delay: number) => {
+      if (delay !== WEBSOCKET_HANDSHAKE_TIMEOUT_MS || !`${run}`.includes('onHandshakeTimeout'))
+        return setTimeout(run, delay)
+      deadlines.set(run, run)
+      return run
+    })
+    vi.stubGlobal('clearTimeout', (timer: NodeJS.Timeout) => deadlines.delete(timer) || clearTimeout(timer))
+    onTestFinished(() => void vi.unstubAllGlobals())
+    return deadlines
+  }
+
   it('NET-5 closes only the sockets that do not finish their handshake in time', async () => {
     const server = await started(WEBSOCKET)
-    const after = vi.spyOn(systemTimers, 'after')
-    onTestFinished(() => after.mockRestore())
+    const deadlines = holdHandshakeDeadlines()
     const { client, closed } = await withSilentSocket(server)
-    for (const [delay, expire] of [...after.mock.calls])
-      if (delay === WEBSOCKET_HANDSHAKE_TIMEOUT_MS) expire()
+    expect(deadlines.size).toBe(1)
+    for (const expire of [...deadlines.values()]) expire()
     await closed
     expect(server.peers()).toEqual([client.self])
   })
 
   it('NET-1 a listening node stops without waiting for a client that has sent nothing', async () => {
     const server = await started(WEBSOCKET)
-    const { after } = systemTimers
-    const withoutDeadline = vi
-      .spyOn(systemTimers, 'after')
-      .mockImplementation((delay, run) =>
-        delay === WEBSOCKET_HANDSHAKE_TIMEOUT_MS ? () => {} : after(delay, run),
-      )
-    onTestFinished(() => withoutDeadline.mockRestore())
+    holdHandshakeDeadlines()
     const { closed } = await withSilentSocket(server)
     await expect(Promise.all([server.stop(), closed])).resolves.toBeDefined()
   })

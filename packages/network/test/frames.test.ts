@@ -1,5 +1,5 @@
 import { AskeeError, concat, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MAX_FRAME_BYTES } from '../src/defaults.ts'
 import {
@@ -47,8 +47,8 @@ const frames = fc.array(
 )
 
 describe('request stream frames', () => {
-  it('NET-5 reassembles frames regardless of how the stream is split into chunks', () => {
-    fc.assert(
+  it('NET-5 reassembles frames regardless of how the stream is split into chunks', async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat(), { maxLength: 30 }), (list, cuts) => {
         const { seen, reader } = collector()
         const bytes = concat(...list.map(({ kind, id, payload }) => frame(kind, id, payload)))
@@ -59,8 +59,8 @@ describe('request stream frames', () => {
     )
   })
 
-  it('NET-5 skips unwanted frames and reads the next one', () => {
-    fc.assert(
+  it('NET-5 skips unwanted frames and reads the next one', async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat(), { maxLength: 30 }), (list, cuts) => {
         const { seen, opened, reader } = collector(({ id }) => id % 2 === 1)
         const bytes = concat(...list.map(({ kind, id, payload }) => frame(kind, id, payload)))
@@ -91,8 +91,8 @@ describe('request stream frames', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(1_000_000)
   })
 
-  it('NET-5 throws only AskeeError on random input', () => {
-    fc.assert(
+  it('NET-5 throws only AskeeError on random input', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 10 }), (chunks) => {
         const { reader } = collector()
         try {

@@ -5,7 +5,7 @@ import { chooseCaseCount, eventually, VirtualTime } from '@askee/core/testing'
 import type { Libp2pMesh } from '@askee/network'
 import type { Connection, MessageStream, MultiaddrConnection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import {
   endings,

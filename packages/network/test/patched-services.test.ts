@@ -8,7 +8,7 @@ import { MemoryDatastore } from 'datastore-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createLibp2pNode } from '../src/libp2p-node.ts'
 import { getRoutingTable } from '../src/patches/dht-discovery.ts'
-import { batchWindowUpdates } from '../src/patches/window-updates.ts'
+import { acknowledgeProgress } from '../src/patches/window-updates.ts'
 import { startHostileNode } from './hostile.ts'
 
 /** Connects a libp2p node with Askee's patches to one without. */
@@ -44,9 +44,9 @@ async function openEcho() {
   const stream = await connection.newStream('/echo')
   let missing = 0
   stream.addEventListener('message', ({ data }) => (missing -= data.byteLength))
-  const echo = (messages: number) => {
-    missing += messages
-    for (let i = 0; i < messages; i++) stream.send(Uint8Array.of(i))
+  const echo = (messages: number, bytes = 1) => {
+    missing += messages * bytes
+    for (let i = 0; i < messages; i++) stream.send(new Uint8Array(bytes))
     return eventually(() => missing === 0)
   }
   return { connection, stream, echo }
@@ -94,8 +94,18 @@ it('NET-7 the messages of one tick share their writes to the socket', async () =
 
 it('NET-7 small messages get no window update of their own', async () => {
   const { stream, echo } = await openEcho()
-  const updates = vi.spyOn(internal(stream), 'sendWindowUpdate')
-  batchWindowUpdates(stream)
+  const frames = vi.spyOn(internal(acknowledgeProgress(stream)), 'sendFrame')
   await echo(100)
-  expect(updates).not.toHaveBeenCalled()
+  expect(frames.mock.calls.filter(isWindowUpdate)).toEqual([])
 })
+
+it('NET-7 a receiver answers long before half of its window is used', async () => {
+  const { stream, echo } = await openEcho()
+  const frames = vi.spyOn(internal(acknowledgeProgress(stream)), 'sendFrame')
+  await echo(1, 40_000)
+  expect(frames.mock.calls.filter(isWindowUpdate)).toHaveLength(1)
+})
+
+function isWindowUpdate([header]: unknown[]): boolean {
+  return internal(header, 'type') === 1
+}

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 
 const PACKAGE = join(import.meta.dirname, '..')
-const DHT = '@libp2p/kad-dht@16.4.5'
+const DHT = '@libp2p/kad-dht@16.5.0'
 const GOSSIP = '@libp2p/gossipsub@17.2.9'
-const RELAY = '@libp2p/circuit-relay-v2@4.2.13'
+const RELAY = '@libp2p/circuit-relay-v2@4.2.22'
 
 /** For each patch: the versions whose source it was written against, and the private members that it uses. */
 const PATCHES: Record<string, Record<string, string>> = {
@@ -13,14 +13,14 @@ const PATCHES: Record<string, Record<string, string>> = {
   'components.ts': {
     [DHT]: 'ping',
     [RELAY]: 'randomWalk getConnections',
-    '@libp2p/autonat@3.0.28': 'randomWalk openConnection',
-    '@libp2p/webrtc@6.0.33': 'createInboundAbortSignal upgradeInbound peerConnection',
+    '@libp2p/autonat@3.0.37': 'randomWalk openConnection',
+    '@libp2p/webrtc@8.0.6': 'createInboundAbortSignal upgradeInbound peerConnection',
   },
   'connection-manager.ts': {
     'libp2p@3.6.2':
       'connectionPruner reconnectQueue afterStart acceptIncomingConnection afterUpgradeInbound getConnectionsMap',
   },
-  'connection-traffic.ts': { 'libp2p@3.6.2': 'maConn', '@libp2p/webrtc@6.0.33': 'channel' },
+  'connection-traffic.ts': { 'libp2p@3.6.2': 'maConn', '@libp2p/webrtc@8.0.6': 'channel' },
   'dht-connections.ts': { [DHT]: 'routingTable routingTableRefresh refreshTable network sendRequest' },
   'dht-discovery.ts': { [DHT]: '_writeReadMessage safeDispatchEvent closestPeers' },
   'dht-rate-limits.ts': { [DHT]: 'rpc handlers' },
@@ -31,19 +31,20 @@ const PATCHES: Record<string, Record<string, string>> = {
   'private-addresses.ts': {
     [DHT]: 'rpc handleMessage',
     [RELAY]: 'makeReservation',
-    '@libp2p/identify@4.1.19': 'getAddresses getConnections',
+    '@libp2p/identify@4.1.23': 'getAddresses getConnections',
   },
   'relay-routing-table.ts': { [DHT]: 'routingTable closestPeers kb root peers left right kadId' },
   'relay-server.ts': { [RELAY]: 'reservationStore handleConnect stopHop' },
   'relay-transport.ts': { [RELAY]: 'onStop' },
   'ssdp.ts': { '@achingbrain/ssdp@4.2.4': 'abortController parseSsdpMessage' },
-  'tcp.ts': { '@libp2p/tcp@11.0.30': '_connect' },
-  'webrtc-messages.ts': { '@libp2p/webrtc@6.0.33': '_sendMessage' },
-  'websocket.ts': { '@libp2p/websockets@10.1.21': '_connect server wsServer onWsServerConnection' },
+  'tcp.ts': { '@libp2p/tcp@11.0.37': '_connect' },
+  'webrtc-messages.ts': { '@libp2p/webrtc@8.0.6': '_sendMessage' },
+  'websocket.ts': { '@libp2p/websockets@10.1.31': '_connect server wsServer onWsServerConnection' },
   'window-updates.ts': {
-    '@libp2p/yamux@8.0.3': 'recvWindow recvWindowCapacity maxStreamWindowSize onData sendWindowUpdate',
+    '@libp2p/yamux@8.0.16':
+      'recvWindow recvWindowCapacity maxStreamWindowSize onData sendWindowUpdate sendFrame streamId',
   },
-  'yamux.ts': { '@libp2p/yamux@8.0.3': 'sendGoAway' },
+  'yamux.ts': { '@libp2p/yamux@8.0.16': 'sendGoAway' },
 }
 
 function readLibrary(name: string) {

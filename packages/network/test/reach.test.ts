@@ -5,7 +5,7 @@ import { eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createLibp2pNode } from '../src/libp2p-node.ts'
 import {
@@ -59,11 +59,11 @@ describe('ICE candidates', () => {
     expect(seen).toBe(candidate('8.8.8.8'))
   })
 
-  it('NET-1 removes private candidates from a session description, whatever whitespace it uses', () => {
+  it('NET-1 removes private candidates from a session description, whatever whitespace it uses', async () => {
     const spaces = fc.constantFrom(' ', '  ', '\t')
     const ends = fc.constantFrom('\n', '\r\n', '\r')
     const hosts = fc.constantFrom('192.168.1.2', 'fd00::1', 'printer.local')
-    fc.assert(
+    await fc.assert(
       fc.property(spaces, ends, hosts, fc.string(), (space, end, host, other) => {
         const line = `a=${candidate(host)}`.replaceAll(' ', space)
         expect(
@@ -86,8 +86,8 @@ describe('STUN', () => {
     expect(ip6?.toString('hex', 20)).toBe('002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9')
   })
 
-  it('NET-1 ignores packets that are not STUN binding requests', () => {
-    fc.assert(
+  it('NET-1 ignores packets that are not STUN binding requests', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const from = { address: '8.8.8.8', port: 1 }
         if (!Buffer.from(bytes).subarray(0, 8).equals(request.subarray(0, 8)))

@@ -12,7 +12,7 @@ import {
 import { eventually, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { Record as DhtRecord } from '@libp2p/kad-dht'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_REPUBLISH_INTERVAL_MS, MIN_REPUBLISH_INTERVAL_MS } from '../src/defaults.ts'
 import { decodeRecord, encodeRecord, toDhtKey } from '../src/records/codec.ts'
@@ -172,8 +172,8 @@ function storeAndFreeze(datastore: FreezableDatastore, key: Uint8Array, value: U
 describe('record encoding', () => {
   const identity = createIdentity(systemRandom)
 
-  it('NET-2 decodes a record only if none of its bytes was changed', () => {
-    fc.assert(
+  it('NET-2 decodes a record only if none of its bytes was changed', async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           namespace: fc.stringMatching(/^[a-z0-9-]{1,32}$/),
@@ -207,15 +207,12 @@ describe('record encoding', () => {
     const expired = forgeRecord(identity, { sequence: 9, expires: 999 })
     const foreign = forgeRecord(createIdentity(systemRandom), { sequence: 9, expires: 2000 })
     await fc.assert(
-      fc.asyncProperty(
-        fc.shuffledSubarray([...records, expired, foreign], { minLength: 1 }),
-        async (values) => {
-          const chosen = values[await selectors.askee!(key, values)] as Uint8Array
-          const best = [...records].reverse().find((record) => values.includes(record))
-          if (best !== undefined && values.includes(records[3]!)) expect(chosen).toBe(records[3])
-          if (best !== undefined) expect([expired, foreign]).not.toContain(chosen)
-        },
-      ),
+      fc.property(fc.shuffledSubarray([...records, expired, foreign], { minLength: 1 }), async (values) => {
+        const chosen = values[await selectors.askee!(key, values)] as Uint8Array
+        const best = [...records].reverse().find((record) => values.includes(record))
+        if (best !== undefined && values.includes(records[3]!)) expect(chosen).toBe(records[3])
+        if (best !== undefined) expect([expired, foreign]).not.toContain(chosen)
+      }),
       { numRuns: 60 },
     )
   })
@@ -229,8 +226,8 @@ describe('the datastore behind the DHT', () => {
   const record = (sequence: number, name = 'r') =>
     forgeRecord(identity, { sequence, name, expires: time.now() + HOUR_MS })
 
-  it('NET-2 keeps the highest sequence number after any order of puts', () => {
-    fc.assert(
+  it('NET-2 keeps the highest sequence number after any order of puts', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 20 }), (sequences) => {
         const store = new ValidatingDhtDatastore(time, identity.id)
         const key = toRecordDatastoreKey(createTestRecordKey(identity.id))

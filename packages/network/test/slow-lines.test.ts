@@ -11,7 +11,7 @@ import {
 } from '@askee/core'
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { MIB, MINUTE, SECOND } from '@askee/core/units'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { BlockFetcher } from '../src/blocks/fetching.ts'
 import {
@@ -291,7 +291,7 @@ describe('a compressible block on a slow line', () => {
 })
 
 describe('the piece protocol', () => {
-  it('NET-5 decodes what it encodes', () => {
+  it('NET-5 decodes what it encodes', async () => {
     const digest = digestOf(new Uint8Array())
     const request = fc.record({
       offset: fc.nat(),
@@ -300,7 +300,7 @@ describe('the piece protocol', () => {
       maySlice: fc.boolean(),
       isThrottled: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         request,
         (one) =>
@@ -316,13 +316,13 @@ describe('the piece protocol', () => {
       isThrottled: fc.boolean(),
       data,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(response, (one) => void expect(decodePieceResponse(encodePieceResponse(one))).toEqual(one)),
     )
   })
 
-  it('NET-5 refuses any bytes that are not a request within the limits', () => {
-    fc.assert(
+  it('NET-5 refuses any bytes that are not a request within the limits', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 39, maxLength: 42 }), (body) => {
         const isValid = body.length === 41 && Buffer.from(body).readUInt32BE(36) <= MIB
         if (!isValid) expect(() => decodePieceRequest(body)).toThrow(AskeeError)

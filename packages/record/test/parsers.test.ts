@@ -1,6 +1,6 @@
 import { errorCode } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { inMemory } from '../src/bytes.ts'
 import { FRAME, layoutOf, readFrame } from '../src/format/layout.ts'
@@ -37,7 +37,7 @@ it('CMP-24 a damaged archive is refused, or lists the same places', async () => 
   const archive = await pack('one', 'folder/', 'folder/two')
   const placesOf = (entries: ZipEntry[]) => entries.map(({ offset, size }) => [offset, size])
   const places = placesOf(await list(archive))
-  const property = fc.asyncProperty(changes, async (changed) => {
+  const property = fc.property(changes, async (changed) => {
     const found = await list(change(archive, changed)).then(placesOf, errorCode)
     expect([places, refusal.code]).toContainEqual(found)
   })
@@ -90,7 +90,7 @@ it('CMP-24 splits a damaged input or output into parts that join again, or not a
   }
   for (const kind of ['input', 'output'] as const) {
     expect((await split(kind, samples[kind])).layout).toBeDefined()
-    const property = fc.asyncProperty(changes, async (changed) => {
+    const property = fc.property(changes, async (changed) => {
       const data = change(samples[kind], changed)
       const { frame, layout } = await split(kind, data)
       if (frame === undefined || layout === undefined) return

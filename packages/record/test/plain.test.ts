@@ -1,6 +1,6 @@
 /** The plain values of malformed and hostile data. test/e2e/python/record-values.test.ts has those of real Python values. */
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { parsePositions } from '../src/format/plain/batch.ts'
 import { type Data, node, unlessMalformed } from '../src/format/plain/data.ts'
@@ -37,10 +37,10 @@ const formatValue = (message: Buffer): string | undefined =>
 it.each([
   ['pickle', Buffer.from(PICKLE, 'latin1'), formatItem, '[[1,2],{"a":1.5},{"a":1.5},-1]'],
   ['message', toMessage(MESSAGE), formatValue, '{"$pairs":[["a",["x"]],[1,[{"$float":"NaN"},1e-7,"\\""]]]}'],
-])('CMP-24 a damaged %s gives one line of JSON, or is refused', (_, bytes, format, expected) => {
+])('CMP-24 a damaged %s gives one line of JSON, or is refused', async (_, bytes, format, expected) => {
   expect(format(bytes)).toBe(expected)
   const byte = fc.oneof(fc.nat(255), fc.constantFrom(...bytes))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(bytes.byteLength - 1), byte), { maxLength: 4 }), (changes) => {
       const copy = Buffer.from(bytes)
       for (const [at, value] of changes) copy[at] = value

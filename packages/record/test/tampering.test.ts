@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestOf, errorCode, type Fuel } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { dataPath } from '../src/format/paths.ts'
 import { ValueLines } from '../src/format/plain/lines.ts'
@@ -58,7 +58,7 @@ function flip(bytes: Uint8Array, position: number): Buffer {
   return copy
 }
 
-const check = (property: fc.IAsyncProperty<never>): Promise<void> =>
+const check = (property: fc.Property<never>): Promise<void> =>
   fc.assert(property, { seed: 108, numRuns: chooseCaseCount(40, 1000) })
 const position = fc.nat(1e6)
 const anyTask = fc.nat(WORDS.length - 1)
@@ -99,7 +99,7 @@ it('CMP-24 names the task of a changed result or input, with recomputed digests 
     input: ({ name }: Task, at: number) => ({ input: inputOf(`${name}${at}`) }),
   }
   const kinds = fc.constantFrom(...(Object.keys(changes) as (keyof typeof changes)[]))
-  const property = fc.asyncProperty(kinds, anyTask, position, fc.nat(2), async (kind, index, at, power) => {
+  const property = fc.property(kinds, anyTask, position, fc.nat(2), async (kind, index, at, power) => {
     const tasks = job.tasks.map((task, i) => (i === index ? { ...task, ...changes[kind](task, at) } : task))
     // A forger with the researcher's key can also sign a new manifest, and leave out the receipts.
     const signed =
@@ -164,7 +164,7 @@ it('CMP-24 catches a changed receipt or list of tasks, with recomputed digests a
   }
   const kinds = fc.constantFrom(...(Object.keys(changes) as (keyof typeof changes)[]))
   const signers = fc.constantFrom(undefined, RESEARCHER, OUTSIDER)
-  const property = fc.asyncProperty(kinds, anyTask, position, signers, async (kind, index, at, signer) => {
+  const property = fc.property(kinds, anyTask, position, signers, async (kind, index, at, signer) => {
     expect(await findTasks(reseal(withLines(original, changes[kind](index, at)), signer))).toBeDefined()
   })
   await check(property as never)

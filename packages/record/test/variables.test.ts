@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { digestOf } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { encodeProgramInput } from '@askee/wasi'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { listRecord } from '../src/index.ts'
 import { findVariables } from '../src/inventory/variables.ts'
@@ -120,10 +120,10 @@ describe.skipIf(!hasPython)("the Python package's calls", () => {
     expect(page).toMatch(/<dt>Variables<\/dt>.*patients.*askee results RECORD/s)
   })
 
-  it('CMP-24 give sizes or are refused, however they are damaged', () => {
+  it('CMP-24 give sizes or are refused, however they are damaged', async () => {
     const bytes = batches[1]!
     const change = fc.tuple(fc.nat(bytes.byteLength - 1), fc.constantFrom(...bytes))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 3 }), (changes) => {
         const copy = Buffer.from(bytes)
         for (const [at, value] of changes) copy[at] = value

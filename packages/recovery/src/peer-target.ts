@@ -65,7 +65,7 @@ export function openPeerTarget(
   }
   const names = async (first: string): Promise<ReadonlySet<string>> => {
     const all = new Set<string>()
-    for (let after = first; ; ) {
+    for (let after = first; ;) {
       const page = decode(await ask({ do: 'list', after }), objectNamesSchema, MAX_OBJECT_BYTES)
       for (const name of page) all.add(name)
       const last = page.at(-1)

@@ -1,5 +1,5 @@
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   isMajority,
@@ -217,9 +217,9 @@ const worlds = fc.record({
   earlyClaims: fc.nat(20),
 })
 
-it('REC-1 never has two primaries at once, despite lost messages, delays and suspended machines', () => {
+it('REC-1 never has two primaries at once, despite lost messages, delays and suspended machines', async () => {
   let changes = 0
-  fc.assert(
+  await fc.assert(
     fc.property(worlds, (world) => {
       const mess = new Simulation(world)
       let last: Machine | undefined

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { soleLeaseOf } from '../src/coordinator/state/task.ts'
 import { isProvisional } from '../src/coordinator/verification/provisional.ts'
@@ -72,8 +72,8 @@ describe('adaptive replication', () => {
     expect(driver.assign()).toHaveLength(9)
   })
 
-  it('CMP-5 accepts no wrong result from up to f cheaters, including those that start cheating only once they are trusted', () => {
-    fc.assert(
+  it('CMP-5 accepts no wrong result from up to f cheaters, including those that start cheating only once they are trusted', async () => {
+    await fc.assert(
       fc.property(crowds(['liar', 'colluder', 'turncoat'], [0, 5, 1000]), (init) => {
         const { wrong, undecided, honestAccused } = simulateCrowd(init)
         expect({ wrong, undecided, honestAccused }).toEqual({ wrong: 0, undecided: 0, honestAccused: 0 })
@@ -82,8 +82,8 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 accepts no wrong result from f faulty nodes when unreplicated results are disabled', () => {
-    fc.assert(
+  it('CMP-5 accepts no wrong result from f faulty nodes when unreplicated results are disabled', async () => {
+    await fc.assert(
       fc.property(crowds(['colluder', 'turncoat', 'sneak'], [0]), (init) => {
         const { wrong, provisional } = simulateCrowd(init)
         expect({ wrong, provisional }).toEqual({ wrong: 0, provisional: 0 })
@@ -92,8 +92,8 @@ describe('adaptive replication', () => {
     )
   })
 
-  it('CMP-5 never has more provisional results at once than the `provisional` option allows', () => {
-    fc.assert(
+  it('CMP-5 never has more provisional results at once than the `provisional` option allows', async () => {
+    await fc.assert(
       fc.property(crowds(['turncoat', 'sneak'], [1, 7]), (init) => {
         expect(simulateCrowd(init).provisional).toBeLessThanOrEqual(init.provisional as number)
       }),

@@ -1,8 +1,8 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { CheaterSimulation, type NodeBehavior } from './support/cheaters.ts'
 
-it('CMP-3 CMP-5 with any number of cheaters, each accepted result has f+1 votes or comes from a trusted node with a later confirmed result', () => {
+it('CMP-3 CMP-5 with any number of cheaters, each accepted result has f+1 votes or comes from a trusted node with a later confirmed result', async () => {
   let unreplicated = 0
   const pool = fc.record(
     {
@@ -17,7 +17,7 @@ it('CMP-3 CMP-5 with any number of cheaters, each accepted result has f+1 votes 
     },
     { requiredKeys: ['seed', 'f', 'tasks', 'nodes'] },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(pool, (init) => {
       const { violations, alone } = new CheaterSimulation(init).run(250)
       unreplicated += alone

@@ -1,5 +1,5 @@
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { OpenTask } from '../src/coordinator/state/task.ts'
 import { countMissingReplicas } from '../src/coordinator/state/votes.ts'
@@ -57,8 +57,8 @@ function isHonestBehavior(behavior: ChaosNodeBehavior | undefined): boolean {
 }
 
 describe('the coordinator with unreliable messages, faulty nodes and crashes', () => {
-  it('CMP-3 accepts a correct result for every task and accuses no honest node, with at most f faulty nodes', () => {
-    fc.assert(
+  it('CMP-3 accepts a correct result for every task and accuses no honest node, with at most f faulty nodes', async () => {
+    await fc.assert(
       fc.property(withinBound, (init) => {
         const chaos = new ChaosSimulation({ ...init, deadlineSeconds: 2000 })
         chaos.run()
@@ -75,8 +75,8 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     )
   })
 
-  it('CMP-3 accepts only results that two engines agree on in a diverse campaign, for any pool', () => {
-    fc.assert(
+  it('CMP-3 accepts only results that two engines agree on in a diverse campaign, for any pool', async () => {
+    await fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new ChaosSimulation({ ...init, engines: 'diverse' })
         chaos.run()
@@ -89,9 +89,9 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     )
   })
 
-  it('CMP-3 accepts no wrong result and accuses no honest node when one engine is faulty', () => {
+  it('CMP-3 accepts no wrong result and accuses no honest node when one engine is faulty', async () => {
     const faulty = fc.constantFrom('v8', 'wasmtime')
-    fc.assert(
+    await fc.assert(
       fc.property(withinBound, faulty, (init, faultyEngine) => {
         const nodes = init.nodes.map((behavior) => (isHonestBehavior(behavior) ? behavior : 'silent'))
         const chaos = new ChaosSimulation({ ...init, nodes, engines: 'diverse', faultyEngine })
@@ -103,8 +103,8 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     )
   })
 
-  it('CMP-4 ends every task exactly once, for any pool', () => {
-    fc.assert(
+  it('CMP-4 ends every task exactly once, for any pool', async () => {
+    await fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new ChaosSimulation(init)
         chaos.run()
@@ -121,8 +121,8 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     )
   })
 
-  it('CMP-2 restores the same state from the journal after every crash', () => {
-    fc.assert(
+  it('CMP-2 restores the same state from the journal after every crash', async () => {
+    await fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new ChaosSimulation(init)
         chaos.run(400)
@@ -138,8 +138,8 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
     )
   })
 
-  it('CMP-3 gives a node at most one concurrent replica and one vote per task', () => {
-    fc.assert(
+  it('CMP-3 gives a node at most one concurrent replica and one vote per task', async () => {
+    await fc.assert(
       fc.property(anyPool, (init) => {
         const chaos = new ChaosSimulation(init)
         for (let i = 0; i < 40; i++) {

@@ -269,7 +269,7 @@ describe('a dispute that the referee cannot settle', () => {
     })
     campaign.run(21 * MINUTE)
     for (const conduct of repeat(12)) campaign.add(conduct)
-    for (let left = 10; left > 0 && campaign.state.phase === 'running'; ) {
+    for (let left = 10; left > 0 && campaign.state.phase === 'running';) {
       const { leases } = campaign.run(campaign.elapsed + MINUTE).state
       const auditor = leases.values().find(({ isAuditor, away }) => isAuditor && !away)
       if (auditor !== undefined && left-- > 0) campaign.remove(auditor.node, 'disconnected')

@@ -1,7 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import { openDatabase } from '@askee/store'
 import { wilsonLowerBound } from '@askee/trust'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   extendTimeoutsAfterSleep,
@@ -137,7 +137,7 @@ describe('the lease failure detector', () => {
 describe('BatchQueue', () => {
   it('NET-5 sends every item in order, one batch at a time', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.nat({ max: 3 }), { maxLength: 60 }),
         fc.integer({ min: 1, max: 7 }),
         async (gaps, size) => {

@@ -19,7 +19,7 @@ function createJob(nodes: string, count: number, secret = 'secret') {
   driver.feed({ type: 'referee-sized', slots: 2 })
   /** Answers leases until none is left. An undefined answer leaves its lease running. */
   const compute = (answerOf: (lease: LeaseRecord) => string | undefined = () => 'right'): void => {
-    for (let isBusy = true; isBusy; ) {
+    for (let isBusy = true; isBusy;) {
       driver.feed({ type: 'assign', entropy: `${driver.now}`, own: new Set(['a' as NodeId]) })
       const live = [...driver.state.leases.values()].filter((one) => one.stage === 'live' && answerOf(one))
       for (const lease of live)

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { chooseDisjointPaths, createRouter, type PathCandidate } from '../src/index.ts'
 
@@ -14,8 +14,8 @@ const inCommon = (one: PathCandidate, others: readonly PathCandidate[]): number 
   one.risks.filter((risk) => others.some(({ risks }) => risks.includes(risk))).length
 
 describe('path selection', () => {
-  it('RTE-2 RTE-3 prefers paths that share the fewest points of failure, then those with higher scores', () => {
-    fc.assert(
+  it('RTE-2 RTE-3 prefers paths that share the fewest points of failure, then those with higher scores', async () => {
+    await fc.assert(
       fc.property(paths, fc.nat(4), paths, (all, count, taken) => {
         const useful = all.filter(({ worth }) => worth > 0)
         const choice = useful.length > 0 ? useful : all

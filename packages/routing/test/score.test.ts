@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { combinedScore, type NodeScoreFactors, ROUTING_STRATEGIES, scoreByStrategy } from '../src/index.ts'
 
@@ -31,7 +31,7 @@ describe("a node's routing score", () => {
       )
   })
 
-  it('RTE-1 RTE-2 stays between 0 and 1, and never falls when one factor improves', () => {
+  it('RTE-1 RTE-2 stays between 0 and 1, and never falls when one factor improves', async () => {
     const better = (one: NodeScoreFactors): NodeScoreFactors[] => [
       { ...one, affinity: 1 },
       { ...one, trust: 1 },
@@ -40,7 +40,7 @@ describe("a node's routing score", () => {
       { ...one, anomaly: 0 },
       { ...one, latency: 0 },
     ]
-    fc.assert(
+    await fc.assert(
       fc.property(candidate, fc.constantFrom(...ROUTING_STRATEGIES), (one, strategy) => {
         const score = scoreByStrategy(strategy, one)
         expect(score).toBeGreaterThanOrEqual(0)

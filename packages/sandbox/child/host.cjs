@@ -26,14 +26,14 @@ const MESSAGES = {
   'data segment out of bounds': TRAPS.memoryOutOfBounds,
   'table index is out of bounds': TRAPS.tableOutOfBounds,
   'element segment out of bounds': TRAPS.tableOutOfBounds,
-  'null function or function signature mismatch': TRAPS.indirectCallMismatch,
+  'null function': TRAPS.indirectCallMismatch,
+  'function signature mismatch': TRAPS.indirectCallMismatch,
   'divide by zero': TRAPS.divideByZero,
   'remainder by zero': TRAPS.divideByZero,
   'divide result unrepresentable': TRAPS.integerOverflow,
   'float unrepresentable in integer range': TRAPS.invalidConversion,
-  // Later versions of V8.
-  'null function': TRAPS.indirectCallMismatch,
-  'function signature mismatch': TRAPS.indirectCallMismatch,
+  // Earlier versions of V8.
+  'null function or function signature mismatch': TRAPS.indirectCallMismatch,
   // Firefox. Its "index out of bounds" and "integer overflow" each stand for two traps.
   'unreachable executed': TRAPS.unreachable,
   'indirect call to null': TRAPS.indirectCallMismatch,
@@ -81,7 +81,7 @@ function createHost(task, run) {
   }
 
   function append(bytes) {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (free.length === 0) {
         free = Buffer.allocUnsafeSlow(Math.min(MAX_PIECE_BYTES, Math.max(used, bytes.length - at, 4096)))
         pieces.push(free)

@@ -85,7 +85,7 @@ function header(name, length) {
 }
 
 function writeAll(bytes) {
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     try {
       offset += fs.writeSync(1, bytes.subarray(offset, offset + MAX_CALL_BYTES))
     } catch (error) {

@@ -67,7 +67,7 @@ function createReader(slotCount) {
   }
 
   return (target, offset) => {
-    for (let copied = 0; ; ) {
+    for (let copied = 0; ;) {
       const at = offset + copied
       const left = Math.min(end - at, target.length - copied)
       if (left <= 0) return copied

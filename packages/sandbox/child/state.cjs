@@ -87,7 +87,7 @@ function restoreState(task, exports, host) {
     return String(error)
   }
   const memory = new Uint8Array(exports.memory.buffer)
-  for (let at = 0; at < memory.length; ) {
+  for (let at = 0; at < memory.length;) {
     const start = at + readU32() * BLOCK_BYTES
     const end = start + readU32() * BLOCK_BYTES
     // Only the initial memory can hold data segments. Writing zeros anywhere else would make unused pages resident.

@@ -55,7 +55,7 @@ async function* inBatches(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
   const batch = new Uint8Array(WRITE_BYTES)
   let filled = 0
   for await (const part of parts) {
-    for (let at = 0; at < part.byteLength; ) {
+    for (let at = 0; at < part.byteLength;) {
       const piece = part.subarray(at, at + WRITE_BYTES - filled)
       batch.set(piece, filled)
       at += piece.byteLength
@@ -78,7 +78,7 @@ async function* consume(files: FileHandle[], key: Uint8Array): AsyncGenerator<Ui
 
 async function readAndClose(file: FileHandle, into: Uint8Array): Promise<Uint8Array> {
   try {
-    for (let length = 0; ; ) {
+    for (let length = 0; ;) {
       const { bytesRead } = await file.read(into, length, into.byteLength - length, length)
       if (bytesRead === 0) return into.subarray(0, length)
       length += bytesRead

@@ -34,7 +34,7 @@ export class SavedStateValidator {
   }
 
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.byteLength; ) {
+    for (let at = 0; at < bytes.byteLength;) {
       if (this.#step.done) throw badCheckpoint('bytes follow its end')
       const length = this.#step.value
       const part = bytes.subarray(at, at + length - this.#filled)
@@ -77,7 +77,7 @@ function* parseState(field: Uint8Array, bounds: SavedStateLimits): Generator<num
     throw badCheckpoint(`the module cannot have a memory of ${pages} pages`)
 
   const blocks = pages * BLOCKS_PER_PAGE
-  for (let seen = 0; seen < blocks; ) {
+  for (let seen = 0; seen < blocks;) {
     yield 8
     const [zeros, data] = [u32(), u32(4)]
     const isFirst = seen === 0

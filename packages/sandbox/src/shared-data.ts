@@ -74,7 +74,7 @@ async function copyPart(
       if (size !== part.size) throw new Error(`its size changed from ${part.size} to ${size} bytes`)
       if (mtimeMs !== (modified.get(part) ?? mtimeMs)) throw new Error('it was changed meanwhile')
       modified.set(part, mtimeMs)
-      for (let at = 0; at < target.byteLength; ) {
+      for (let at = 0; at < target.byteLength;) {
         const { bytesRead } = await file.read(target, at, target.byteLength - at, position + at)
         if (bytesRead === 0) throw new Error('it became shorter')
         at += bytesRead

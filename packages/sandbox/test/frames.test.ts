@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FRAME_TYPES, type Frame, type FrameName, FrameReader } from '../src/frames.ts'
 import { encodeFrame } from './support/frames.ts'
@@ -22,8 +22,8 @@ function readAll(reader: FrameReader, bytes: Uint8Array, cuts: readonly number[]
 }
 
 describe('frames', () => {
-  it('SBX-4 are decoded the same wherever the stream is split into chunks', () => {
-    fc.assert(
+  it('SBX-4 are decoded the same wherever the stream is split into chunks', async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat()), (sent, cuts) => {
         const bytes = Buffer.concat(sent.map(({ name, payload }) => encodeFrame(name, payload)))
         const received = readAll(new FrameReader(CAPS), bytes, cuts)
@@ -35,8 +35,8 @@ describe('frames', () => {
     )
   })
 
-  it('SBX-4 the reader throws no error other than AskeeError when given random bytes', () => {
-    fc.assert(
+  it('SBX-4 the reader throws no error other than AskeeError when given random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 8, maxLength: 200 }), (noise) => {
         try {
           for (const frame of new FrameReader(CAPS).push(noise)) expect(frame.name in CAPS).toBe(true)

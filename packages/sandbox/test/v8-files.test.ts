@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { readElfDependencies } from '../src/v8/elf.ts'
 import { listV8RuntimeFiles } from '../src/v8/files.ts'
@@ -49,7 +49,7 @@ describe.runIf(process.platform === 'linux')("the files of V8's runner", () => {
     const path = join(folder, 'damaged')
     const damage = fc.array(fc.tuple(fc.nat(1023), fc.nat(255)), { minLength: 1, maxLength: 8 })
     await fc.assert(
-      fc.asyncProperty(damage, fc.nat(whole.length), async (changes, length) => {
+      fc.property(damage, fc.nat(whole.length), async (changes, length) => {
         const bytes = Buffer.from(whole.subarray(0, length))
         for (const [at, value] of changes) if (at < length) bytes[at] = value
         await writeFile(path, bytes)

@@ -1,6 +1,6 @@
 import { chooseCaseCount } from '@askee/core/testing'
 import { DAY, HOUR } from '@askee/core/units'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { allowedWorkTime } from '../src/day/expected.ts'
 import { formatDayTimeline } from '../src/day/report.ts'
@@ -10,7 +10,7 @@ import { generateDayScript, OWNER_RULES } from '../src/day/script.ts'
 const report = simulateDay(1)
 
 describe('the day scenario', () => {
-  it('GOV-1 GOV-3 works for as long as the rules allow, for any scripted day and thresholds', () => {
+  it('GOV-1 GOV-3 works for as long as the rules allow, for any scripted day and thresholds', async () => {
     const rules = fc.record({
       awayAfter: fc.constantFrom(1, 10, 45),
       processor: fc.constantFrom(null, 20),
@@ -19,7 +19,7 @@ describe('the day scenario', () => {
       temperature: fc.constantFrom(null, 80),
       battery: fc.constantFrom(null, 30, 90),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(4_294_967_295), rules, (seed, own) => {
         const { computedHours, expectedHours, passed } = simulateDay(seed, { ...OWNER_RULES, ...own })
         expect([passed, computedHours]).toEqual([true, expect.closeTo(expectedHours, 1)])

@@ -5,7 +5,7 @@ import { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { silentLogger } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished } from 'vitest'
 import {
   endings,

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { inspectInstaller } from '../src/installers/inspect.ts'
 import { createDiskImage, createExecutable } from './installers.ts'
@@ -71,7 +71,7 @@ it('DIS-6 describes a damaged installer without failing', async () => {
     ['a.deb', createDebianPackage('Package: askee\n')],
   )
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 60 })
-  const property = fc.asyncProperty(samples, edits, fc.nat(2000), async ([name, sample], changes, length) => {
+  const property = fc.property(samples, edits, fc.nat(2000), async ([name, sample], changes, length) => {
     const content = Buffer.from(sample)
     for (const [at, byte] of changes) content[at % content.length] = byte
     expect(await inspect(name, content.subarray(0, length))).toMatchObject({ kind: name.slice(2) })

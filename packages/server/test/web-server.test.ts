@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { connect } from 'node:tls'
 import { silentLogger } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ConnectionLimiter, type ConnectionLimits } from '../src/connection-limiter.ts'
 import { WebServer } from '../src/index.ts'
@@ -146,7 +146,7 @@ it('OPS-3 resumes a download at any byte, unless the file has changed', async ()
     return [response.status, await response.text()]
   }
   const offsets = fc.nat(2 * bytes.length)
-  const property = fc.asyncProperty(offsets, fc.option(offsets), async (first, last) => {
+  const property = fc.property(offsets, fc.option(offsets), async (first, last) => {
     const part = bytes.subarray(first, (last ?? Infinity) + 1).toString()
     expect(await get(`bytes=${first}-${last ?? ''}`)).toEqual([part === '' ? 416 : 206, part])
   })

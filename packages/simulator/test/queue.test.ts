@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EventQueue } from '../src/shared/queue.ts'
 
 describe('EventQueue', () => {
-  it('SIM-2 returns events by time, and simultaneous events in insertion order', () => {
+  it('SIM-2 returns events by time, and simultaneous events in insertion order', async () => {
     const times = fc.array(fc.integer({ min: 0, max: 50 }), { maxLength: 3000 })
-    fc.assert(
+    await fc.assert(
       fc.property(times, fc.integer({ min: 0, max: 50 }), (all, middle) => {
         const queue = new EventQueue()
         const taken: (readonly [number, number])[] = []

@@ -14,7 +14,7 @@ export function writeDurably(path: string, bytes: Uint8Array): void {
     retryWhileLocked(temporary, () => {
       rmSync(temporary, { force: true })
       withDescriptor(openSync(temporary, 'wx', 0o600), (file) => {
-        for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
+        for (let at = 0; at < bytes.byteLength;) at += writeSync(file, bytes, at)
         fsyncSync(file)
       })
     })

@@ -54,13 +54,13 @@ function removeDatabase(path: string): void {
   for (const end of ['', '-wal', '-shm', '-journal']) rmSync(path + end, { force: true })
 }
 
-/** Copies a file, with zeros in place of bad sectors. */
+/** Copies a file, with zeros in place of bad sectors. It fills up the last page, because the driver cannot open a file without one. */
 function copyReadablePages(from: string, to: string): void {
   withDescriptor(openSync(from, 'r'), (source) =>
     withDescriptor(openSync(to, 'wx', 0o600), (target) => {
       const { size } = fstatSync(source)
       for (let at = 0; at < size; at += PAGE_BYTES) {
-        const page = new Uint8Array(Math.min(PAGE_BYTES, size - at))
+        const page = new Uint8Array(PAGE_BYTES)
         try {
           readSync(source, page, 0, page.byteLength, at)
         } catch {}

@@ -1,5 +1,5 @@
 import { errorCode, systemRandom, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createFileCipher } from '../src/index.ts'
 
@@ -16,8 +16,8 @@ function codeOf(open: () => unknown): string {
 }
 
 describe('file sealing', () => {
-  it('STO-1 decrypts a file only with the name and key that encrypted it', () => {
-    fc.assert(
+  it('STO-1 decrypts a file only with the name and key that encrypted it', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (plain) => {
         const sealed = sealing.seal('a', plain)
         expect(sealing.open('a', sealed)).toEqual(plain)

@@ -39,6 +39,11 @@ it('STO-3 reports that everything is lost with the schema', () => {
   expect(salvageDatabase(path, target, { key })).toBe('all')
 })
 
+it.each(['', 'garbage'])('STO-3 reports that everything is lost if the file is only "%s"', (text) => {
+  writeFileSync(path, text)
+  expect(salvageDatabase(path, target, { key })).toBe('all')
+})
+
 it('STO-3 locks a directory whose lock file is damaged', () => {
   writeFileSync(join(folder, 'lock'), Buffer.alloc(4096, 7))
   const release = lockDirectory(folder)

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 
 import { dirname, join } from 'node:path'
 import { type AskeeError, digestOf, errorCode, systemRandom, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createBlockStore, fileDiskBytes } from '../src/index.ts'
 import { allocatedBytes, createTestFolder, readAllFileBytes } from './support/folder.ts'
@@ -69,7 +69,7 @@ describe('encrypted blocks', () => {
   it('STO-1 are stored identically however their input stream is chunked', async () => {
     const store = await open(newFolder())
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.integer({ min: 0, max: 400_000 }), { maxLength: 5 }),
         fc.integer({ min: 0, max: 255 }),
         async (lengths, fill) => {
@@ -154,7 +154,7 @@ describe('encrypted blocks', () => {
       fc.constantFrom(0, 1, CHUNK - 1, CHUNK, CHUNK + 1, 4 * CHUNK, 4 * CHUNK + 1, 5 * CHUNK),
     )
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         length,
         fc.nat(255),
         fc.nat(6 * CHUNK),

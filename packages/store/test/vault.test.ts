@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { errorCode, systemRandom, systemTimers, toHex, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openSoftwareDeviceKey } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   createVault,
@@ -59,7 +59,7 @@ describe('vault fields', () => {
     const vault = await create(inMemory())
     const text = fc.string({ maxLength: 8 })
     const anywhere = fc.record({ record: text, path: text, version: fc.nat(3) })
-    fc.assert(
+    await fc.assert(
       fc.property(anywhere, anywhere, fc.uint8Array({ maxLength: 100 }), (a, b, bytes) => {
         const sealed = vault.seal('anna', a, bytes)
         expect(vault.open('anna', a, sealed)).toEqual(bytes)

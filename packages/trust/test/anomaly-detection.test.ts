@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   computeAnomalyScores,
@@ -17,11 +17,11 @@ function reports(nodes: readonly (readonly (readonly [number, number])[])[]): Ob
 }
 
 describe('anomaly detection from reports', () => {
-  it('ignores a minority of observers that give falsely bad or good reports', () => {
+  it('ignores a minority of observers that give falsely bad or good reports', async () => {
     const observers = 20
     const number = fc.double({ min: 0, max: 1e12, noNaN: true })
     const liars = fc.array(fc.tuple(number, number), { maxLength: observers / 2 - 1 })
-    fc.assert(
+    await fc.assert(
       fc.property(liars, liars, (slander, flattery) => {
         const honest = (seen: readonly [number, number], lies: readonly (readonly [number, number])[]) => [
           ...lies,
@@ -35,10 +35,10 @@ describe('anomaly detection from reports', () => {
     )
   })
 
-  it('keeps the robust median within the range of honest values when a fifth of the nodes lie', () => {
+  it('keeps the robust median within the range of honest values when a fifth of the nodes lie', async () => {
     const nodes = 5000
     const lies = fc.constantFrom(-1e300, 1e300, 0, Number.MAX_VALUE)
-    fc.assert(
+    await fc.assert(
       fc.property(lies, fc.integer({ min: 1, max: 1e6 }), (lie, seed) => {
         let state = seed
         const chance = (): number => {

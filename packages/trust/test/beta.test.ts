@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { betaCdf, betaQuantile } from '../src/beta.ts'
 
@@ -15,18 +15,18 @@ function byBinomial(x: number, a: number, b: number): number {
 }
 
 describe('the beta distribution', () => {
-  it('TRU-1 matches the binomial sum for integer counts', () => {
+  it('TRU-1 matches the binomial sum for integer counts', async () => {
     const whole = fc.integer({ min: 1, max: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ min: 0.01, max: 0.99, noNaN: true }), whole, whole, (x, a, b) => {
         expect(betaCdf(x, a, b)).toBeCloseTo(byBinomial(x, a, b), 9)
       }),
     )
   })
 
-  it('TRU-1 has a quantile function that inverts the CDF, also for fractional counts', () => {
+  it('TRU-1 has a quantile function that inverts the CDF, also for fractional counts', async () => {
     const count = fc.double({ min: 1, max: 10_000, noNaN: true })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ min: 0.01, max: 0.99, noNaN: true }), count, count, (p, a, b) => {
         expect(betaCdf(betaQuantile(p, a, b), a, b)).toBeCloseTo(p, 4)
       }),

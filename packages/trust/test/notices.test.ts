@@ -3,7 +3,7 @@ import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { createIdentity, type Identity, signDocument } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   createIssuerNames,
@@ -203,7 +203,7 @@ describe('a zone notice', () => {
     const bytes = noticeAbout(HONEST, issuer.identity)
     const refusesFlip = (at: number, bit: number): void =>
       expect(() => verifyNotice(bytes.with(at, (bytes[at] as number) ^ (1 << bit)))).toThrow(AskeeError)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(7), (at, bit) => void refusesFlip(at, bit)),
       { seed: 1 },
     )

@@ -2,7 +2,7 @@ import { type NodeId, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   aggregateReports,
@@ -54,14 +54,14 @@ function addReports(store: TrustStore, observers: readonly Identity[], good: num
 describe('reported evidence', () => {
   const observers = Array.from({ length: 5 }, () => createIdentity(random))
 
-  it('TRU-3 is unaffected by a lying minority', () => {
+  it('TRU-3 is unaffected by a lying minority', async () => {
     const any = fc.record({ good: fc.nat(65_535), bad: fc.nat(65_535) })
     const report = (observer: string, accuracy: { good: number; bad: number }) => ({
       observer: observer as NodeId,
       at: time.now(),
       nodes: new Map([[NEWCOMER, { ...createEmptyEvidence(time.now()), accuracy }]]),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(any, { maxLength: 6 }), fc.nat(9), (lies, good) => {
         const honest = Array.from({ length: lies.length + 3 }, (_, i) =>
           report(`honest ${i}`, { good, bad: 0 }),

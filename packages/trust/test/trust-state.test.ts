@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   anomalyScore,
@@ -40,8 +40,8 @@ describe('reputation', () => {
     expect(last).toBeGreaterThan(0.9)
   })
 
-  it('TRU-1 never falls with a good observation or rises with a bad one', () => {
-    fc.assert(
+  it('TRU-1 never falls with a good observation or rises with a bad one', async () => {
+    await fc.assert(
       fc.property(tally, ({ good, bad }) => {
         const share = successRateLowerBound({ good, bad })
         expect(successRateLowerBound({ good: good + 1, bad })).toBeGreaterThanOrEqual(share - 1e-8)
@@ -103,9 +103,9 @@ describe('trust zones', () => {
     expect(after(back, 'right', 14, until).zone).toBe('trusted')
   })
 
-  it('TRU-2 never quarantine a node for being late or absent, or for declining tasks', () => {
+  it('TRU-2 never quarantine a node for being late or absent, or for declining tasks', async () => {
     const harmless = fc.constantFrom<Observation>('finished', 'late', 'absent', 'declined', 'right')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(harmless, fc.nat(DAY)), { maxLength: 100 }), (seen) => {
         let now = 0
         let state = initialTrustState(now)
@@ -132,10 +132,10 @@ describe('trust zones', () => {
     expect(Math.abs((early?.since ?? 0) - (late?.since ?? DAY))).toBeLessThanOrEqual(1000)
   })
 
-  it('TRU-2 do not depend on how often the state is queried', () => {
+  it('TRU-2 do not depend on how often the state is queried', async () => {
     const any = fc.constantFrom<Observation>('right', 'right', 'right', 'wrong', 'finished')
     const events = fc.array(fc.tuple(any, fc.nat(3 * DAY)), { maxLength: 60 })
-    fc.assert(
+    await fc.assert(
       fc.property(events, (seen) => {
         let now = 0
         let [watched, unwatched] = [initialTrustState(0), initialTrustState(0)]

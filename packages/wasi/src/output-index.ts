@@ -105,7 +105,7 @@ function withLastWindow(source: OutputSource): OutputSource {
 
 /** Yields the records that begin in a range, in one batch for each window. */
 async function* readRecords(source: OutputSource, from: number, to: number): AsyncGenerator<OutputRecord[]> {
-  for (let at = from; at + HEAD_BYTES <= to; ) {
+  for (let at = from; at + HEAD_BYTES <= to;) {
     const offset = at
     const window = await source.read(offset, WINDOW_BYTES)
     const view = new DataView(window.buffer, window.byteOffset, window.byteLength)

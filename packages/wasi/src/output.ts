@@ -33,7 +33,7 @@ export function decodeProgramOutput(output: Uint8Array): ProgramOutput {
   const stderr: Uint8Array[] = []
   const files: ProgramFile[] = []
   let exitCode: number | null = null
-  for (let at = 0; at + HEAD_BYTES <= output.byteLength; ) {
+  for (let at = 0; at + HEAD_BYTES <= output.byteLength;) {
     const kind = output[at]
     const start = at + HEAD_BYTES
     const end = start + view.getUint32(at + 1, true)

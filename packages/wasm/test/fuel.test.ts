@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FUEL_COSTS_V1, HOST_OOM_SENTINEL, instrument } from '../src/index.ts'
 import {
@@ -39,8 +39,8 @@ describe('fuel metering', () => {
     expect(fuelOf(store)).toBe(base + 2n + BigInt(FUEL_COSTS_V1.store))
   })
 
-  it('WSM-4 charges the same fuel for each iteration of a loop', () => {
-    fc.assert(
+  it('WSM-4 charges the same fuel for each iteration of a loop', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 0, max: 12 }), (turns, stores) => {
         const body = new Array<Code>(stores).fill(store)
         const one = fuelOf(loop(1, body), [type.i32])

@@ -1,6 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ConsentBandwidthLimiter } from '../src/limits/consent-bandwidth.ts'
 import { TokenBucket, type TransferPriority } from '../src/limits/token-bucket.ts'
@@ -25,7 +25,7 @@ describe('the bandwidth limit of a consent', () => {
       priority: fc.constantFrom<TransferPriority>('message', 'block'),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(transfer, { minLength: 1, maxLength: 40 }), async (transfers) => {
+      fc.property(fc.array(transfer, { minLength: 1, maxLength: 40 }), async (transfers) => {
         const clock = new VirtualTime(0)
         const bucket = new TokenBucket({ clock, timers: clock }, RATE)
         const sent: { at: number; bytes: number }[] = []

@@ -15,7 +15,7 @@ import {
 import { createMemoryBlockStore, overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { ConsentCheckedOperations } from '../src/execution/gated-work.ts'
 import { StorageQuotaManager } from '../src/limits/consent-storage.ts'
@@ -197,7 +197,7 @@ describe('the disk limit of a consent', () => {
       which: fc.nat(6),
     })
     await fc.assert(
-      fc.asyncProperty(fc.array(act, { minLength: 5, maxLength: 60 }), async (acts) => {
+      fc.property(fc.array(act, { minLength: 5, maxLength: 60 }), async (acts) => {
         const sizes = new Map<Digest, number>()
         const store = createMemoryBlockStore()
         let isWithin = (): void => {}

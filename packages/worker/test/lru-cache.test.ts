@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LruCache } from '../src/data/lru-cache.ts'
 
@@ -7,7 +7,7 @@ const never = new AbortController().signal
 describe('LruCache', () => {
   it('NET-5 stays within its size limit by evicting the least recently used values', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.record({ key: fc.nat({ max: 9 }), late: fc.boolean() }), { maxLength: 40 }),
         async (uses) => {
           const cache = new LruCache<number, number>({ capacity: 5, maxWeight: 20 }, (weight) => weight)

@@ -1,7 +1,7 @@
 import { type CampaignId, type Digest, type Fuel, type LeaseId, type NodeId, silentLogger } from '@askee/core'
 import { chooseCaseCount, VirtualTime } from '@askee/core/testing'
 import { HOUR } from '@askee/core/units'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { resolveWorkerInit } from '../src/init.ts'
 import type { WorkerEffect, WorkerEvent } from '../src/leases/events.ts'
@@ -178,7 +178,7 @@ const actions = fc.oneof(
   replay,
 )
 
-it('CMP-4 GOV-8 any sequence of events keeps the invariants, fills the slots and finishes each lease once', () => {
+it('CMP-4 GOV-8 any sequence of events keeps the invariants, fills the slots and finishes each lease once', async () => {
   const property = fc.property(fc.array(actions, { maxLength: 200, size: 'max' }), (sequence) => {
     const driver = new Driver()
     const { state, runs } = driver
@@ -202,7 +202,7 @@ it('CMP-4 GOV-8 any sequence of events keeps the invariants, fills the slots and
     }
     expect([state.live.size, runs.size, state.slots.size]).toEqual([0, 0, 0])
   })
-  fc.assert(property, { seed: 1, numRuns: chooseCaseCount(200, 2000) })
+  await fc.assert(property, { seed: 1, numRuns: chooseCaseCount(200, 2000) })
 })
 
 it('CMP-4 a clock that was set back does not end a lease that arrived afterwards', () => {

@@ -22,13 +22,13 @@ export function findCompiler(): string | null {
 }
 
 /**
- * Compiles `c/<name>.c` at -O2 into `folder` and returns the program's path. `-std=c11` disables fused multiply-add, so
+ * Compiles `c/<name>.c` at -O2 into `folder` and returns the program's path. `-std=c23` disables fused multiply-add, so
  * that doubles match the WebAssembly results bit for bit.
  * @throws Error with the compiler's output
  */
 export function compileProgram(name: string, folder: string): string {
   const program = join(folder, name)
-  execFileSync('gcc', ['-std=c11', '-O2', '-o', program, join(FOLDER, `${name}.c`), '-lm'], {
+  execFileSync('gcc', ['-std=c23', '-O2', '-o', program, join(FOLDER, `${name}.c`), '-lm'], {
     stdio: ['ignore', 'ignore', 'pipe'],
   })
   return program

@@ -1,5 +1,5 @@
 import { fromUtf8, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { loadModule } from '../src/index.ts'
 import { InputWriter } from '../src/wire.ts'
@@ -30,7 +30,7 @@ describe('matrix product', () => {
 
   it('CMP-7 the checker accepts only the correct matrix product in canonical form', async () => {
     await fc.assert(
-      fc.asyncProperty(matrices, fc.nat(), fc.integer({ min: 1 }), async ({ rows, values }, at, by) => {
+      fc.property(matrices, fc.nat(), fc.integer({ min: 1 }), async ({ rows, values }, at, by) => {
         const input = matrixInput(rows, values)
         const { output } = await runModule('matrix-product', input)
         const expected = Array.from({ length: rows * rows }, (_, i) => {
@@ -68,7 +68,7 @@ describe('factoring', () => {
     expect(await factor(549_755_813_881n * 1_208_925_819_614_629_174_706_189n)).toBe(549_755_813_881n)
     const few = fc.bigInt({ min: 2n, max: 2n ** 28n })
     await fc.assert(
-      fc.asyncProperty(few, fc.oneof(few, fc.bigInt({ min: 2n, max: 2n ** 91n })), async (one, other) => {
+      fc.property(few, fc.oneof(few, fc.bigInt({ min: 2n, max: 2n ** 91n })), async (one, other) => {
         const found = await factor(one * other)
         expect([found > 1n && found < one * other, (one * other) % found]).toEqual([true, 0n])
         expect(await factor(one * one)).toBeLessThan(one * one)
@@ -89,7 +89,7 @@ describe('satisfiability', () => {
 
   it('CMP-7 the solver finds an assignment that the checker accepts, or traps if there is none', async () => {
     await fc.assert(
-      fc.asyncProperty(formulas, async ({ variables, clauses }) => {
+      fc.property(formulas, async ({ variables, clauses }) => {
         const lines = clauses.map((clause) => `${clause.join(' ')} 0`)
         const input = utf8(['c a comment', `p cnf ${variables} ${clauses.length}`, ...lines].join('\n'))
         const all = Array.from({ length: 2 ** variables }, (_, bits) =>

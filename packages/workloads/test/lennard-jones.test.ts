@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NIST_CONFIGURATION_4 } from '../src/data/nist-configuration-4.ts'
 import { WORKLOADS } from '../src/index.ts'
@@ -61,7 +61,7 @@ describe('lennard-jones', () => {
       box: fc.double({ min: 2, max: 12, noNaN: true }),
     })
     await fc.assert(
-      fc.asyncProperty(system, async ({ positions, box }) => {
+      fc.property(system, async ({ positions, box }) => {
         const cutoff = box / 2.5
         const actual = await rows(0, positions.length / 3, positions, box, cutoff)
         expect([...actual]).toEqual(rowEnergies(positions, box, cutoff))

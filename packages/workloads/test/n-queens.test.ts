@@ -1,5 +1,5 @@
 import { fromUtf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
@@ -34,7 +34,7 @@ it('SIM-1 n-queens counts the solutions that extend any partly filled boards, ev
     ),
   )
   await fc.assert(
-    fc.asyncProperty(cases, async ({ n, rows, prefixes }) => {
+    fc.property(cases, async ({ n, rows, prefixes }) => {
       const expected = prefixes.reduce((sum, board) => sum + completions(n, board), 0)
       expect(await solutions(n, rows, prefixes)).toBe(expected)
     }),

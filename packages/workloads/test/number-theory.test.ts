@@ -1,5 +1,5 @@
 import { fromUtf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InputWriter } from '../src/wire.ts'
 import { runModule } from './host.ts'
@@ -32,7 +32,7 @@ describe('the prime sieve', () => {
 
   it('SIM-1 counts the same primes and twin primes as trial division in any range', async () => {
     await fc.assert(
-      fc.asyncProperty(ranges, async ([from, length]) => {
+      fc.property(ranges, async ([from, length]) => {
         const end = from + length
         expect(await runRange('primes', from, end)).toBe(String(count(from, end, isPrime)))
         const twins = count(from, end, (n) => isPrime(n) && isPrime(n + 2))
@@ -73,16 +73,12 @@ describe('collatz', () => {
 
   it('SIM-1 finds the smallest start value with the longest sequence in any range', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.integer({ min: 1, max: 1e6 }),
-        fc.integer({ min: 1, max: 60 }),
-        async (from, length) => {
-          const starts = Array.from({ length }, (_, i) => from + i)
-          const longest = Math.max(...starts.map(steps))
-          const first = starts.find((start) => steps(start) === longest)
-          expect(await runRange('collatz', from, from + length)).toBe(`${first} ${longest}`)
-        },
-      ),
+      fc.property(fc.integer({ min: 1, max: 1e6 }), fc.integer({ min: 1, max: 60 }), async (from, length) => {
+        const starts = Array.from({ length }, (_, i) => from + i)
+        const longest = Math.max(...starts.map(steps))
+        const first = starts.find((start) => steps(start) === longest)
+        expect(await runRange('collatz', from, from + length)).toBe(`${first} ${longest}`)
+      }),
       RUNS,
     )
   })

@@ -1,5 +1,5 @@
 import { fromUtf8, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PROTEINS } from '../src/data/proteins.ts'
 import { proteinPairsPerTask, summarizeScores } from '../src/data-processing/smith-waterman.ts'
@@ -44,7 +44,7 @@ describe('smith-waterman', () => {
   it.skipIf(missing !== undefined)('SIM-1 matches the scores of the installed EMBOSS water', async () => {
     // Not shorter: water 6.6.0 prints a meaningless score for a sequence of one residue.
     const long = residues.filter((sequence) => sequence.length >= 8)
-    const random = fc.sample(fc.tuple(long, long), { numRuns: 10, seed: 4 })
+    const random = await fc.sample(fc.tuple(long, long), { numRuns: 10, seed: 4 })
     // Related sequences with pieces missing, so that the best alignments need gaps.
     const { HBA_HUMAN, HBB_HUMAN, RASH_HUMAN } = PROTEINS
     const gapped = [
@@ -60,7 +60,7 @@ describe('smith-waterman', () => {
   it('SIM-1 matches the original cubic recurrence for any gap costs', async () => {
     const pairs = fc.array(fc.tuple(residues, residues), { minLength: 1, maxLength: 4 })
     await fc.assert(
-      fc.asyncProperty(pairs, fc.nat(24), fc.nat(24), async (several, one, other) => {
+      fc.property(pairs, fc.nat(24), fc.nat(24), async (several, one, other) => {
         const [extend, open] = [Math.min(one, other), Math.max(one, other)]
         const expected = several.map(([a, b]) => localAlignmentScore(a, b, open / 2, extend / 2).toFixed(1))
         expect(await scores(several, open, extend)).toEqual(expected)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type IrisSample, irisSamples } from '../src/data/iris.ts'
 import { runWorkloadPlan, WORKLOADS } from '../src/index.ts'
@@ -53,7 +53,7 @@ describe('softmax-regression', () => {
       maxLength: WEIGHTS,
     })
     await fc.assert(
-      fc.asyncProperty(weights, fc.nat(140), async (values, from) => {
+      fc.property(weights, fc.nat(140), async (values, from) => {
         const shard = samples.slice(from, from + 10)
         const input = new InputWriter().u32(FEATURES).u32(CLASSES).u32(shard.length).f64s(values)
         for (const { features, label } of shard) input.f64s(features).u32(label)
@@ -125,8 +125,8 @@ function loss(samples: readonly IrisSample[], weights: readonly number[]): numbe
   return sum
 }
 
-it('SIM-1 the reference exponential matches Math.exp within 4.5e-16', () => {
-  fc.assert(
+it('SIM-1 the reference exponential matches Math.exp within 4.5e-16', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: -708, max: 0, noNaN: true }), (x) => {
       expect(Math.abs(expOfNegative(x) / Math.exp(x) - 1)).toBeLessThan(4.5e-16)
     }),
@@ -135,8 +135,8 @@ it('SIM-1 the reference exponential matches Math.exp within 4.5e-16', () => {
   expect([expOfNegative(0), expOfNegative(-709)]).toEqual([1, 0])
 })
 
-it('SIM-1 the Cholesky solver solves positive definite systems and rejects others', () => {
-  fc.assert(
+it('SIM-1 the Cholesky solver solves positive definite systems and rejects others', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.double({ min: -3, max: 3, noNaN: true }), { minLength: 16, maxLength: 16 }),
       (m) => {

@@ -1,5 +1,5 @@
 import { fromUtf8, utf8 } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { syntheticText } from '../src/data/synthetic-text.ts'
 import { generateCampaignText, summarizeHistogram } from '../src/data-processing/word-histogram.ts'
@@ -31,7 +31,7 @@ describe('word-histogram', () => {
   it('SIM-1 counts the same words as a regular expression in random text', async () => {
     const words = fc.string({ unit: fc.constantFrom(...'abAB z\n,é0'), maxLength: 400 })
     await fc.assert(
-      fc.asyncProperty(words, async (text) => {
+      fc.property(words, async (text) => {
         const { output } = await runModule('word-histogram', utf8(text))
         const lines = [...histogram(text)].map(([word, count]) => `${word} ${count}\n`).sort()
         expect(fromUtf8(output)).toBe(lines.join(''))

@@ -6,7 +6,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { PYTHON_PACKAGE_PATH } from '../../fixtures/python-folder.ts'
-import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import {
+  buildReleasedVersion,
+  findReleasedPython,
+  RELEASE_0_6_0,
+  releasedVersionSkipReason,
+} from '../../fixtures/released.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 it.skipIf(releasedVersionSkipReason() !== undefined)(
@@ -15,7 +20,7 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
     const cwd = mkdtempSync(join(tmpdir(), 'askee-keys-'))
     onTestFinished(() => rmSync(cwd, { recursive: true }))
     cpSync(join(import.meta.dirname, 'python-keys.py'), join(cwd, 'jobs.py'))
-    const bin = installScientificPython()
+    const bin = installScientificPython(findReleasedPython())
     const listJobs = async (source: string): Promise<unknown[]> => {
       const env = {
         PYTHONPATH: join(source, 'src'),

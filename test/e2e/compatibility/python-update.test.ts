@@ -11,7 +11,12 @@ import {
   TEST_CONSENT_PURPOSE,
 } from '../../fixtures/mesh.ts'
 import { verifyOffline } from '../../fixtures/records.ts'
-import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import {
+  buildReleasedVersion,
+  findReleasedPython,
+  RELEASE_0_6_0,
+  releasedVersionSkipReason,
+} from '../../fixtures/released.ts'
 
 const FILES = {
   'helper.py': 'def square(n):\n    return n * n\n',
@@ -58,7 +63,7 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
   }
 
   async function runFunction(main: string, items: number): Promise<typeof firstRun> {
-    return JSON.parse((await run(main, 'python3', 'function.py', String(items))).stdout)
+    return JSON.parse((await run(main, findReleasedPython(), 'function.py', String(items))).stdout)
   }
 
   /** Runs the action, and returns the number of tasks that it has sent. */

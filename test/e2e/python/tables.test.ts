@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
 import { formatResultsTable } from '../../../packages/jobs/src/results/table.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
@@ -36,13 +36,17 @@ print(json.dumps([read(f"{at}.csv") for at in range(${files.length})]))`
   return JSON.parse(String(execFileSync(python, ['-B', '-c', code], { cwd: folder, env })))
 }
 
-it('CMP-9 pandas gets every name and text of a table', () => {
+it('CMP-9 pandas gets every name and text of a table', async () => {
   const pieces = [...'\'"=+-@;,|#\t\r\n x1./é＝\ufeff', 'inf', 'NA', 'None', '007', '=1+1']
   const cell = fc.string({ unit: fc.constantFrom(...pieces), maxLength: 5 })
   const names = fc.uniqueArray(cell, { minLength: 2, maxLength: 2 })
   const rows = fc.array(fc.tuple(cell, cell), { maxLength: 5 })
   // The first row makes each column text.
-  const tables = fc.sample(fc.tuple(names, rows), 300).map(([header, body]) => [header, ['x', 'x'], ...body])
+  const tables = (await fc.sample(fc.tuple(names, rows), { numRuns: 300 })).map(([header, body]) => [
+    header,
+    ['x', 'x'],
+    ...body,
+  ])
   const files = tables.map(([header = [], ...body]) => format(header, body))
   expect(read(files, '[list(table.columns[:2]), *table.iloc[:, :2].values.tolist()]')).toEqual(tables)
 })

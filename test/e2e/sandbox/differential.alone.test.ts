@@ -1,8 +1,10 @@
+import { join } from 'node:path'
 import { digestOf } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { instrument, lowerModule, resultDigest } from '@askee/wasm'
 import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { nodePackage } from '../../../apps/cli/bin/node-package.js'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -24,6 +26,7 @@ import {
 import { formatTwoColumns, OutcomeTally } from '../../../packages/sandbox/test/support/tally.ts'
 import { runGeneratedTasksInV8, V8_COMPILERS } from '../../../packages/sandbox/test/support/v8-compilers.ts'
 import { compileWat, generateThrowingTask } from '../../../packages/wasm/test/support/exceptions.ts'
+import { installReleasedDependencies, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const binaries = locateNativeBinaries()
 /** Seed of the first generated module. Set another to search for new differences between engines. */
@@ -130,13 +133,24 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     },
   )
 
-  it('WSM-1 control: without instrumentation the V8 compilers disagree on the same modules', async () => {
-    const [liftoff, turbofan] = await Promise.all([
-      runGeneratedTasksInV8(V8_COMPILERS.liftoff, 100_000, 400, '--raw'),
-      runGeneratedTasksInV8(V8_COMPILERS.turbofan, 100_000, 400, '--raw'),
-    ])
-    expect(liftoff.size).toBe(400)
-    expect(findEngineDisagreements({ liftoff, turbofan }).length).toBeGreaterThan(0)
+  it('WSM-1 control: only instrumentation makes the V8 of 0.6.0 agree with the present one', async ({
+    skip,
+  }) => {
+    const reason = releasedVersionSkipReason()
+    if (reason !== undefined) skip(reason)
+    const { name, program } = nodePackage(process.platform, process.arch)
+    const node = join(installReleasedDependencies('0.6.0'), name, program)
+    const compare = async (isRaw: boolean): Promise<string[]> => {
+      const [liftoff, turbofan, present] = await Promise.all([
+        runGeneratedTasksInV8(V8_COMPILERS.liftoff, 100_000, 400, { isRaw, node }),
+        runGeneratedTasksInV8(V8_COMPILERS.turbofan, 100_000, 400, { isRaw, node }),
+        runGeneratedTasksInV8(V8_COMPILERS.turbofan, 100_000, 400, { isRaw }),
+      ])
+      expect(liftoff.size).toBe(400)
+      return findEngineDisagreements({ liftoff, turbofan, present })
+    }
+    expect((await compare(true)).length).toBeGreaterThan(0)
+    expect(await compare(false)).toEqual([])
   })
 
   /** Returns the digests of the results of all rounds, and the workload's final answer. */

@@ -2,7 +2,7 @@ import { grantForTest, testRegistry } from '@askee/consent/testing'
 import { systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createConsentRecording } from './models.ts'
 import type { TraceEvent, TraceRecording } from './replay.ts'
 
@@ -31,7 +31,7 @@ export async function recordConsentTraces(): Promise<TraceRecording> {
     'renew',
     'revoke',
   )
-  const walks = fc.sample(fc.array(act, { minLength: 20, maxLength: 20 }), { seed: 16, numRuns: 30 })
+  const walks = await fc.sample(fc.array(act, { minLength: 20, maxLength: 20 }), { seed: 16, numRuns: 30 })
   const traces: TraceEvent[][] = []
   for (const walk of walks) traces.push(await follow(walk))
   return createConsentRecording(traces)

@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   FRAGMENT_LOOKUP_PROTOCOL,
   FRAGMENT_LOOKUP_PROTOCOL_LIMITS,
@@ -22,7 +22,7 @@ const LIAR = 'liar'
  */
 export async function recordFragmentTraces(): Promise<TraceRecording> {
   const act = fc.constantFrom('wait', 'wait', 'wait', ...HOLDERS)
-  const walks = fc.sample(fc.array(act, { minLength: 30, maxLength: 30 }), { seed: 16, numRuns: 20 })
+  const walks = await fc.sample(fc.array(act, { minLength: 30, maxLength: 30 }), { seed: 16, numRuns: 20 })
   const traces: TraceEvent[][] = []
   for (const walk of walks)
     traces.push(await follow([...walk, 'die', 'wait', 'wait', 'wait', 'wait', 'wait']))

@@ -1,6 +1,6 @@
 import { subscribe } from 'node:diagnostics_channel'
 import type { Timestamp } from '@askee/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createGovernor, type ReportedReason } from '../../../packages/governor/src/index.ts'
 import { simulateDay } from '../../../packages/scenarios/src/day/scenario.ts'
@@ -73,7 +73,7 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
       source: fc.nat(3),
       act: fc.nat(3),
     })
-    const walks = fc.sample(fc.array(act, { minLength: 40, maxLength: 40 }), { seed: 16, numRuns: 50 })
+    const walks = await fc.sample(fc.array(act, { minLength: 40, maxLength: 40 }), { seed: 16, numRuns: 50 })
     const traces = walks.map(runGovernor)
     governor = new GovernorRecorder()
     simulateDay(16)

@@ -2,7 +2,7 @@ import { type NodeId, silentLogger, type TaskId } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   CORRECT_OUTPUT_DIGEST,
   type CrowdNodeBehavior,
@@ -88,7 +88,7 @@ export async function recordTrustStoreTrace(): Promise<TraceRecording> {
     judge: fc.nat(3),
     days: fc.nat(10),
   })
-  const walks = fc.sample(fc.array(act, { minLength: 60, maxLength: 60 }), { seed: 16, numRuns: 30 })
+  const walks = await fc.sample(fc.array(act, { minLength: 60, maxLength: 60 }), { seed: 16, numRuns: 30 })
   const traces: TraceEvent[][] = []
   for (const walk of walks) {
     const time = new VirtualTime()

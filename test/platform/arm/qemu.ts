@@ -13,9 +13,9 @@ const FOLDER = fileURLToPath(new URL('../../../node_modules/.cache/askee-arm64/'
 
 /** Returns what must be installed before the ARM test can run, or null if nothing is missing. */
 export function findMissingArmPrerequisite(): string | null {
-  return [QEMU, `${LIBRARIES}/lib/libstdc++.so.6`].every(existsSync)
+  return [QEMU, `${LIBRARIES}/lib/libstdc++.so.6`, `${LIBRARIES}/lib/libatomic.so.1`].every(existsSync)
     ? null
-    : 'apt-get install qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross'
+    : 'apt-get install qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross libatomic1-arm64-cross'
 }
 
 /** Installs ARM64 builds of Node and the native dependencies. Returns a script that runs `askee` on them. */

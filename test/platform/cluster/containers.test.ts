@@ -26,7 +26,7 @@ cgroups = "disabled"
 async function startBuildMachine(): Promise<Machine> {
   const base = await bootstrapDebian(
     'base.tar',
-    'nodejs npm ca-certificates passwd',
+    'nodejs npm libatomic1 ca-certificates passwd',
     '--customize-hook=chroot "$1" useradd --uid 1000 --create-home node',
     // The host may reach its package registry through a proxy.
     `--customize-hook=upload ${CERTIFICATES} ${CERTIFICATES}`,

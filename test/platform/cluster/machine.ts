@@ -27,7 +27,7 @@ export const ROOT = join(import.meta.dirname, '../../..')
 /** Caches the Debian systems. */
 const BUILD = join(toolchainCachePath(), 'debian-13')
 const PACKAGES =
-  'slurmctld slurmd slurm-client munge condor podman podman-compose aardvark-dns nftables buildah crun uidmap catatonit iproute2'
+  'slurmctld slurmd slurm-client munge condor podman podman-compose aardvark-dns nftables buildah crun uidmap catatonit iproute2 libatomic1'
 
 export const canStartMachine = process.getuid?.() === 0 && spawnSync('mmdebstrap', ['--version']).status === 0
 

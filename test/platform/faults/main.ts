@@ -114,7 +114,7 @@ async function runJob(job: string): Promise<void> {
 async function injectFaults(isDone: () => boolean): Promise<number> {
   const affected = new Set<string>()
   const faults: Promise<unknown>[] = []
-  for (const end = now() + Number(values.seconds); !isDone() && now() < end; ) {
+  for (const end = now() + Number(values.seconds); !isDone() && now() < end;) {
     await sleep(between(3, 12))
     const [kind, name] = [pick(kinds), pick([...agents.keys()])]
     if (affected.has(name)) continue

@@ -22,7 +22,7 @@ setpriv --reuid user --regid user --clear-groups "$@"; exit`
 
 /** Returns the cached archive of the system, without Node. */
 export function bootstrapStockSystem(): Promise<string> {
-  return bootstrapDebian('stock.tar', 'git ca-certificates libstdc++6 mount passwd procps')
+  return bootstrapDebian('stock.tar', 'git ca-certificates libstdc++6 libatomic1 mount passwd procps')
 }
 
 /** A minimal Debian with git, Node and npm, whose ordinary user has cloned this checkout's last commit. */

@@ -1,7 +1,7 @@
 /**
  * `npm run test:platform -- stock [PAIR…]`: tries the README's commands on a stock computer, with each pair of Node and npm.
  * - `--first`: only `npm ci && npm run simulate`.
- * - `--no-test`: leaves out `npm test`, which otherwise runs with the oldest pair.
+ * - `--no-test`: leaves out `npm test`, which otherwise runs with `node-26`.
  */
 import { parseArgs } from 'node:util'
 import { MINUTE } from '@askee/core/units'
@@ -9,12 +9,16 @@ import { canStartMachine } from '../cluster/machine.ts'
 import { StockComputer, type Versions } from './computer.ts'
 import { FIRST_STEPS, FURTHER_STEPS, SHELL_FUNCTIONS, type Step } from './steps.ts'
 
-/** Each Node has an npm that its release line has shipped. That of Node 24 is from before npm knew `allowScripts`. */
+/**
+ * Each Node has an npm that its release line has shipped. That of Node 24 is from before npm knew `allowScripts`. Those below 26
+ * are what users of 0.6.0 may have. They only start the Node that npm installs with Askee.
+ */
 const PAIRS: Readonly<Record<string, Versions>> = {
   'node-20': { node: '20.20.2', npm: '10.8.2' },
   'node-22': { node: '22.24.0', npm: '10.9.4' },
   'node-24': { node: '24.11.1', npm: '11.6.2' },
-  'npm-12': { node: '24.24.0', npm: '12.2.3' },
+  'node-26': { node: '26.15.1', npm: '11.21.3' },
+  'npm-12': { node: '26.15.1', npm: '12.2.3' },
 }
 
 const { values, positionals } = parseArgs({
@@ -27,7 +31,7 @@ if (!canStartMachine || positionals.some((name) => !Object.hasOwn(PAIRS, name)))
 }
 for (const [name, versions] of Object.entries(PAIRS)) {
   if (positionals.length > 0 && !positionals.includes(name)) continue
-  const tests = name === 'node-20' && !values['no-test'] ? [{ name: 'npm test', script: 'npm test' }] : []
+  const tests = name === 'node-26' && !values['no-test'] ? [{ name: 'npm test', script: 'npm test' }] : []
   console.log(`Node ${versions.node}, npm ${versions.npm}`)
   using computer = new StockComputer()
   await computer.install(versions)

@@ -72,7 +72,7 @@ function continuationOf(line: string, columns: number): string {
 export function splitUnits(line: string): string[] {
   const words = line.trimEnd().match(/ *[^ ]+/g) ?? []
   const units: string[] = []
-  for (let start = 0; start < words.length; ) {
+  for (let start = 0; start < words.length;) {
     const end = PROGRAM.test(words[start]?.trim() ?? '') ? endOfCommand(words, start) : start + 1
     units.push(words.slice(start, end).join(''))
     start = end

@@ -33,7 +33,7 @@ export interface ProfileScan extends Scan {
 /** Iterates over the rows of `select` in log order from index `from`, yielding to the event loop between pages. */
 async function* scanRows<Row>({ database, yielder }: Scan, select: string, from = 0) {
   const page = database.prepare(`${select} WHERE idx > ? ORDER BY idx LIMIT ${PAGE}`)
-  for (let after: number | undefined = from - 1; after !== undefined; ) {
+  for (let after: number | undefined = from - 1; after !== undefined;) {
     const rows = page.all(after) as (Row & { idx: number })[]
     for (const row of rows) yield row
     await yielder.spend(PAGE_UNITS)

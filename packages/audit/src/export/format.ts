@@ -114,7 +114,7 @@ export function splitExportFile(file: Uint8Array): { items: Uint8Array[]; end: U
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const items: Uint8Array[] = []
-  for (let at = EXPORT_MAGIC_BYTES.byteLength; at + FRAME_BYTES <= file.byteLength; ) {
+  for (let at = EXPORT_MAGIC_BYTES.byteLength; at + FRAME_BYTES <= file.byteLength;) {
     const kind = view.getUint8(at)
     const length = view.getUint32(at + 1)
     if (kind > END || length > (kind === END ? MAX_END_BYTES : MAX_EXPORT_ITEM_BYTES)) {

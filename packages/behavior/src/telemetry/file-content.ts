@@ -16,7 +16,7 @@ const CHUNK_BYTES = 64 * 1024
 export async function openContent(file: FileHandle): Promise<FileContent> {
   const { size, mtimeMs } = await file.stat()
   async function* stored(from: number): AsyncIterable<Uint8Array> {
-    for (let position = from; position < size; ) {
+    for (let position = from; position < size;) {
       const bytes = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - position))
       const { bytesRead } = await file.read(bytes, 0, bytes.byteLength, position)
       if (bytesRead === 0) return

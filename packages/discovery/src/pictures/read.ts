@@ -157,7 +157,7 @@ function jpegPixels(bytes: Uint8Array, maxPixels: number): Pixels {
 function scanJpeg(jpeg: Buffer): { scans: number; profile: Buffer | undefined; isRgb: boolean } {
   let [scans, isRgb] = [0, false]
   let profile: Buffer | undefined
-  for (let at = 2; at + 3 < jpeg.length; ) {
+  for (let at = 2; at + 3 < jpeg.length;) {
     const [first = 0, marker = 0, high = 0, low = 0] = jpeg.subarray(at, at + 4)
     const isMarker = first === 0xff && marker !== 0 && marker !== 0xff && (marker < 0xd0 || marker > 0xd7)
     if (isMarker && marker === 0xd9) break

@@ -38,7 +38,7 @@ export async function listZipEntries(path: string): Promise<ZipEntry[]> {
   if (end < 0) return []
   const directory = await read(tail.readUInt32LE(end + 16), Math.min(size, tail.readUInt32LE(end + 12)))
   const entries: ZipEntry[] = []
-  for (let at = 0; at + 46 <= directory.byteLength; ) {
+  for (let at = 0; at + 46 <= directory.byteLength;) {
     const nameEnd = at + 46 + directory.readUInt16LE(at + 28)
     const [offset, storedBytes] = [directory.readUInt32LE(at + 42), directory.readUInt32LE(at + 20)]
     entries.push({ name: directory.toString('utf8', at + 46, nameEnd), offset, storedBytes })

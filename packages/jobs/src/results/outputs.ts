@@ -219,7 +219,7 @@ export function writeResultFile(path: string, bytes: Uint8Array, options?: Write
 /** Yields a range of an open file. Each piece overwrites the previous one. */
 export function* readPieces(file: number, start: number, end: number): Generator<Uint8Array> {
   const buffer = new Uint8Array(Math.min(4 * MIB, end - start))
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const length = readSync(file, buffer, 0, Math.min(buffer.byteLength, end - at), at)
     if (length === 0) return
     yield buffer.subarray(0, length)

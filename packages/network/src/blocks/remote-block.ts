@@ -83,7 +83,7 @@ export class RemoteBlock {
     /** The pieces from `yielded` to `offset`, which are the beginning of a frame. */
     const pieces: Piece[] = []
     try {
-      for (let offset = start, yielded = start; offset < first.total; ) {
+      for (let offset = start, yielded = start; offset < first.total;) {
         const hasFirst = offset === 0 && (this.#maySlice || !first.isSlice)
         const piece = hasFirst ? first : await this.#next(offset)
         offset += piece.length

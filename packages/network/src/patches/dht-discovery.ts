@@ -50,6 +50,8 @@ export function limitAdvertisedPeers(
   }
   let emitted = 0
   network.safeDispatchEvent = (type, init) => {
+    // Askee looks up no providers, so nothing is stored about them.
+    if (type === 'provider') return false
     if (type !== 'peer') return dispatch(type, init)
     // kad-dht emits all peers of one response synchronously, before returning it.
     if (emitted === 0) queueMicrotask(() => (emitted = 0))

@@ -12,7 +12,7 @@ import { PeerRateLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 
 interface Handler {
-  handle(peer: PeerId, message: unknown): Promise<unknown>
+  handle(peer: PeerId, message: unknown, options: unknown): Promise<unknown>
 }
 
 /**
@@ -34,7 +34,7 @@ export function rateLimitDhtMessages(dht: KadDHT, offences: PeerPenalties, clock
   for (const [type, handler] of Object.entries(handlers)) {
     const costly = type === String(MessageType.PUT_VALUE)
     handlers[type] = {
-      async handle(peer, message) {
+      async handle(peer, message, options) {
         if (type === String(MessageType.ADD_PROVIDER)) {
           throw new AskeeError('mesh/refused', 'blocks are not announced')
         }
@@ -43,7 +43,7 @@ export function rateLimitDhtMessages(dht: KadDHT, offences: PeerPenalties, clock
           offences.penalize(from, RATE_LIMIT_EXCEEDED_PENALTY, 'more DHT messages than allowed')
           throw new AskeeError('mesh/rate-limited', 'slow down')
         }
-        return handler.handle(peer, message)
+        return handler.handle(peer, message, options)
       },
     }
   }

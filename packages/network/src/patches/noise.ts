@@ -57,18 +57,25 @@ function withKeyObjects(cipher: Cipher): Cipher {
 }
 
 /**
- * Combines all writes to a socket within one event loop tick into one system call. Without batching, each message takes four
- * writes in libp2p and two more for yamux's acknowledgement.
+ * Combines all writes to a socket within one event loop tick into one system call. Without batching, each message takes its own.
  */
 function batchWrites(socket: Socket): void {
   const write = socket.write.bind(socket)
+  // `writableCorked` does not tell, because @libp2p/tcp also corks the socket while it writes a message.
+  let isBatching = false
+  const flush = (): void => {
+    if (!isBatching) return
+    isBatching = false
+    socket.uncork()
+  }
   socket.write = (bytes: Uint8Array | string) => {
-    if (socket.writableCorked === 0) {
+    if (!isBatching) {
+      isBatching = true
       socket.cork()
-      setImmediate(() => socket.uncork())
+      setImmediate(flush)
     }
     write(bytes)
-    if (socket.writableLength >= BATCH_BYTES) socket.uncork()
+    if (socket.writableLength >= BATCH_BYTES) flush()
     // The socket's own limit is lower, so `drain` follows whenever this is false.
     return socket.writableLength < BATCH_BYTES
   }

@@ -80,7 +80,9 @@ interface DhtAudience {
 }
 
 interface DhtInternals {
-  readonly rpc: { handleMessage(from: PeerId, message: unknown): Promise<DhtResponse | undefined> }
+  readonly rpc: {
+    handleMessage(from: PeerId, message: unknown, options: unknown): Promise<DhtResponse | undefined>
+  }
 }
 
 /**
@@ -94,8 +96,8 @@ export function hidePrivateDhtAddresses(
 ): void {
   const { rpc } = dht as unknown as DhtInternals
   const handleMessage = rpc.handleMessage.bind(rpc)
-  rpc.handleMessage = async (from, message) => {
-    const response = await handleMessage(from, message)
+  rpc.handleMessage = async (from, message, options) => {
+    const response = await handleMessage(from, message, options)
     if (response?.closer === undefined) return response
     const asker = libp2p.getConnections(from).filter(isLocal)
     const isInRange: AddressFilter = (address) =>

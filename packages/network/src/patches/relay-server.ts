@@ -14,7 +14,7 @@ import {
 } from '../reach/defaults.ts'
 import type { RelayStats } from '../reach/relay-stats.ts'
 import { withDirectConnectionsFirst } from './components.ts'
-import { applyBackpressure, batchWindowUpdates, limitWindow } from './window-updates.ts'
+import { acknowledgeProgress, applyBackpressure, limitWindow } from './window-updates.ts'
 
 interface ConnectRequest {
   readonly connection: Connection
@@ -133,10 +133,10 @@ function meterCircuits(server: ServerInternals, maxCircuits: number): () => Omit
     }
     if (destination?.status !== 'open') return destination
     stats.circuitsOpened++
-    const outgoing = batchWindowUpdates(countSentBytes(destination))
+    const outgoing = acknowledgeProgress(countSentBytes(destination))
     const unwrap = stream.unwrap.bind(stream)
     stream.unwrap = () => {
-      const incoming = batchWindowUpdates(countSentBytes(unwrap()))
+      const incoming = acknowledgeProgress(countSentBytes(unwrap()))
       paceSender(incoming, outgoing)
       paceSender(outgoing, incoming)
       return incoming

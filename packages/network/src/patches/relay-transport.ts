@@ -3,7 +3,7 @@ import type { StreamHandler, TopologyFilter } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 import { MAX_PEERS_ON_PROBATION } from '../defaults.ts'
 import { withDirectConnectionsFirst, withoutRandomWalk } from './components.ts'
-import { batchWindowUpdates } from './window-updates.ts'
+import { acknowledgeProgress } from './window-updates.ts'
 
 /**
  * A filter that disables libp2p's relay discovery, because `createRelayRefresher` selects relays. If both tried to reserve, they
@@ -28,7 +28,7 @@ export function createRelayTransport(
       dial(address, Object.assign({ maxOutboundStreams: maxConnections }, options))
     const listener = transport as unknown as { onStop: StreamHandler }
     const { onStop } = listener
-    listener.onStop = (stream, connection) => onStop(batchWindowUpdates(stream), connection)
+    listener.onStop = (stream, connection) => onStop(acknowledgeProgress(stream), connection)
     return transport
   }
 }

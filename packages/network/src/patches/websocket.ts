@@ -16,9 +16,8 @@ import { withOverrides } from './components.ts'
 const MAX_MESSAGE_BYTES = 1024 * 1024
 /** An inbound socket that receives nothing for this long is closed. Live connections are pinged far more often. */
 const IDLE_INTERVAL_MS = 120_000
-/** Timeout of the TLS handshake and HTTP upgrade. Node's own timeouts do not apply to libp2p's HTTP server. */
+/** Timeout of each step before the WebSocket is open: the first byte, the TLS handshake and the HTTP upgrade. */
 export const WEBSOCKET_HANDSHAKE_TIMEOUT_MS = 15_000
-const ABNORMAL_CLOSURE = 1006
 const LOOPBACK = /^(127\.|::1$)/
 
 /** Members of the transport and its listener that are not part of libp2p's types. */
@@ -40,7 +39,8 @@ export function webSocketTransport(
   certificate: TlsCertificate | undefined,
 ): (components: WebSocketsComponents) => Transport {
   return (components) => {
-    const init = certificate === undefined ? {} : { https: certificate }
+    const tls = certificate === undefined ? {} : { https: certificate }
+    const init = { ...tls, inboundHandshakeTimeout: WEBSOCKET_HANDSHAKE_TIMEOUT_MS }
     const transport = webSockets(init)(components) as Transport & TransportInternals
     transport._connect = async (address, { signal }) =>
       dial(address, toConnectOptions(address, policy, signal))
@@ -66,7 +66,8 @@ async function dial(address: Multiaddr, options: ConnectOptions): Promise<WebSoc
     maxPayload: MAX_MESSAGE_BYTES,
   })
   websocket.binaryType = 'arraybuffer'
-  prepare(websocket)
+  // Without a listener, a malformed frame would crash the process.
+  websocket.on('error', () => websocket.terminate())
   try {
     await once(websocket, 'open', { signal })
     return websocket
@@ -77,17 +78,6 @@ async function dial(address: Multiaddr, options: ConnectOptions): Promise<WebSoc
     if (status === undefined) throw error
     throw new ConnectError('not-websocket', `${url.host} answers with HTTP ${status}, not with a WebSocket`)
   }
-}
-
-/**
- * Works around two bugs in @libp2p/websockets:
- * - A malformed frame crashes the process, because the socket has no error listener.
- * - Aborting a connection uses a reserved close code, so `close` throws and the socket stays open.
- */
-function prepare(websocket: WebSocket): void {
-  websocket.on('error', () => websocket.terminate())
-  const close = websocket.close.bind(websocket)
-  websocket.close = (code, data) => (code === ABNORMAL_CLOSURE ? websocket.terminate() : close(code, data))
 }
 
 /**
@@ -108,32 +98,12 @@ function harden(listener: Listener & ListenerInternals): Listener {
   // A failed accept loses only that connection. libp2p removes its error listener once the port is bound.
   listener.server.on('error', () => {})
   listener.wsServer.options.maxPayload = MAX_MESSAGE_BYTES
-  /** Sockets that have not completed the WebSocket upgrade, keyed by address because TLS wraps the socket object. */
-  const pending = new Map<string, Socket>()
-  const keyOf = (socket: Socket): string =>
-    `${socket.localAddress} ${socket.remoteAddress} ${socket.remotePort}`
-  listener.server.on('connection', (socket) => {
-    const key = keyOf(socket)
-    pending.set(key, socket)
-    const cancel = systemTimers.after(WEBSOCKET_HANDSHAKE_TIMEOUT_MS, () => pending.get(key)?.destroy())
-    socket.once('close', () => {
-      cancel()
-      if (pending.get(key) === socket) pending.delete(key)
-    })
-    closeWhenIdle(socket)
-  })
-  // libp2p does not close a socket that has sent nothing, but waits for it.
-  const close = listener.close.bind(listener)
-  listener.close = () => {
-    for (const socket of pending.values()) socket.destroy()
-    return close()
-  }
+  listener.server.on('connection', closeWhenIdle)
   const accept = listener.onWsServerConnection.bind(listener)
   listener.onWsServerConnection = (websocket, request) => {
-    pending.delete(keyOf(request.socket))
-    prepare(websocket)
-    const socket = { remoteAddress: clientAddress(request), remotePort: request.socket.remotePort }
-    accept(websocket, Object.create(request, { socket: { value: socket } }))
+    // The socket must stay the same object, because libp2p finds the handshake's timer by it.
+    Object.defineProperty(request.socket, 'remoteAddress', { value: clientAddress(request) })
+    accept(websocket, request)
   }
   return listener
 }

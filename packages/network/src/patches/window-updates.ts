@@ -1,24 +1,38 @@
 import type { Stream } from '@libp2p/interface'
 
-/** An eighth of yamux's smallest window, so that a sender never has to wait for an update that is held back. */
-const MIN_UPDATE_BYTES = 32 * 1024
+/** A receiver answers at least once for this many bytes. */
+const PROGRESS_BYTES = 32 * 1024
+/** The type of yamux's frame. */
+const WINDOW_UPDATE = 1
 
 /** Members of a yamux stream. Streams of other multiplexers lack them. */
 interface YamuxInternals {
   recvWindow: number
   maxStreamWindowSize: number
   readonly recvWindowCapacity: number
+  readonly streamId: number
+  sendFrame(header: { type: number; flag: number; streamID: number; length: number }): void
   onData(data: { readonly byteLength: number }): void
   sendWindowUpdate?(): void
 }
 
-/** Makes an open stream acknowledge small messages together. yamux answers each with a window update, which doubles the packets. */
-export function batchWindowUpdates(stream: Stream): Stream {
+/**
+ * Makes a stream show its sender that data is arriving, with window updates that grant nothing. yamux itself is silent until half
+ * of the window is used. On a slow line, the sender would take that for a dead connection, because its ping waits behind the data.
+ */
+export function acknowledgeProgress(stream: Stream): Stream {
   const internals = stream as unknown as YamuxInternals
   const send = internals.sendWindowUpdate?.bind(stream)
   if (send === undefined) return stream
+  let acknowledged = internals.recvWindowCapacity
   internals.sendWindowUpdate = () => {
-    if (internals.recvWindow - internals.recvWindowCapacity >= MIN_UPDATE_BYTES) send()
+    send()
+    const capacity = internals.recvWindowCapacity
+    if (capacity > acknowledged) acknowledged = capacity
+    else if (acknowledged - capacity >= PROGRESS_BYTES) {
+      acknowledged = capacity
+      internals.sendFrame({ type: WINDOW_UPDATE, flag: 0, streamID: internals.streamId, length: 0 })
+    }
   }
   return stream
 }

@@ -55,7 +55,7 @@ function decodeFields(bytes: Uint8Array = new Uint8Array()): {
 } {
   const numbers = new Map<number, number>()
   const nested: [field: number, bytes: Uint8Array][] = []
-  for (let rest = bytes; rest.byteLength > 0; ) {
+  for (let rest = bytes; rest.byteLength > 0;) {
     const [tag, afterTag] = readVarint(rest)
     const [value, afterValue] = readVarint(afterTag)
     rest = afterValue

@@ -19,8 +19,8 @@ export function toRecordDatastoreKey(dhtKey: Uint8Array): Key {
 const PROVIDER_PREFIX = '/dht/provider/'
 
 /**
- * libp2p's in-memory datastore, with the checks that kad-dht omits. An older record cannot replace a newer one
- * (js-libp2p#3377), only Askee's namespace is accepted, and records and peers are capped. Provider records are refused,
+ * libp2p's in-memory datastore, with the checks that kad-dht omits. A record is replaced only by a higher
+ * sequence, only Askee's namespace is accepted, and records and peers are capped. Provider records are refused,
  * because they would reveal who has a block.
  */
 export class ValidatingDhtDatastore extends BaseDatastore {

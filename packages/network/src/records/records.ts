@@ -55,11 +55,16 @@ export async function storeRecord(
   signal: AbortSignal,
 ): Promise<number> {
   const confirmed = new Set<string>()
-  for await (const event of dht.put(key, bytes, { signal })) {
-    if (event.name !== 'PEER_RESPONSE' || event.messageName !== 'PUT_VALUE') continue
-    if (event.record !== undefined && bytesEqual(event.record.value, bytes)) {
-      confirmed.add(event.from.toString())
+  try {
+    for await (const event of dht.put(key, bytes, { signal })) {
+      if (event.name !== 'PEER_RESPONSE' || event.messageName !== 'PUT_VALUE') continue
+      if (event.record !== undefined && bytesEqual(event.record.value, bytes)) {
+        confirmed.add(event.from.toString())
+      }
     }
+  } catch (error) {
+    if ((error as Error).name !== 'StaleRecordError') throw error
+    throw new AskeeError('mesh/stale-record', 'this node stores a newer version', {}, { cause: error })
   }
   return confirmed.size
 }

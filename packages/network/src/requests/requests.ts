@@ -19,7 +19,7 @@ import { dialPeer } from '../dial-peer.ts'
 import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
 import { joinLengthPrefixes } from '../patches/webrtc-messages.ts'
-import { batchWindowUpdates, limitWindow } from '../patches/window-updates.ts'
+import { acknowledgeProgress, limitWindow } from '../patches/window-updates.ts'
 import { isDirect } from '../reach/addresses.ts'
 import { mayCarry } from '../reach/limited-relays.ts'
 import { limitedRelayError, type PathTracker } from '../reach/path-tracker.ts'
@@ -78,7 +78,7 @@ export class RequestService {
       const from = connection.remotePeer.toString() as NodeId
       const abortAll = serveRequestStream(from, stream, this.#components, this.#quota)
       this.#inbound.add(abortAll)
-      batchWindowUpdates(stream)
+      acknowledgeProgress(stream)
       joinLengthPrefixes(stream)
       // A paused stream is aborted if the peer's window is larger than its buffer.
       limitWindow(stream, stream.maxReadBufferLength)
@@ -232,7 +232,7 @@ export class RequestService {
       if (stream.status !== 'open') throw new Error('the connection was closed')
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
-      batchWindowUpdates(stream)
+      acknowledgeProgress(stream)
       joinLengthPrefixes(stream)
       this.#components.failover.follow(connection, stream)
       const channel = new RequestChannel(to, stream, this.#components.offences, this.#components.timers)

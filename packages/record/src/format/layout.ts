@@ -163,7 +163,7 @@ function measureRecord(head: Buffer, left: number): { kind: number; framed: numb
 async function readOutputFrame(data: StoredBytes): Promise<Uint8Array | undefined> {
   let frame = Buffer.allocUnsafe(64)
   let length = 0
-  for (let at = 0; at < data.size; ) {
+  for (let at = 0; at < data.size;) {
     const head = asBuffer(await data.read(at, 9))
     const record = orUndefined(() => measureRecord(head, data.size - at))
     if (record === undefined || length + record.framed > MAX_FRAME_BYTES) return undefined
@@ -182,7 +182,7 @@ async function readOutputFrame(data: StoredBytes): Promise<Uint8Array | undefine
  */
 export async function withExitCode(layout: Layout, data: StoredBytes): Promise<Layout> {
   let exitCode: number | undefined
-  for (let at = 0; at < data.size; ) {
+  for (let at = 0; at < data.size;) {
     const head = asBuffer(await data.read(at, 9))
     const record = orUndefined(() => measureRecord(head, data.size - at))
     if (record === undefined) return layout
@@ -195,7 +195,7 @@ export async function withExitCode(layout: Layout, data: StoredBytes): Promise<L
 function parseOutput(frame: Buffer, size: number): Layout {
   function* records() {
     let from = 0
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const record = measureRecord(frame.subarray(from), size - at)
       at += record.framed
       yield { ...record, from, at }

@@ -172,7 +172,7 @@ function createImageHash(): { update(bytes: Uint8Array): void; digest(encoding: 
   let [chunk, filled] = [createHash('sha256'), 0]
   return {
     update(bytes) {
-      for (let at = 0; at < bytes.byteLength; ) {
+      for (let at = 0; at < bytes.byteLength;) {
         const part = bytes.subarray(at, at + IMAGE_CHUNK_BYTES - filled)
         chunk.update(part)
         at += part.byteLength

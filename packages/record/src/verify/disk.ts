@@ -13,7 +13,7 @@ export function openRange(
     size,
     async read(offset, length) {
       const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, size - offset)))
-      for (let at = 0; at < bytes.byteLength; ) {
+      for (let at = 0; at < bytes.byteLength;) {
         const count = use((file) => readSync(file, bytes, at, bytes.byteLength - at, start + offset + at))
         if (count === 0) throw invalidRecord('a file was changed while it was read')
         at += count

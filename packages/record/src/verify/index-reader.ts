@@ -65,7 +65,7 @@ export async function* readIndex(
     const path = indexPath(number)
     const bytes = await readWhole(files, path)
     if (digestOf(bytes) !== digest) onChanged(path)
-    for (let at = 0; at < bytes.byteLength; ) {
+    for (let at = 0; at < bytes.byteLength;) {
       const end = bytes.indexOf('\n', at) + 1 || bytes.byteLength
       yield parseJson(path, bytes.toString('utf8', at, end), lineSchemaOf(version))
       at = end

@@ -47,7 +47,7 @@ export class ValuesFile {
     const order = Uint32Array.from(positions.keys()).sort(
       (a, b) => (positions[a] as number) - (positions[b] as number) || a - b,
     )
-    for (let next = 0; next < order.length; ) {
+    for (let next = 0; next < order.length;) {
       /** For each task in the window, the offset of each of its lines there. */
       const wanted = new Map<number, Map<number, number>>()
       const start = next

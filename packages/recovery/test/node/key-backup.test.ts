@@ -15,7 +15,7 @@ import {
   signIdentityRevocation,
 } from '@askee/keys'
 import { createVault, openDatabase, openGenerationsFile, VAULT_MIGRATIONS } from '@askee/store'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { backUpSecrets, restoreKeyBackup } from '../../src/node/key-backup.ts'
 
@@ -113,7 +113,7 @@ describe('a key backup', () => {
       how: fc.constantFrom('flip', 'cut'),
     })
     await fc.assert(
-      fc.asyncProperty(change, async ({ at, by, how }) => {
+      fc.property(change, async ({ at, by, how }) => {
         const changed = how === 'cut' ? backup.slice(0, at) : Uint8Array.from(backup)
         if (how === 'flip') changed[at] = (changed[at] as number) ^ by
         const init = { dataDirectory, deviceKey: software, backup: changed, passphrase: PASSPHRASE }

@@ -32,7 +32,7 @@ export function openEvidence({ database, ctx }: Services, id: CampaignId): Campa
     loweredF: (readRecord('campaign') as Partial<CoordinatorState>).lowered?.f,
     task: (index) => describeTask(fromStoredTask(readRecord(`task/${index}`))),
     *receipts() {
-      for (let after: string | undefined = ''; after !== undefined; ) {
+      for (let after: string | undefined = ''; after !== undefined;) {
         const page = selectReceipts.all(id, after) as { digest: string; document: Uint8Array }[]
         for (const { document } of page) yield Uint8Array.from(document)
         after = page.at(-1)?.digest

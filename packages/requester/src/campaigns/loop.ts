@@ -153,7 +153,7 @@ export class CoordinatorLoop {
     const { log, timers } = this.#components
     const hasBacklog = this.#dirty.size > 0
     this.#isWriting = true
-    for (let isOnDisk = false; !isOnDisk; ) {
+    for (let isOnDisk = false; !isOnDisk;) {
       try {
         await log.synced()
         isOnDisk = true

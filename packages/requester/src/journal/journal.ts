@@ -161,7 +161,7 @@ export function createJournal(database: Database): Journal {
     value === undefined ? undefined : new Uint8Array(value as Uint8Array)
 
   function* recordsOf(id: CampaignId): Generator<StateRecord[]> {
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = selectRecords.all(id, after) as StateRecord[]
       const last = page.at(-1)
       if (last === undefined) return
@@ -290,7 +290,7 @@ export function createJournal(database: Database): Journal {
         const dropSome = database.transaction((digests: readonly Digest[]) => {
           for (const digest of digests) drop.run(campaign, digest)
         })
-        for (let after = ''; ; ) {
+        for (let after = ''; ;) {
           const page = select.all(campaign, after) as { digest: Digest; kind: unknown }[]
           dropSome(
             page.filter(({ digest, kind }) => !isKept[table](digest, kind)).map(({ digest }) => digest),

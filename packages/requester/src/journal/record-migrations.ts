@@ -43,7 +43,7 @@ export function upgradeRecords(database: Database): void {
   for (const row of campaigns as { id: string; config: string }[]) {
     const config = upgradeConfig(JSON.parse(row.config))
     putConfig.run(JSON.stringify(config), row.id)
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page = select.all(row.id, after) as { key: string; value: string }[]
       for (const { key, value } of page) {
         const [kind, id] = key.split('/')

@@ -145,7 +145,7 @@ class Crowd {
     this.#lies.clear()
     this.#outputs.clear()
     for (const node of this.#nodes) this.#feed(this.#offer(node))
-    for (let sweep = this.#now; this.#state.phase === 'running'; ) {
+    for (let sweep = this.#now; this.#state.phase === 'running';) {
       const next = this.#scheduled.reduce<ScheduledEvent | undefined>(
         (a, b) => (a && a.at <= b.at ? a : b),
         undefined,

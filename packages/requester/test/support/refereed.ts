@@ -24,7 +24,7 @@ function answerOf(node: string): string {
 
 /** Reveals every lease that was asked for. */
 export function revealAll(driver: CoordinatorDriver, answer = answerOf): void {
-  for (let asked = true; asked; ) {
+  for (let asked = true; asked;) {
     const leases = [...driver.state.leases.values()].filter(({ stage }) => stage === 'asked')
     for (const { id, node, task } of leases) driver.reveal({ lease: id, node, task }, answer(node))
     asked = leases.length > 0

@@ -1,6 +1,6 @@
 import type { Fuel } from '@askee/core'
 import { withPauseAtFuel } from '@askee/wasm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeTaskCheckpoint, extractCheckpointState } from '../checkpoint.ts'
 import type { Checkpoint, ExecutionOutcome, Executor } from '../executor.ts'
@@ -125,7 +125,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
     let interruptions = 0
     const delays = fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 3 })
     await fc.assert(
-      fc.asyncProperty(delays, async (pieces) => {
+      fc.property(delays, async (pieces) => {
         const { outcome, seen } = await runInPieces(executor, module, [0, ...pieces])
         interruptions += seen.length
         expect(formatOutcome(outcome)).toBe(whole)
@@ -183,7 +183,7 @@ export function registerStepwiseTaskTests(executor: Executor): void {
     }
     const offsets = fc.nat(checkpoint.byteLength - 1)
     await fc.assert(
-      fc.asyncProperty(offsets, fc.integer({ min: 1, max: 255 }), (at, change) =>
+      fc.property(offsets, fc.integer({ min: 1, max: 255 }), (at, change) =>
         expectRefused(checkpoint.with(at, checkpoint[at]! ^ change)),
       ),
       { numRuns: 20 },

@@ -13,17 +13,18 @@ export const V8_COMPILERS = {
 } as const
 
 /**
- * Runs the tasks generated from `count` seeds, starting at `first`, in one V8 process with these flags. `--raw` skips
+ * Runs the tasks generated from `count` seeds, starting at `first`, in one V8 process with these flags. `isRaw` skips
  * instrumentation.
  */
 export async function runGeneratedTasksInV8(
   flags: readonly string[],
   first: number,
   count: number,
-  ...options: readonly '--raw'[]
+  { isRaw = false, node = process.execPath }: { isRaw?: boolean; node?: string } = {},
 ): Promise<Map<number, string>> {
+  const options = isRaw ? ['--raw'] : []
   const args = [`--stack-size=${V8_STACK_KB}`, ...flags, SCRIPT, String(first), String(count), ...options]
-  const { stdout } = await run(process.execPath, args, { maxBuffer: 1 << 30 })
+  const { stdout } = await run(node, args, { maxBuffer: 1 << 30 })
   const lines = stdout.trim().split('\n')
   return new Map(
     lines.map((line) => [Number(line.slice(0, line.indexOf(' '))), line.slice(line.indexOf(' ') + 1)]),

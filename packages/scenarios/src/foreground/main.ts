@@ -51,7 +51,7 @@ process.send?.('ready')
 async function measure({ foreground, blocks }: MeasurementRequest): Promise<number[][]> {
   const run = async (duration: number): Promise<number[]> => {
     const times: number[] = []
-    for (const end = performance.now() + duration; performance.now() < end; )
+    for (const end = performance.now() + duration; performance.now() < end;)
       times.push(await iterations[foreground]())
     return times
   }

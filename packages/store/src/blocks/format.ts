@@ -42,7 +42,7 @@ export const plaintextBlockFormat: BlockFormat = {
   },
   async *read(file, _digest, offset, length) {
     const end = offset + length
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const piece = await readFully(file, new Uint8Array(Math.min(READ_CHUNK_BYTES, end - at)), at)
       if (piece.byteLength === 0) return
       yield piece

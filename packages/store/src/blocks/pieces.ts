@@ -40,7 +40,7 @@ export async function* splitStream(pieces: ByteChunkStream, size: number): Async
   let length = 0
   let isEmpty = true
   for await (const piece of pieces) {
-    for (let at = 0; at < piece.byteLength; ) {
+    for (let at = 0; at < piece.byteLength;) {
       const part = piece.subarray(at, at + size - length)
       pending.push(part)
       length += part.byteLength

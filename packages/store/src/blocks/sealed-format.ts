@@ -67,7 +67,7 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
       const context = contextOf(digest, size)
       const end = Math.min(size, offset + length)
       let buffer: Buffer | undefined
-      for (let at = offset; at < end || (size === 0 && at === 0); ) {
+      for (let at = offset; at < end || (size === 0 && at === 0);) {
         const first = Math.floor(at / CHUNK_BYTES)
         const count = Math.min(CHUNKS_AT_ONCE, Math.floor(Math.max(end - 1, 0) / CHUNK_BYTES) - first + 1)
         const position = HEADER_BYTES + first * SEALED_CHUNK_BYTES

@@ -70,7 +70,7 @@ export function digestOfFile(path: string): { bytes: number; sha256: string } {
   const hash = createHash('sha256')
   const piece = new Uint8Array(READ_BYTES)
   return withDescriptor(openSync(path, 'r'), (file) => {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const length = readSync(file, piece, 0, READ_BYTES, null)
       if (length === 0) return { bytes, sha256: hash.digest('hex') }
       hash.update(piece.subarray(0, length))

@@ -49,7 +49,7 @@ export function createOpcodeFilter(...wanted: number[]): OpcodeFilter {
 function skipUnwanted(reader: ByteReader, filter: OpcodeFilter): void {
   const { bytes, end } = reader
   let start = reader.pos
-  for (let next = start; next < end; ) {
+  for (let next = start; next < end;) {
     start = next
     let immediates = filter[bytes[next++]!]!
     // An access that names its memory has a third immediate.

@@ -25,7 +25,7 @@ export function extractCustomSectionRecords(
       rest.range(module, offset, end)
       continue
     }
-    for (const reader = new ByteReader(module, start + prefix.length, end); !reader.atEnd; ) {
+    for (const reader = new ByteReader(module, start + prefix.length, end); !reader.atEnd;) {
       const length = reader.u32()
       records.push(module.subarray(reader.pos, reader.pos + length))
       reader.skip(length)

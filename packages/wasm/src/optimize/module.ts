@@ -52,7 +52,7 @@ export function replaceBodies(
   let index = importedFunctions
   for (const chunk of module.code) {
     let copied = 0
-    for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
+    for (const reader = new ByteReader(chunk); !reader.atEnd;) {
       const [start, body] = [reader.pos, bodies.get(index++)]
       reader.skip(reader.u32())
       if (body === undefined) continue

@@ -24,7 +24,7 @@ export function findBranchHints(code: readonly Uint8Array[], firstFunction: numb
   const out = new ByteWriter(Math.ceil(totalLength(code) / 4))
   let [index, count] = [firstFunction, 0]
   for (const chunk of code) {
-    for (const bodies = new ByteReader(chunk); !bodies.atEnd; ) {
+    for (const bodies = new ByteReader(chunk); !bodies.atEnd;) {
       const length = bodies.u32()
       if (writeEntry(out, index++, chunk.subarray(bodies.pos, bodies.pos + length))) count++
       bodies.skip(length)
@@ -45,7 +45,7 @@ export function replaceBranchHints(
     while (replaced.length > 0 && replaced.at(-1)![0] <= last)
       if (writeEntry(out, ...replaced.pop()!)) count++
   }
-  for (const reader = new ByteReader(entries); !reader.atEnd; ) {
+  for (const reader = new ByteReader(entries); !reader.atEnd;) {
     const [start, index] = [reader.pos, reader.u32()]
     for (let numbers = 3 * reader.u32(); numbers > 0; numbers--) reader.u32()
     writeReplaced(index)

@@ -25,7 +25,7 @@ export function analyzeLiveness(lowered: LoweredFunction, spend: (work: number) 
   const live = emptyLocalSet(locals.length)
   let edges = 0
   for (const { action } of controls) edges += action.kind === 'br-table' ? action.labels.length : 1
-  for (let isGrowing = true; isGrowing; ) {
+  for (let isGrowing = true; isGrowing;) {
     spend(edges * live.length + accesses.length)
     isGrowing = false
     clear(live)

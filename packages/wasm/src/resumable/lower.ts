@@ -104,7 +104,7 @@ class Lowering {
     hoist(this.#top, this.#top.before)
     /** While unreachable code is being skipped, the nesting depth of its block; otherwise 0. */
     let deadAt = 0
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       this.#passStraightCode(deadAt === 0)
       const offset = body.reader.pos
       const opcode = body.context.bytes[offset] as number

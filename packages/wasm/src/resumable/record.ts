@@ -62,7 +62,7 @@ export function decodeConversionRecord(record: Uint8Array): {
       maxOutputLength,
       chunkSize: maxOutputLength + 64,
     })
-    for (const entries = new ByteReader(replaced); !entries.atEnd; )
+    for (const entries = new ByteReader(replaced); !entries.atEnd;)
       bodies.set(entries.u32(), readSized(entries, replaced))
   }
   return { counts, bodies }

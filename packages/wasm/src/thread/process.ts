@@ -15,7 +15,7 @@ const WATCHER = `try { require('node:fs').readSync(0, Buffer.alloc(1)) } finally
 const [length, options = ''] = process.argv.slice(2)
 setPriority(constants.priority.PRIORITY_LOW)
 const module = new Uint8Array(Number(length))
-for (let at = 0; at < module.byteLength; ) {
+for (let at = 0; at < module.byteLength;) {
   const count = readSync(0, module.subarray(at))
   if (count === 0) process.exit(1)
   at += count

@@ -47,7 +47,7 @@ export class ProgramDownload {
       if (progress.totalBytes > 0 && from === this.#requester) maxBytes = progress.totalBytes
       tracked.onProgress(progress)
     }
-    for (let next = this.#requester; ; ) {
+    for (let next = this.#requester; ;) {
       from = next
       next = this.#requester
       const ended = new AbortController()

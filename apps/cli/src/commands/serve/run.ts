@@ -157,7 +157,7 @@ async function runAsService(options: ServeOptions): Promise<void> {
   startService()
   printNote(`Waiting for the server${usesAcme(options) ? ' and its certificate' : ''}`)
   const deadline = systemClock.monotonic() + SERVICE_START_TIMEOUT_MS
-  for (let isReady = false; !isReady; ) {
+  for (let isReady = false; !isReady;) {
     isReady =
       !isAwaitingCertificate(options) &&
       (await createClient(options)
