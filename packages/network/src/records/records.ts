@@ -64,7 +64,7 @@ export async function storeRecord(
     }
   } catch (error) {
     if ((error as Error).name !== 'StaleRecordError') throw error
-    throw new AskeeError('mesh/stale-record', 'this node stores a newer version', {}, { cause: error })
+    throw new AskeeError('mesh/stale-record', 'this computer stores a newer version', {}, { cause: error })
   }
   return confirmed.size
 }
