@@ -13,7 +13,11 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion } from '../../fixtures/released.ts'
+import {
+  buildReleasedVersion,
+  installReleasedNode,
+  releasedVersionSkipReason,
+} from '../../fixtures/released.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -23,7 +27,8 @@ const PROGRAMS = globSync('*/*', { cwd: FOLDER }).sort()
 const INTERPRETERS: Readonly<Record<string, string>> = {
   '.sh': 'bash',
   '.py': 'python3',
-  '.mts': process.execPath,
+  // The manual of 0.6.0 told these programs to use its Node.
+  '.mts': releasedVersionSkipReason() === undefined ? installReleasedNode() : process.execPath,
 }
 
 it('OPS-7 the current version has programs', () => {

@@ -1,10 +1,8 @@
-import { join } from 'node:path'
 import { digestOf } from '@askee/core'
 import { chooseCaseCount } from '@askee/core/testing'
 import { instrument, lowerModule, resultDigest } from '@askee/wasm'
 import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { nodePackage } from '../../../apps/cli/bin/node-package.js'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -26,7 +24,7 @@ import {
 import { formatTwoColumns, OutcomeTally } from '../../../packages/sandbox/test/support/tally.ts'
 import { runGeneratedTasksInV8, V8_COMPILERS } from '../../../packages/sandbox/test/support/v8-compilers.ts'
 import { compileWat, generateThrowingTask } from '../../../packages/wasm/test/support/exceptions.ts'
-import { installReleasedDependencies, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { installReleasedNode, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const binaries = locateNativeBinaries()
 /** Seed of the first generated module. Set another to search for new differences between engines. */
@@ -138,8 +136,7 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
   }) => {
     const reason = releasedVersionSkipReason()
     if (reason !== undefined) skip(reason)
-    const { name, program } = nodePackage(process.platform, process.arch)
-    const node = join(installReleasedDependencies('0.6.0'), name, program)
+    const node = installReleasedNode()
     const compare = async (isRaw: boolean): Promise<string[]> => {
       const [liftoff, turbofan, present] = await Promise.all([
         runGeneratedTasksInV8(V8_COMPILERS.liftoff, 100_000, 400, { isRaw, node }),
