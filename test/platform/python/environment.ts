@@ -19,7 +19,8 @@ export class PythonEnvironment {
     const at = (name: string): string => join(directory, name)
     // Building leaves files next to the sources.
     cpSync(PYTHON_PACKAGE_DIRECTORY, at('package'), { recursive: true })
-    execFileSync('python3', ['-m', 'venv', at('venv')])
+    // This folder's `.python-version` selects 3.14, because onnxruntime, scikit-image and h5py have no build for 3.15 yet.
+    execFileSync('python3', ['-m', 'venv', at('venv')], { cwd: import.meta.dirname })
     const own = at(extra === undefined ? 'package' : `package[${extra}]`)
     this.install([own, ...packages])
     mkdirSync(at('home'))
