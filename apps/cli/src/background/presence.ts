@@ -1,5 +1,15 @@
 /** What a running agent maintains in its data directory for commands: the record of its process, and a bounded log. */
-import { closeSync, constants, fstatSync, openSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs'
 import { isAbsolute, join, resolve } from 'node:path'
 import {
   AGENT_LOG_FILE,
@@ -58,10 +68,13 @@ export function announcePresence(
       // Root's data may be in the folder of a user, who could have put a link here.
       const descriptor = openSync(path, O_WRONLY | O_CREAT | O_NOFOLLOW, 0o600)
       orUndefined(() => {
-        // Spaces cover a longer record. If the file were emptied first, `askee stop` could take the agent for gone.
-        const bytes = Buffer.from(JSON.stringify({ ...record, phase: current }))
-        const rest = Math.max(0, fstatSync(descriptor).size - bytes.byteLength)
-        writeSync(descriptor, Buffer.concat([bytes, Buffer.alloc(rest, ' ')]))
+        // The record is overwritten in place, with the same length in every phase. If `askee stop` read an empty file, it
+        // would report that the agent has stopped.
+        const padding = ' '.repeat('stopping'.length - current.length)
+        ftruncateSync(
+          descriptor,
+          writeSync(descriptor, JSON.stringify({ ...record, phase: current }) + padding),
+        )
       })
       closeSync(descriptor)
     })
