@@ -70,8 +70,8 @@ interface Upgrading {
 }
 
 /**
- * Wraps the WebRTC transport to reject an inbound connection whose dialer has given up. @libp2p/webrtc mistakes the end of
- * signaling for success, and libp2p would then prefer the dead connection to the working relayed one.
+ * Wraps the WebRTC transport to reject an inbound connection that is not established, because libp2p would prefer it to the
+ * working relayed one. It also gives the handshake more time.
  */
 export const withoutFailedWebRTCConnections = overriding(({ upgrader }: Upgrading) => {
   const upgradeInbound = async (

@@ -57,11 +57,11 @@ function withKeyObjects(cipher: Cipher): Cipher {
 }
 
 /**
- * Combines all writes to a socket within one event loop tick into one system call. Without batching, each message takes its own.
+ * Combines all writes to a socket within one event loop tick into one system call. Without batching, each message needs one.
  */
 function batchWrites(socket: Socket): void {
   const write = socket.write.bind(socket)
-  // `writableCorked` does not tell, because @libp2p/tcp also corks the socket while it writes a message.
+  // `socket.writableCorked` cannot replace this flag, because @libp2p/tcp also corks the socket during each message.
   let isBatching = false
   const flush = (): void => {
     if (!isBatching) return
