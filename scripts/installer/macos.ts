@@ -21,10 +21,7 @@ import { notarizeDiskImage, signMacosApp } from './signing.ts'
 type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
 
 const DISK_IMAGE_ATTEMPTS = 10
-/**
- * Node 26 needs macOS 13.5. The WebRTC library for Apple silicon is built for 14, which all those Macs can run. That for Intel
- * is built for 26, which most cannot, so they may have to use relays.
- */
+/** Node 26 needs macOS 13.5. Every Mac with Apple silicon can run 14. */
 const MINIMUM_VERSIONS = { arm64: '14.0', x64: '13.5' }
 const INFO = {
   CFBundleIdentifier: APP_ID,
