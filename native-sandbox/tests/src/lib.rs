@@ -1,5 +1,8 @@
 //! Test helpers: a minimal warden client, which also illustrates PROTOCOL.md, and builders of test modules.
 
+mod bomb;
+
+pub use bomb::compile_bomb;
 pub use wat;
 
 use std::collections::VecDeque;
@@ -255,22 +258,6 @@ pub fn module(body: &str) -> Vec<u8> {
 /// Builds a module whose `run` function consists of `instructions`.
 pub fn run(instructions: &str) -> Vec<u8> {
     module(&format!(r#"(func (export "run") {instructions})"#))
-}
-
-/// Builds a small module that takes seconds and more than 64 MiB to compile: it has long functions
-/// with many live values.
-pub fn compile_bomb() -> Vec<u8> {
-    const LOCALS: usize = 400;
-    let mut body = String::new();
-    for at in 0..20_000 {
-        let [a, b, c] = [at * 7, at * 13 + 1, at * 29 + 2].map(|index| index % LOCALS);
-        body += &format!("local.get {a} local.get {b} i64.mul local.get {c} i64.xor local.set {a}\n");
-        if at % 8 == 0 {
-            body += &format!("(if (i64.eqz (local.get {c})) (then (local.set {c} (local.get {b}))))\n");
-        }
-    }
-    let function = format!(r#"(func (local {}) {body})"#, "i64 ".repeat(LOCALS));
-    module(&format!(r#"{} (func (export "run"))"#, function.repeat(6)))
 }
 
 /// Runs a module under a warden that requires the contained tier.

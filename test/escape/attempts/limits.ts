@@ -46,7 +46,7 @@ export function buildSlowCompilingModule(functions: number): Uint8Array {
       number,
     ]
     code.push([get(a), get(b), 0x7e, get(c), 0x85, set(a)])
-    if (at % 40 === 0) code.push([get(c), 0x50, 0x04, 0x40, get(b), set(c), 0x0b])
+    if (at % 8 === 0) code.push([get(c), 0x50, 0x04, 0x40, get(b), set(c), 0x0b])
   }
   let last = 0
   for (let index = 0; index < functions; index++) last = builder.func([], [], locals, code)
@@ -57,12 +57,12 @@ const SECOND = 'compile-cpu-seconds 1'
 const SIXTY_FOUR_MIB = 'compile-memory-bytes 67108864'
 
 async function bomb(context: EscapeAttemptContext): Promise<readonly EscapeVariantResult[]> {
-  // This takes several seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
-  const module = buildSlowCompilingModule(16)
+  // This takes about five seconds even on a fast idle machine, because the CPU limit has a granularity of one second.
+  const module = buildSlowCompilingModule(12)
   const free = await timed(() =>
     runWasmtimeTask(module, {
       policy: 'compile-cpu-seconds 60',
-      timeout: 60_000,
+      timeout: 600_000,
       limits: { fuel: 1n as never },
     }),
   )
