@@ -5,14 +5,12 @@
 import { spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 
 const WORKSPACE = fileURLToPath(new URL('../native-sandbox/', import.meta.url))
-const FINGERPRINTS = '.fingerprint'
-/** Fingerprints come last, so that cargo compiles again what an interrupted copy has left. */
-const PARTS = ['deps', 'build', FINGERPRINTS]
+const FINGERPRINT = 'fingerprint'
 
 export interface CrateCacheInit {
   /** Names the cargo commands that `compile` runs. Each purpose has one folder in the cache. */
@@ -51,22 +49,16 @@ function hashInputs(cargo: string): string {
   return hash('sha256', JSON.stringify([stdout, process.env.RUSTFLAGS, texts])).slice(0, 16)
 }
 
-function copyMissingCrates(from: string, to: string): void {
-  const present = new Set(list(to, FINGERPRINTS).map(unitOf))
-  const foreign = list(from, FINGERPRINTS).filter((entry) => !entry.startsWith('askee-'))
-  const missing = new Set(foreign.map(unitOf)).difference(present)
-  for (const part of PARTS)
-    for (const entry of list(from, part).filter((each) => missing.has(unitOf(each))))
-      cpSync(join(from, part, entry), join(to, part, entry), { recursive: true, preserveTimestamps: true })
-}
-
-/** The hash that cargo puts into the names of all files of one compilation. */
-function unitOf(entry: string): string | undefined {
-  return /-([0-9a-f]{16})(?:\.|$)/.exec(entry)?.[1]
-}
-
-function list(folder: string, part: string): string[] {
-  return existsSync(join(folder, part)) ? readdirSync(join(folder, part)) : []
+/** Copies the compilations that `to` lacks. Cargo writes each one to a folder `build/CRATE/HASH`. */
+export function copyMissingCrates(from: string, to: string): void {
+  for (const fingerprint of globSync(`build/!(askee-*)/*/${FINGERPRINT}`, { cwd: from })) {
+    if (existsSync(join(to, fingerprint))) continue
+    const unit = dirname(fingerprint)
+    const outputs = readdirSync(join(from, unit)).filter((part) => part !== FINGERPRINT)
+    // The fingerprint comes last, so that cargo compiles again what an interrupted copy has left.
+    for (const part of [...outputs, FINGERPRINT])
+      cpSync(join(from, unit, part), join(to, unit, part), { recursive: true, preserveTimestamps: true })
+  }
 }
 
 /** The cache only saves time, so its failure does not fail a build. */

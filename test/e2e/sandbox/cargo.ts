@@ -67,6 +67,21 @@ export async function runCargoTest(
   return { status, passed: counts.reduce((sum, count) => sum + count, 0), text }
 }
 
+/** Builds one package of the workspace or of its dependencies in `targetDirectory`, and returns cargo's verbose log. */
+export async function runCargoBuild(name: string, targetDirectory: string): Promise<string> {
+  const args = [
+    'build',
+    '--locked',
+    '--offline',
+    '--verbose',
+    '--package',
+    name,
+    '--target-dir',
+    targetDirectory,
+  ]
+  return (await promisify(execFile)(cargo ?? '', [...args, '--color', 'never'], { cwd: WORKSPACE })).stderr
+}
+
 function answers(path: string): boolean {
   return spawnSync(path, ['--version'], { cwd: WORKSPACE, stdio: 'ignore' }).status === 0
 }
