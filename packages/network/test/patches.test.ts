@@ -39,6 +39,7 @@ const PATCHES: Record<string, Record<string, string>> = {
   'ssdp.ts': { '@achingbrain/ssdp@4.2.4': 'abortController parseSsdpMessage' },
   'tcp.ts': { '@libp2p/tcp@11.0.37': '_connect' },
   'webrtc-messages.ts': { '@libp2p/webrtc@8.0.6': '_sendMessage' },
+  'webrtc-signaling.ts': { '@libp2p/webrtc@8.0.6': '_onProtocol' },
   'websocket.ts': { '@libp2p/websockets@10.1.31': '_connect server wsServer onWsServerConnection' },
   'window-updates.ts': {
     '@libp2p/yamux@8.0.16':

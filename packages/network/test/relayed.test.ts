@@ -1,7 +1,7 @@
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { chooseCaseCount, eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import type { Stream } from '@libp2p/interface'
+import type { Connection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -9,6 +9,7 @@ import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
 import type { Libp2pMeshInit } from '../src/init.ts'
 import { type AskeeLibp2pNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
 import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
+import { MAX_WEBRTC_CONNECTIONS } from '../src/reach/defaults.ts'
 import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
 import { randomNodeId } from './nodes.ts'
@@ -59,6 +60,26 @@ const dialOver = (relay: AskeeLibp2pNode, from: AskeeLibp2pNode, to: AskeeLibp2p
 const circuitOf = (node: AskeeLibp2pNode): Stream =>
   (node.getConnections().find((one) => !isDirect(one)) as unknown as { maConn: { stream: Stream } }).maConn
     .stream
+
+/** A WebRTC offer without a candidate, so that nothing is sent to any address. */
+const OFFER = `v=0\no=- 1 0 IN IP4 127.0.0.1\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\na=mid:0\na=setup:actpass
+a=ice-ufrag:abcd\na=ice-pwd:${'a'.repeat(22)}\na=fingerprint:sha-256 ${'AA:'.repeat(31)}AA\na=sctp-port:5000\n`
+
+/** Sends an offer on a new signaling stream, and waits until the peer responds or ends the stream. */
+async function sendOffer(
+  connection: Connection,
+  sdp: Uint8Array,
+): Promise<{ stream: Stream; isAnswered: boolean }> {
+  const stream = await connection.newStream('/webrtc-signaling/0.0.1')
+  if (stream.status === 'reset') return { stream, isAnswered: false }
+  const answered = Promise.withResolvers<boolean>()
+  stream.addEventListener('message', () => answered.resolve(true), { once: true })
+  for (const event of ['close', 'remoteCloseWrite'] as const)
+    stream.addEventListener(event, () => answered.resolve(false))
+  const varint = (value: number): number[] => [(value & 127) | 128, value >> 7]
+  stream.send(Uint8Array.of(...varint(sdp.length + 5), 8, 0, 18, ...varint(sdp.length), ...sdp))
+  return { stream, isAnswered: await answered.promise }
+}
 
 describe('relayed connections', () => {
   it('RTE-3 classifies a connection as relayed even if its relay is connected by WebRTC', () => {
@@ -132,28 +153,39 @@ describe('relayed connections', () => {
     })
     const [dialed, dialer] = [await started({ listen: RELAY.listen }, transport), await started()]
     const connection = await dialer.dial(addressOf(dialed))
-    // The offer has no candidate, so nothing is sent to any address.
-    const offer = `v=0\no=- 1 0 IN IP4 127.0.0.1\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\na=mid:0\na=setup:actpass
-a=ice-ufrag:abcd\na=ice-pwd:${'a'.repeat(22)}\na=fingerprint:sha-256 ${'AA:'.repeat(31)}AA\na=sctp-port:5000\n`
     const offers = mutationsOf(
-      offer,
-      offer.replace('mid:0', 'mid:unspec'),
-      `${offer}m=video 9 RTP/AVP 96\na=mid:1\n`,
+      OFFER,
+      OFFER.replace('mid:0', 'mid:unspec'),
+      `${OFFER}m=video 9 RTP/AVP 96\na=mid:1\n`,
     )
-    const varint = (value: number): number[] => [(value & 127) | 128, value >> 7]
     let answers = 0
     await expectToSurvive(offers, chooseCaseCount(40, 1000), async (sdp) => {
-      const stream = await connection.newStream('/webrtc-signaling/0.0.1')
-      const answered = Promise.withResolvers<unknown>()
-      stream.addEventListener('message', () => answered.resolve(answers++), { once: true })
-      for (const event of ['close', 'remoteCloseWrite'] as const)
-        stream.addEventListener(event, answered.resolve)
-      stream.send(Uint8Array.of(...varint(sdp.length + 5), 8, 0, 18, ...varint(sdp.length), ...sdp))
-      await answered.promise
+      const { stream, isAnswered } = await sendOffer(connection, sdp)
+      answers += Number(isAnswered)
       stream.abort(new Error('done'))
       await eventually(() => dialer.services.ping.ping(dialed.peerId))
     })
     expect(answers).toBeGreaterThan(0)
+  })
+
+  it('NET-8 a node refuses a WebRTC offer at its limit, until a dialer abandons an attempt', async ({
+    skip,
+  }) => {
+    const traffic = new WebRTCTrafficCounter()
+    const transport = await webRTCTransport(() => [], traffic, { logger: silentLogger, timers: systemTimers })
+    if (transport === undefined) skip('no WebRTC on this system')
+    const [dialed, dialer] = [await started({ listen: RELAY.listen }, transport), await started()]
+    const connection = await dialer.dial(addressOf(dialed))
+    const offer = () => sendOffer(connection, Buffer.from(OFFER))
+    for (let i = 1; i < MAX_WEBRTC_CONNECTIONS; i++)
+      traffic.begin({ bytesSent: () => 0, bytesReceived: () => 0 })
+
+    const [last, refused] = [await offer(), await offer()]
+    expect([last.isAnswered, refused.isAnswered, refused.stream.status]).toEqual([true, false, 'reset'])
+
+    last.stream.abort(new Error('abandoned'))
+    await eventually(() => dialer.services.ping.ping(dialed.peerId))
+    expect((await offer()).isAnswered).toBe(true)
   })
 
   it('NET-8 a dial that the relay refuses leaves no WebRTC connection open', async ({ skip }) => {

@@ -4,6 +4,7 @@ import type { DataChannel, DataChannelInitConfig, DescriptionType } from 'node-d
 import type { MeshParts } from '../parts.ts'
 import { withoutFailedWebRTCConnections } from '../patches/components.ts'
 import { ignoreTextMessages } from '../patches/webrtc-messages.ts'
+import { linkSignalingFailures } from '../patches/webrtc-signaling.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
 import { MAX_WEBRTC_CONNECTIONS, WEBRTC_BACKLOG_BYTES } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
@@ -109,7 +110,8 @@ export async function webRTCTransport(
     }
   }
   const dataChannel = { maxBufferedAmount: WEBRTC_BACKLOG_BYTES }
-  return withoutFailedWebRTCConnections(
+  const create = withoutFailedWebRTCConnections(
     webRTC({ rtcConfiguration, dataChannel } satisfies WebRTCTransportInit),
   )
+  return (components: Parameters<typeof create>[0]) => linkSignalingFailures(create(components))
 }
