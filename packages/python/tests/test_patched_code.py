@@ -159,6 +159,10 @@ class ScriptClasses(Cases):
                 rounding="lazy import math\ndef round_down(x): return math.floor(x)",
             )
 
+        def test_a_sentinel_can_be_an_item(self):
+            script = "S = sentinel('S')\nprint(unchecked(lambda item: item is S, [S, 1, S]).values())"
+            self.assertEqual(run_with_prelude(script), ["[True, False, True]"])
+
     def test_a_method_that_attrs_has_generated_is_made_again(self):
         # Like attrs, this compiles `__init__` from a registered text, with a name that a class mangles.
         library = """import linecache
@@ -190,6 +194,33 @@ class OwnModules(Cases):
             ("x = m.settings.db\nx.size = 4", "m.settings.db.size"),
             m=MODULE,
         )
+
+    def test_a_sentinel_keeps_its_identity(self):
+        module = """
+S = object()
+class Options: UNSET: object = object()
+def is_default(value=S): return value is S
+"""
+        script = """
+        from m import S, Options, is_default
+        print(unchecked(lambda _: is_default(S), [0]).values())
+        print(unchecked(is_default, [S, object()]).values())
+        print(unchecked(lambda item: item is Options.UNSET, [Options.UNSET, S]).values())
+        print(unchecked(lambda item: item is S, [S, Options.UNSET]).values())
+        """
+        self.assertEqual(run_with_prelude(script, m=module), ["[True]", *["[True, False]"] * 3])
+
+    def test_a_sentinel_may_precede_the_code_that_needs_its_module(self):
+        script = """
+        from askee._shipping.modules import Modules
+        from askee._shipping.shipment import Settings, Shipment
+        from m import S, is_default
+        shipment = Shipment(Modules(plain.runtime._runtimes[None], []), Settings.read())
+        calls = {0: (bool, (S,), {}), 1: (is_default, (S,), {})}
+        print(shipment.pack(calls).digest == shipment.pack(calls).digest)
+        """
+        module = "S = object()\ndef is_default(value): return value is S"
+        self.assertEqual(run_with_prelude(script, m=module), ["True"])
 
     def test_a_property_s_setter_does_not_run_again(self):
         module = """

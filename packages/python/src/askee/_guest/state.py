@@ -291,7 +291,7 @@ class _Copier(pickle.Pickler):
             return NotImplemented
         is_code = isinstance(value, (types.FunctionType, type, types.ModuleType, CACHED_FUNCTION))
         # A sentinel, such as `MISSING = object()`, has nothing but its identity.
-        is_sentinel = type(value) is object
+        is_sentinel = type(value) is object or is_a(value, "builtins", "sentinel")
         if is_code or is_sentinel:
             return _reduce_to_reference(value)
         if is_generator(value) and is_global_generator(value):

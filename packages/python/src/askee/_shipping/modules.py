@@ -44,6 +44,7 @@ from .local_packages import (
 from .packages.imports import imports_of
 from .packages.installed import is_installed, is_module, top_of, top_of_path
 from .packages.selection import Packages, Unavailable
+from .sentinels import Sentinel, find_sentinels
 from .syntax import list_imports, list_literal_arguments
 
 #: Every task has these modules.
@@ -89,6 +90,8 @@ class Modules:
         self.own: list[str] = []
         #: The researcher's own modules and submodules that the session has loaded.
         self.loaded: list[LoadedModule] = []
+        #: The sentinels that those modules have created, by their `id`.
+        self.sentinels: dict[int, Sentinel] = {}
         #: The full names that the code imports. `from a import b` adds `a.b`, even if `b` is no module.
         self.imports: set[str] = set()
         #: Whether the code seems to read the date or time. The pickler sets this too.
@@ -422,6 +425,8 @@ class Modules:
         if module := sys.modules.get(name):
             refuse_edited(module, file, source)
             self.loaded.append(LoadedModule(module, source))
+            with contextlib.suppress(SyntaxError):
+                self.sentinels.update(find_sentinels(module, source))
         return source
 
 

@@ -115,6 +115,8 @@ class CallPickler(pickle.Pickler):
         self.variables: list[object] = []
         #: The names of the globals that were sent, for messages.
         self.sent_globals: list[str] = []
+        #: The `id` of each bare `object()` that was pickled as a copy.
+        self.copied_sentinels: set[int] = set()
         self._calls = calls
         self._shipment = shipment
         self._modules = shipment.modules
@@ -341,6 +343,8 @@ class CallPickler(pickle.Pickler):
     # Other objects
 
     def _reduce_object(self, value: object) -> Reduction | None:
+        if type(value) is object:
+            return self._reduce_sentinel(value)
         if callable(value):
             # A compiled function, such as `np.square`, is pickled by its name alone.
             self._modules.imports.add(getattr(value, "__module__", None) or type(value).__module__)
@@ -355,6 +359,12 @@ class CallPickler(pickle.Pickler):
             self._record_builtin(value)
         special = reduce_global_generator(value) or reduce_descriptor(value) or reduce_annotation(value)
         return special or self._reduce_data(value)
+
+    def _reduce_sentinel(self, value: object) -> Reduction | None:
+        if sentinel := self._modules.sentinels.get(id(value)):
+            return rebuild.module_value, (sentinel.module, sentinel.qualified_name)
+        self.copied_sentinels.add(id(value))
+        return None
 
     def _reduce_import(self, module: _Import) -> Reduction:
         self._modules.require(module.name, "the function")

@@ -158,6 +158,9 @@ class Shipment:
             pickler.dump(list(setup))
         except _PICKLING_ERRORS as error:
             raise _cannot_send(error, pickler.sent_globals) from error
+        if not pickler.copied_sentinels.isdisjoint(self.modules.sentinels):
+            # A sentinel was pickled before the code that needs its module.
+            return self._pickle_body(calls)
         return file.getvalue(), pickler
 
     def dump(self, pickler: CallPickler, value: object) -> None:
