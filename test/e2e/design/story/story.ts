@@ -153,6 +153,7 @@ export async function runStory(seed: number, { echo, onStep, ...programs }: Stor
       `Seed ${seed} failed. ${errorText(cause)}`,
       'Steps so far:',
       ...taken.map((text, i) => `  ${i + 1}. ${text}`),
+      `The agents' logs are in ${world.saveLogs(`story-${seed}`)}`,
       `To replay them: ASKEE_SEEDS=${seed} npm run test:e2e -- design/story`,
     ]
     throw new Error(lines.join('\n'), { cause })

@@ -1,8 +1,8 @@
 /** The story's real computers, and what people do with them. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlClient } from '@askee/client'
 import { digestOfConsentText } from '@askee/consent'
@@ -105,6 +105,15 @@ export class World {
   async remove(): Promise<void> {
     for (const unmount of this.#unmounts) unmount()
     await this.#deployment.remove()
+  }
+
+  /** Saves what each running agent has logged, because a replay need not fail again. Returns the folder. */
+  saveLogs(name: string): string {
+    const folder = resolve('dist/logs', name)
+    mkdirSync(folder, { recursive: true })
+    for (const [computer, host] of Object.entries(HOSTS))
+      writeFileSync(join(folder, `${computer}.log`), this.#deployment.agents.logs.get(host)?.join('\n') ?? '')
+    return folder
   }
 
   get names(): Name[] {
