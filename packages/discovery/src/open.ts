@@ -42,7 +42,13 @@ export function createInvitationOpener(
     try {
       const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
       const peer = await mesh.dial(link.peer, signal)
-      answer = await mesh.request(peer, INVITATION_PROTOCOL, link.digest, options)
+      const request = (): Promise<Uint8Array> => mesh.request(peer, INVITATION_PROTOCOL, link.digest, options)
+      // A dial reuses an existing connection, which may be dead or about to be closed.
+      answer = await request().catch((error: unknown) =>
+        errorCode(error) === 'mesh/unreachable'
+          ? mesh.dial(link.peer, signal).then(request)
+          : Promise.reject(error),
+      )
       stun = await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
         (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
         // Releases up to 0.4.0 name no STUN server.

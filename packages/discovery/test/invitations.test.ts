@@ -1,7 +1,7 @@
-import { errorCode, type Mesh, silentLogger } from '@askee/core'
+import { AskeeError, errorCode, type Mesh, silentLogger } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createInvitationService, type InvitationService, type InvitationsState } from '../src/index.ts'
 
 const IDS = [
@@ -31,7 +31,7 @@ async function setUp(addresses?: string[]) {
     const facade = {
       self: mesh.self,
       peers: () => mesh.peers(),
-      request: mesh.request.bind(mesh),
+      request: (...args: Parameters<Mesh['request']>) => mesh.request(...args),
       handle: mesh.handle.bind(mesh),
       addresses: () => addresses ?? [`/ip4/9.9.9.${IDS.indexOf(id)}/tcp/4001/p2p/${id}`],
       forget: (peer: string) => void forgotten.push(peer),
@@ -91,6 +91,15 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unknown')
     await requester.mesh.stop()
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
+  })
+
+  it('DIS-4 dials again if the connection is lost while it fetches an invitation', async () => {
+    const { time, dialled, requester, volunteer } = await setUp()
+    const { code } = (await requester.open()).add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
+    const reader = await volunteer.open()
+    vi.spyOn(volunteer.mesh, 'request').mockRejectedValueOnce(new AskeeError('mesh/unreachable', 'lost'))
+    expect(await reader.open(code)).toMatchObject({ manifest: MANIFEST })
+    expect(dialled).toHaveLength(2)
   })
 
   it("DIS-6 explains that a code with a private address works only in the project's own network", async () => {
