@@ -18,6 +18,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const dispatcher = new RequestDispatcher(clock, logger, offences)
   const gossip = new GossipTopicService(identity.id, topics, clock, logger)
   const peerListeners = new ListenerSet<PeerEvent>()
+  const replacementListeners = new ListenerSet<[peer: NodeId]>()
   const limit = resolveConnectionLimit(init.maxConnections)
   let stunServers = (init.stun ?? []).slice(0, MAX_STUN_SERVERS)
   let relays: readonly Multiaddr[] = []
@@ -29,6 +30,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     offences,
     gossip,
     peerListeners,
+    replacementListeners,
     stunServers: () => stunServers,
   }
   let running: RunningMesh | undefined
@@ -64,6 +66,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     peers: () => (running === undefined ? [] : [...connected]),
     isConnected: (peer) => running !== undefined && connected.has(peer),
     onPeer: peerListeners.add,
+    onConnectionReplaced: replacementListeners.add,
     dial: async (address, signal) => started().dial(address, signal),
     forget: (peer) => running?.forget(peer),
     request: async (to, protocol, body, options = {}) =>

@@ -94,6 +94,7 @@ export interface MeshContext {
   readonly offences: PeerPenalties
   readonly gossip: GossipTopicService
   readonly peerListeners: ListenerSet<PeerEvent>
+  readonly replacementListeners: ListenerSet<[peer: NodeId]>
   readonly stunServers: () => readonly string[]
 }
 
@@ -239,6 +240,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       ...parts,
       best: (peer) => failover.best(peer),
       onPeer: (peer, state) => peerListeners.emit(peer, state),
+      onConnectionReplaced: (peer) => context.replacementListeners.emit(peer),
     })
     const requests = new RequestService(identity.id, { ...parts, failover, paths, dispatcher, peers })
     const request: Mesh['request'] = (to, protocol, body, options = {}) =>

@@ -1,5 +1,6 @@
-import { type NodeId, utf8 } from '@askee/core'
+import { type NodeId, systemRandom, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
 import { explainPath, type Libp2pMesh } from '@askee/network'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import { describe, expect, it } from 'vitest'
@@ -23,6 +24,25 @@ async function meetAt(relay: string): Promise<{ hidden: Libp2pMesh; dialer: Libp
   await dialer.dial(addressOf(hidden))
   return { hidden, dialer, events }
 }
+
+describe('a peer that returns before its old connection ends', () => {
+  it('NET-1 stays connected, and is reported once that connection has ended', async () => {
+    const node = await startNode()
+    const events: string[] = []
+    node.onPeer((_peer, state) => events.push(state))
+    node.onConnectionReplaced?.(() => events.push('replaced'))
+    const identity = createIdentity(systemRandom)
+    const [before, after] = [await startLeaf({}, { identity }), await startLeaf({}, { identity })]
+    node.handle(WORK, LIMITS, async ({ body }) => body)
+    for (const peer of [before, after]) await peer.request(await peer.dial(addressOf(node)), WORK, BODY)
+    expect(events).toEqual(['connected'])
+
+    await before.stop()
+    await expect.poll(() => events).toEqual(['connected', 'replaced'])
+    await after.stop()
+    await expect.poll(() => events).toEqual(['connected', 'replaced', 'disconnected'])
+  })
+})
 
 describe('a limited relay', () => {
   it('NET-9 carries an invitation but no work, and both sides learn the remedy', async () => {

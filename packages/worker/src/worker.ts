@@ -206,6 +206,7 @@ class VolunteerWorker implements Worker {
         if (state === 'disconnected') this.#offers.forget(peer)
         else for (const sender of [this.#heartbeats, this.#outboxes]) sender.hurry(peer)
       }),
+      mesh.onConnectionReplaced?.((peer) => this.#finder.connected(peer)) ?? (() => {}),
       endings.onEnded((notice) => this.#onConsentsEnded(notice)),
     )
     for (const peer of mesh.peers()) {

@@ -58,6 +58,34 @@ it('TRU-7 a volunteer asks a requester again that was starting at their first co
   expect((await pollForAnHour(() => 0, 'admitted', 3)).asked).toEqual([0, 0, 0, 1])
 })
 
+it('TRU-7 a volunteer learns its standing from a requester that was upgraded without a disconnection', async () => {
+  const supported = new Set<string>([COMPUTE_PROTOCOL_IDS.apply])
+  const request = async (_to: NodeId, protocol: string) => {
+    if (!supported.has(protocol)) throw new AskeeError('mesh/unsupported-protocol', 'no handler')
+    const isOld = protocol === COMPUTE_PROTOCOL_IDS.apply
+    const news = isOld ? {} : { standing: { status: 'quarantined', until: null }, inherited: null }
+    return encode({ manifests: [], spread: 0, status: 'admitted', ...news })
+  }
+  const context = {
+    mesh: { isConnected: () => true, request },
+    clock: new VirtualTime(),
+    logger: silentLogger,
+    init: {},
+    stopping: () => undefined,
+    hasLiveConsent: () => true,
+  }
+  const finder = new CampaignFinder(context as unknown as WorkerContext, () => {})
+  const ask = async () => {
+    finder.connected(REQUESTER)
+    finder.poll()
+    await new Promise(setImmediate)
+    return finder.answerOf(REQUESTER)?.standing.status
+  }
+  expect(await ask()).toBe('admitted')
+  supported.add(COMPUTE_PROTOCOL_IDS.applyForStanding)
+  expect(await ask()).toBe('quarantined')
+})
+
 const { applyForStanding, apply, campaigns } = COMPUTE_PROTOCOL_IDS
 const ALL = [applyForStanding, apply, campaigns]
 it.each([
@@ -68,13 +96,18 @@ it.each([
   ],
   [
     'a requester without standings in the older protocol',
-    [false, true, false, true],
-    [applyForStanding, apply, applyForStanding, apply],
+    [false, true, false, true, false, true, false, true],
+    Array(4).fill([applyForStanding, apply]).flat(),
   ],
   [
     'a requester without admission in the oldest protocol',
-    [false, false, true, false, false, true],
-    [...ALL, ...ALL],
+    Array(4).fill([false, false, true]).flat(),
+    [...ALL, ...ALL, ...ALL, ...ALL],
+  ],
+  [
+    'a requester that became ready between two versions in the newest protocol',
+    [false, false, true, true, true],
+    [...ALL, applyForStanding, applyForStanding],
   ],
   ['a requester without any protocol once in ten seconds', [], [...ALL, ...ALL]],
 ])('NET-7 a volunteer asks %s', async (_, answers: boolean[], expected) => {

@@ -183,6 +183,11 @@ export interface Mesh extends Startable {
   isConnected(peer: NodeId): boolean
   /** Calls `listener` whenever a peer connects or disconnects. The returned function unsubscribes. */
   onPeer(listener: (peer: NodeId, state: 'connected' | 'disconnected') => void): () => void
+  /**
+   * Calls `listener` when a peer's oldest connection ends while a newer one remains. The peer may have restarted, although it
+   * was never disconnected. The returned function unsubscribes.
+   */
+  onConnectionReplaced?(listener: (peer: NodeId) => void): () => void
   /** Connects to an address and remembers the peer. */
   dial(address: string, signal?: AbortSignal): Promise<NodeId>
   /** Stops staying connected to a peer that `dial` has remembered. */

@@ -82,6 +82,7 @@ export function createSealedMesh(
     peers: () => mesh.peers(),
     isConnected: (peer) => mesh.isConnected(peer),
     onPeer: (listener) => mesh.onPeer(listener),
+    onConnectionReplaced: (listener) => mesh.onConnectionReplaced?.(listener) ?? (() => {}),
     dial: (address, signal) => mesh.dial(address, signal),
     request: (to, protocol, body, options) =>
       sealed.has(protocol)

@@ -15,6 +15,8 @@ export interface PathTrackerComponents extends MeshParts<'libp2p' | 'clock'> {
   readonly best: (peer: PeerId) => Connection | undefined
   /** Called when a peer gets its first connection that may carry work, or loses its last. */
   readonly onPeer: (peer: NodeId, state: 'connected' | 'disconnected') => void
+  /** Called when a connected peer's oldest connection has ended. */
+  readonly onConnectionReplaced: (peer: NodeId) => void
 }
 
 interface Entry {
@@ -91,7 +93,7 @@ export class PathTracker {
   }
 
   #update(connection: Connection): void {
-    const { libp2p, clock, onPeer } = this.#components
+    const { libp2p, clock, onPeer, onConnectionReplaced } = this.#components
     const id = connection.remotePeer
     const node = id.toString() as NodeId
     const entry = getOrInsert(
@@ -117,6 +119,10 @@ export class PathTracker {
     }
     notify(entry)
     const isConnected = !connections.every(isSignalingOnly)
+    const isReplaced = connections.every(
+      (other) => other !== connection && other.timeline.open >= connection.timeline.open,
+    )
+    if (isConnected && entry.isConnected && isReplaced) onConnectionReplaced(node)
     if (isConnected === entry.isConnected) return
     entry.isConnected = isConnected
     onPeer(node, isConnected ? 'connected' : 'disconnected')

@@ -107,7 +107,9 @@ export class CampaignFinder {
     this.#onManifest = onManifest
   }
 
+  /** Call it also if the peer may have restarted. It then no longer knows this node's application, and may have been upgraded. */
   connected(peer: NodeId): void {
+    this.#versions.delete(peer)
     this.#unasked.add(peer)
   }
 
@@ -252,25 +254,28 @@ export class CampaignFinder {
     }
   }
 
-  async #request(peer: NodeId, application: StandingApplication, timeout: Milliseconds): Promise<Response> {
+  async #request(
+    peer: NodeId,
+    application: StandingApplication,
+    timeout: Milliseconds,
+    isRepeated = false,
+  ): Promise<Response> {
     const { mesh, stopping } = this.#context
     const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
     const options = { signal: stopping(), maxResponseBytes, timeout }
     for (let index = this.#versions.get(peer) ?? 0; ; index++) {
       const { protocol, schema, body } = VERSIONS[index] as (typeof VERSIONS)[number]
-      try {
-        const bytes = await mesh.request(
-          peer,
-          COMPUTE_PROTOCOL_IDS[protocol],
-          encode(body(application)),
-          options,
-        )
-        // Set only now, because a requester that is starting supports no version.
-        this.#versions.set(peer, index)
-        return decode(bytes, schema, maxResponseBytes)
-      } catch (error) {
-        if (errorCode(error) !== 'mesh/unsupported-protocol' || index === VERSIONS.length - 1) throw error
-      }
+      const bytes = await mesh
+        .request(peer, COMPUTE_PROTOCOL_IDS[protocol], encode(body(application)), options)
+        .catch((error: unknown) => {
+          if (errorCode(error) !== 'mesh/unsupported-protocol' || index === VERSIONS.length - 1) throw error
+        })
+      if (bytes === undefined) continue
+      // A requester that is starting supports no version, and may have become ready since it refused the newest.
+      if (index > 0 && !this.#versions.has(peer) && !isRepeated)
+        return this.#request(peer, application, timeout, true)
+      this.#versions.set(peer, index)
+      return decode(bytes, schema, maxResponseBytes)
     }
   }
 
