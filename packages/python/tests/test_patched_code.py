@@ -197,8 +197,11 @@ class OwnModules(Cases):
 
     def test_a_sentinel_keeps_its_identity(self):
         module = """
-S = object()
-class Options: UNSET: object = object()
+try: from absent import S
+except ImportError: S, T = object(), object()
+class Options:
+    __UNSET: object = object()
+    UNSET = __UNSET
 def is_default(value=S): return value is S
 """
         script = """

@@ -10,11 +10,11 @@ from __future__ import annotations
 import ast
 import contextlib
 import functools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from types import ModuleType
 from typing import NamedTuple, cast
 
-from .syntax import called_name
+from .syntax import called_name, list_calls
 
 
 class Sentinel(NamedTuple):
@@ -28,8 +28,8 @@ def find_sentinels(module: ModuleType, source: bytes) -> dict[int, Sentinel]:
     """Returns the sentinels among the variables of a loaded module and of its classes, by their `id`."""
     found = {}
     if b"object()" in source:
-        for path in _list_paths(ast.parse(source).body):
-            # The variable may have been deleted or assigned again.
+        for path in _list_paths(ast.parse(source)):
+            # The statement may never have run.
             with contextlib.suppress(AttributeError):
                 value = functools.reduce(getattr, path, cast(object, module))
                 if type(value) is object:
@@ -37,15 +37,20 @@ def find_sentinels(module: ModuleType, source: bytes) -> dict[int, Sentinel]:
     return found
 
 
-def _list_paths(statements: Sequence[ast.AST]) -> Iterator[tuple[str, ...]]:
-    """Yields the variables to which the statements assign `object()`, with their enclosing classes."""
-    for node in statements:
+def _list_paths(parent: ast.AST, owner: str = "") -> Iterator[tuple[str, ...]]:
+    """Yields the variables of each statement that calls `object()`, with their enclosing classes."""
+    for node in ast.iter_child_nodes(parent):
         if isinstance(node, ast.ClassDef):
-            yield from ((node.name, *path) for path in _list_paths(node.body))
-        elif isinstance(node, (ast.Assign, ast.AnnAssign)) and _creates_object(node.value):
-            targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-            yield from ((target.id,) for target in targets if isinstance(target, ast.Name))
+            yield from ((node.name, *path) for path in _list_paths(node, node.name))
+        elif isinstance(node, (ast.Assign, ast.AnnAssign)):
+            if "object" in map(called_name, list_calls(node)):
+                names = [part for part in ast.walk(node) if isinstance(part, ast.Name)]
+                yield from ((_mangle(name.id, owner),) for name in names if isinstance(name.ctx, ast.Store))
+        elif not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.expr)):
+            yield from _list_paths(node, owner)
 
 
-def _creates_object(node: ast.AST | None) -> bool:
-    return isinstance(node, ast.Call) and called_name(node) == "object"
+def _mangle(name: str, owner: str) -> str:
+    """Returns `_Box__size` for the private name `__size` in the class `Box`."""
+    is_private = owner and name.startswith("__") and not name.endswith("__")
+    return f"_{owner.lstrip('_')}{name}" if is_private else name
