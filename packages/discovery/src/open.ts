@@ -1,4 +1,13 @@
-import { AskeeError, errorCode, fromUtf8, type Mesh, stunServerSchema, type Timers, utf8 } from '@askee/core'
+import {
+  AskeeError,
+  errorCode,
+  fromUtf8,
+  type Mesh,
+  type NodeId,
+  stunServerSchema,
+  type Timers,
+  utf8,
+} from '@askee/core'
 import { isForOwnNetwork } from './addresses.ts'
 import { invitationError, OWN_NETWORK_TEXT, ownInvitationError } from './errors.ts'
 import { findInvitationLink } from './find-link.ts'
@@ -41,19 +50,21 @@ export function createInvitationOpener(
     let stun: string | undefined
     try {
       const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
+      const ask = async (peer: NodeId): Promise<[Uint8Array, string | undefined]> => [
+        await mesh.request(peer, INVITATION_PROTOCOL, link.digest, options),
+        await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
+          (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
+          // Releases up to 0.4.0 name no STUN server.
+          (error: unknown) =>
+            errorCode(error) === 'mesh/unsupported-protocol' ? undefined : Promise.reject(error),
+        ),
+      ]
       const peer = await mesh.dial(link.peer, signal)
-      const request = (): Promise<Uint8Array> => mesh.request(peer, INVITATION_PROTOCOL, link.digest, options)
       // A dial reuses an existing connection, which may be dead or about to be closed.
-      answer = await request().catch((error: unknown) =>
+      ;[answer, stun] = await ask(peer).catch((error: unknown) =>
         errorCode(error) === 'mesh/unreachable'
-          ? mesh.dial(link.peer, signal).then(request)
+          ? mesh.dial(link.peer, signal).then(ask)
           : Promise.reject(error),
-      )
-      stun = await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
-        (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
-        // Releases up to 0.4.0 name no STUN server.
-        (error: unknown) =>
-          errorCode(error) === 'mesh/unsupported-protocol' ? undefined : Promise.reject(error),
       )
     } catch (error) {
       signal?.throwIfAborted()
