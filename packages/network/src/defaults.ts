@@ -24,6 +24,11 @@ export const RESERVED_FILE_DESCRIPTORS = 1024
 export const MAX_DEFAULT_CONNECTIONS = 20_000
 /** Streams that a connection may carry in each direction besides relayed connections. This is yamux's default limit. */
 export const MAX_PROTOCOL_STREAMS = 1000
+/**
+ * Streams that may arrive together with the end of a handshake. Everything that waited for the dial opens its stream at once, and
+ * the lookups of a restore alone exceed libp2p's default of 10.
+ */
+export const MAX_EARLY_STREAMS = 256
 /** Maximum concurrent dials. More would flood a home router's connection table. */
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. With more, the last would not finish before its dialer gives up. */

@@ -28,6 +28,7 @@ import {
   DHT_SELF_QUERY_INTERVAL_MS,
   IDENTIFY_TIMEOUT_MS,
   MAX_DIAL_TIME_MS,
+  MAX_EARLY_STREAMS,
   MAX_PARALLEL_DIALS,
   MAX_PROTOCOL_STREAMS,
   MUXER_PING_INTERVAL_MS,
@@ -43,7 +44,7 @@ import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { type AddressFilter, splitByAudience, withSharedReservations } from './patches/private-addresses.ts'
 import { relayDht } from './patches/relay-routing-table.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
-import { withSafeAbort } from './patches/yamux.ts'
+import { withConnectionAbort } from './patches/yamux.ts'
 import { quietLogger } from './quiet-logger.ts'
 import {
   createDialComparator,
@@ -152,11 +153,12 @@ export async function buildLibp2pOptions(
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
     // Each relayed connection is a stream of the connection to the relay.
     streamMuxers: [
-      withSafeAbort(
+      withConnectionAbort(
         yamux({
           keepAliveInterval: MUXER_PING_INTERVAL_MS,
           maxInboundStreams: maxStreams,
           maxOutboundStreams: maxStreams,
+          maxEarlyStreams: MAX_EARLY_STREAMS,
         }),
       ),
     ],

@@ -1,48 +1,25 @@
-import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { silentLogger, systemTimers } from '@askee/core'
 import { chooseCaseCount, eventually } from '@askee/core/testing'
-import { createIdentity } from '@askee/keys'
 import type { Connection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
-import { MemoryDatastore } from 'datastore-core'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { expectToSurvive, mutationsOf } from '../../core/test/hostile-input.ts'
 import type { Libp2pMeshInit } from '../src/init.ts'
-import { type AskeeLibp2pNode, createLibp2pNode, type Libp2pNodeComponents } from '../src/libp2p-node.ts'
+import type { AskeeLibp2pNode, Libp2pNodeComponents } from '../src/libp2p-node.ts'
 import { getRelayPeerId, isDirect } from '../src/reach/addresses.ts'
 import { MAX_WEBRTC_CONNECTIONS } from '../src/reach/defaults.ts'
 import { WebRTCTrafficCounter } from '../src/reach/direct-traffic.ts'
 import { webRTCTransport } from '../src/reach/webrtc.ts'
 import { randomNodeId } from './nodes.ts'
+import { startLibp2pNode } from './started-nodes.ts'
 
 const RELAY = {
   relayServer: 'on',
   listen: ['/ip4/127.0.0.1/tcp/0'],
 } as const
 
-/** Starts a libp2p node with the mesh's options, but without the mesh's connection management. */
-async function started(
-  init: Partial<Libp2pMeshInit> = {},
-  direct?: Libp2pNodeComponents['direct'],
-): Promise<AskeeLibp2pNode> {
-  const node = await createLibp2pNode(
-    {
-      ...{ identity: createIdentity(systemRandom), clock: systemClock, datastore: new MemoryDatastore() },
-      ...{ gater: {}, topics: new Map(), direct, onMulticast: () => {} },
-    },
-    {
-      network: 'local',
-      listen: [],
-      mdns: 'off',
-      relayClient: 'on',
-      dht: 'client',
-      topics: new Map(),
-      ...init,
-    },
-  )
-  await node.start()
-  onTestFinished(() => node.stop())
-  return node
-}
+const started = (init: Partial<Libp2pMeshInit> = {}, direct?: Libp2pNodeComponents['direct']) =>
+  startLibp2pNode(init, { direct })
 
 const addressOf = (relay: AskeeLibp2pNode) => multiaddr(`${relay.getMultiaddrs()[0]}`)
 const over = (relay: AskeeLibp2pNode, to: AskeeLibp2pNode, how = '') =>

@@ -3,10 +3,10 @@ import type { yamux } from '@libp2p/yamux'
 type CreateYamux = ReturnType<typeof yamux>
 
 /**
- * Makes aborting a connection safe in timers and event listeners. yamux sends a last frame, which throws if the peer keeps a
- * relayed connection half closed.
+ * Aborts a connection together with its multiplexer. If either side's yamux gives up, it leaves the connection open, and dials
+ * would return that useless connection until a ping finds out.
  */
-export function withSafeAbort(create: CreateYamux): CreateYamux {
+export function withConnectionAbort(create: CreateYamux): CreateYamux {
   return () => {
     const factory = create()
     const createStreamMuxer = factory.createStreamMuxer.bind(factory)
@@ -17,8 +17,9 @@ export function withSafeAbort(create: CreateYamux): CreateYamux {
         try {
           abort(error)
         } catch {
-          connection.abort(error)
+          // yamux sends a last frame, which throws if the peer keeps a relayed connection half closed.
         }
+        connection.abort(error)
       }
       return muxer
     }

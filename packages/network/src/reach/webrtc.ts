@@ -1,6 +1,7 @@
 import { errorText } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { DataChannel, DataChannelInitConfig, DescriptionType } from 'node-datachannel'
+import { MAX_EARLY_STREAMS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import { withoutFailedWebRTCConnections } from '../patches/components.ts'
 import { ignoreTextMessages } from '../patches/webrtc-messages.ts'
@@ -111,7 +112,11 @@ export async function webRTCTransport(
   }
   const dataChannel = { maxBufferedAmount: WEBRTC_BACKLOG_BYTES }
   const create = withoutFailedWebRTCConnections(
-    webRTC({ rtcConfiguration, dataChannel } satisfies WebRTCTransportInit),
+    webRTC({
+      rtcConfiguration,
+      dataChannel,
+      maxEarlyStreams: MAX_EARLY_STREAMS,
+    } satisfies WebRTCTransportInit),
   )
   return (components: Parameters<typeof create>[0]) => linkSignalingFailures(create(components))
 }
