@@ -33,11 +33,11 @@ it('WSM-1 QuickJS gives the same output for the same fuel on wasmtime and on V8'
   }
 })
 
-/** Typical research inputs: a script and an SQLite database. */
+/** Typical research inputs: a script and an SQLite database. The query sums integers, because SQLite 3.43 changed how floats are summed. */
 const SCRIPTS = {
   python: `import sqlite3, statistics, sys
 def depth(n): return n and 1 + depth(n - 1)
-table = sqlite3.connect(sys.argv[1]).execute("select b % 3, avg(a / 7.0) from t group by 1 order by 1").fetchall()
+table = sqlite3.connect(sys.argv[1]).execute("select b % 3, avg(a) / 7.0 from t group by 1 order by 1").fetchall()
 print(table, statistics.stdev(mean for _, mean in table), depth(500))`,
   quickjs: `const depth = (n) => n && 1 + depth(n - 1)
 const words = 'to be or not to be'.split(' ')
