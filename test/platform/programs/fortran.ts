@@ -44,7 +44,8 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
         return 'refused by name'
       })
     await check('absolute path', async () => {
-      const [table, input] = [join(WORK, 'table.dat'), join(WORK, 'path.txt')]
+      // For a file inside the job's folder, Askee would advise a relative path instead.
+      const [table, input] = [join(WORK, '../table.dat'), join(WORK, 'path.txt')]
       await writeFile(table, '1\n')
       await writeFile(input, `'${table}'\n`)
       await writeFile(
@@ -82,8 +83,11 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
     })
     // CMake's test program calls a routine without its arguments.
     await check('CMake', async () => {
-      await writeFile(join(WORK, 'CMakeLists.txt'), 'project(find Fortran)\nfind_package(LAPACK REQUIRED)\n')
-      await askee('build', 'cmake', '-Wno-dev', '-B', 'build')
+      await writeFile(
+        join(WORK, 'CMakeLists.txt'),
+        'cmake_minimum_required(VERSION 3.13)\nproject(find Fortran)\nfind_package(LAPACK REQUIRED)\n',
+      )
+      await askee('build', 'cmake', '-B', 'build')
       return 'finds BLAS and LAPACK'
     })
   },
