@@ -10,6 +10,7 @@ import {
   type NodeId,
 } from '@askee/core'
 import { createRouter, type Router } from '@askee/routing'
+import { closeWhenSynced } from '@askee/store'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
 import { AdmissionRegistry } from './admission/registry.ts'
 import type {
@@ -182,7 +183,7 @@ class JournalingRequester implements Requester {
     this.#updateSleepInhibitor()
     await services.checking.stop()
     await services.log.close()
-    services.database.close()
+    await closeWhenSynced(services.database)
   }
 
   submit(request: CampaignRequest): Promise<CampaignId> {
