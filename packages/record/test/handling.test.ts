@@ -38,8 +38,17 @@ describe.each(CASES)('a record of $version as a $container', ({ files, store, co
   const result = paths.find((path) => path.endsWith('.out')) as string
   const data = paths.find((path) => path.endsWith('program.wasm')) as string
 
+  const holdsAnyName = container === 'archive' || process.platform === 'linux'
+
+  /** Leaves out the names that Windows forbids in a folder, and those that differ from an existing one only in case. */
+  function keepStorable(names: readonly string[]): string[] {
+    const isTaken = (name: string): boolean =>
+      paths.some((path) => `${path}/`.toLowerCase().startsWith(`${name}/`.toLowerCase()))
+    return names.filter((name) => holdsAnyName || !(/[\p{Cc}:]|\.$/u.test(name) || isTaken(name)))
+  }
+
   it('CMP-24 names and ignores the files that do no harm', async () => {
-    const added = [
+    const added = keepStorable([
       ...['.DS_Store', '._results.csv', 'results/._a.out', 'results/desktop.ini', 'results/Thumbs.db'],
       ...['__MACOSX/results/._a.out', '.ipynb_checkpoints/results-checkpoint.csv', 'MANIFEST.TXT'],
       ...[
@@ -56,23 +65,26 @@ describe.each(CASES)('a record of $version as a $container', ({ files, store, co
         'data/large.bin',
         '\x1b[2J\u202e',
       ],
-    ]
+    ])
     const found = await check(await store(add(files, ...added)))
     expect(found).toMatchObject({ verdict: 'verified', differences: [] })
     expect(found.unlisted.ignored.paths.toSorted()).toEqual(added.toSorted())
     const report = describeVerification(found)
-    expect(report).toMatch(/Ignored 23 files .*\n(?:- .*\n){10}- and 13 more$/s)
+    expect(report).toMatch(
+      new RegExp(`Ignored ${added.length} files .*\\n(?:- .*\\n){10}- and ${added.length - 10} more$`, 's'),
+    )
+    if (!holdsAnyName) return
     const escaped = describeVerification(await check(await store(add(files, '\x1b[2J\n\u202e'))))
     expect(escaped).toContain(String.raw`- \u{1b}[2J\u{a}\u{202e}`)
   })
 
   it('CMP-24 does not pass with a file that could be taken for a result, and is not called a forgery', async () => {
-    const added = [
+    const added = keepStorable([
       ...['results/x.out', 'results/.x.out', 'results/summary.txt', 'results 2/x.out', 'r\u0435sults/x.out'],
       ...['RESULTS.csv', 'results-2.csv', 'Copy of results.tsv', 'results.csv.', 'results.csv::$DATA'],
       ...['values (1).jsonl', 'ro-crate-preview (1).html', 'index/0002.jsonl', 'Index'],
       ...[result.replace('.out', '.OUT'), data.replace('program', 'Program')],
-    ]
+    ])
     // The order decides which of two namesakes is listed first.
     for (const all of [add(files, ...added), new Map([...add(files, ...added)].reverse())]) {
       const found = await check(await store(all))

@@ -2,7 +2,7 @@
 export const KNOWN_WINE_FAILURE_PATTERNS: readonly RegExp[] = [
   // `fetch` and Node's WebSocket cannot connect, because they set the socket option TCP_KEEPALIVE, which Wine rejects.
   /^packages\/network\/test\/firewalls.*requests of fetch/,
-  /^packages\/network\/test\/privacy.*a peer on the (local network|internet) receives.*: $/,
+  /^packages\/network\/test\/privacy.*a peer on the (local network|internet) receives.*Could not connect to ws:/,
   /^packages\/server\/test\/web-server.*(cached file|resumes a download)/,
   /^packages\/updates\/test\/releases.*(tuf-js client|slow retrieval)/,
   /^apps\/agent\/test\/features\/simulation\/routes.*fetch failed/,
