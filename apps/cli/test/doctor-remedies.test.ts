@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { missingLayerRemedy, userNamespaceRemedy } from '../src/commands/doctor/remedies.ts'
 
 describe('the advice of askee doctor', () => {
-  it.each([
+  // Windows never shows this advice, and would quote it for another shell.
+  it.skipIf(process.platform === 'win32').each([
     [{ 'kernel.apparmor_restrict_unprivileged_userns': '1' }, 'profile askee-local "/opt/my askee/warden"'],
     [{ 'kernel.unprivileged_userns_clone': '0' }, 'kernel.unprivileged_userns_clone=1'],
     [{ 'user.max_user_namespaces': '0' }, 'user.max_user_namespaces=10000'],

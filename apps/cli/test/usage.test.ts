@@ -27,9 +27,10 @@ describe('an invalid command line', () => {
     const { stderr } = spawnSync(process.execPath, [MAIN, 'status', '--data', '/a\n\u001b[2J'], {
       encoding: 'utf8',
     })
-    // Windows names a pipe first, and the folder only in the suggested command.
+    // Windows names a pipe first, and the folder only in the suggested command, which cannot hold a line break.
     const text = stderr.replace(/\\\\\.\\pipe.*--data "/, '')
-    expect(text).toMatch(/^askee: client\/unreachable: no agent answers at \/a\n {2}\\u\{1b\}\[2J/)
+    const start = `askee: client/unreachable: no agent answers at /a${process.platform === 'win32' ? '?' : '\n  '}\\u{1b}[2J`
+    expect(text.slice(0, start.length)).toBe(start)
   })
 
   it('CLI-1 suggests ./ for a file name that looks like an option', () => {

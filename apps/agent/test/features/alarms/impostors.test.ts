@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encode, type Fuel, silentLogger, systemClock } from '@askee/core'
+import { encode, type Fuel, shellQuote, silentLogger, systemClock } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
@@ -215,7 +215,7 @@ describe('a volunteer that suspects its project', () => {
 
       const listed = await runAskeeInReusedProcess(['fleet', 'machines', fleet.directory])
       expect(listed.stdout + listed.stderr).toContain(
-        `askee fleet dismiss ${fleet.directory} ${project.node}`,
+        `askee fleet dismiss ${shellQuote(fleet.directory)} ${project.node}`,
       )
       const refused = await runAskeeInReusedProcess(['fleet', 'dismiss', fleet.directory, volunteer.node])
       expect(refused.stderr).toContain('is no project of the policy')
