@@ -26,7 +26,7 @@ export const MAX_DEFAULT_CONNECTIONS = 20_000
 export const MAX_PROTOCOL_STREAMS = 1000
 /**
  * Streams that may arrive together with the end of a handshake. Everything that waited for the dial opens its stream at once, and
- * the lookups of a restore alone exceed libp2p's default of 10.
+ * a computer that is being restored can exceed libp2p's default of 10.
  */
 export const MAX_EARLY_STREAMS = 256
 /** Maximum concurrent dials. More would flood a home router's connection table. */
