@@ -67,3 +67,27 @@ it('GOV-10 the requester shows why a volunteer fails, until that volunteer pause
   await cluster.eventually(() => requester.list()[0]?.answered).toBe(1)
   expect(requester.list()[0]?.problems).toBeUndefined()
 })
+
+it.for(['is quarantined', 'revokes its consent'])(
+  'GOV-10 the requester no longer shows the full disk of a volunteer that %s',
+  async (change) => {
+    const cluster = new Cluster()
+    onTestFinished(() => cluster.stop())
+    let isQuarantined = false
+    const requester = await cluster.requester(':memory:', { mayWork: () => !isQuarantined })
+    const execute = () => Promise.reject(new AskeeError('blocks/full', 'no space', { disk: true }))
+    const { mesh, registry, consent } = await cluster.volunteer(honestTask, {
+      executor: { ...createFunctionExecutor(honestTask), execute },
+    })
+    const id = await requester.submit(createCampaignSpec(1, { f: 1, deadline: 3_600_000 }))
+    await cluster.eventually(() => requester.waits(id).problems?.[0]?.code).toBe('blocks/disk-full')
+    if (change === 'is quarantined') isQuarantined = true
+    else {
+      registry.revoke(consent, 'a test')
+      await cluster.eventually(() => requester.waits(id).machines[0]?.reason, 120_000).toBe('consent-ended')
+    }
+    expect(mesh.isConnected(requester.mesh.self)).toBe(true)
+    expect(requester.waits(id).problems).toBeUndefined()
+    expect(requester.list()[0]?.problems).toBeUndefined()
+  },
+)

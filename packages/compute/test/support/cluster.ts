@@ -149,6 +149,7 @@ export class Cluster {
       sleepInhibitor,
       prover,
       meteredModules,
+      mayWork,
       ...init
     }: Partial<RequesterInit> & {
       clock?: Clock
@@ -157,6 +158,7 @@ export class Cluster {
       prover?: Prover
       meteredModules?: Parameters<typeof createRequester>[0]['meteredModules']
       sleepInhibitor?: { set(isWanted: boolean): void }
+      mayWork?: (node: NodeId) => boolean
     } = {},
     wrapMesh: (mesh: Mesh) => Mesh = (mesh) => mesh,
   ): Promise<Requester & { mesh: Mesh }> {
@@ -173,6 +175,7 @@ export class Cluster {
       {
         mesh: wrapMesh(mesh),
         identity: this.requesterIdentity,
+        ...(mayWork && { mayWork }),
         clock,
         timers: this.time,
         random: this.random,

@@ -26,6 +26,10 @@ export class VolunteerProblems {
     return this.#latest.has(node)
   }
 
+  stageOf(node: NodeId): 'offer' | 'task' | undefined {
+    return this.#latest.get(node)?.stage
+  }
+
   *codes(): Generator<[NodeId, string]> {
     for (const [node, { code }] of this.#latest) yield [node, code]
   }

@@ -126,7 +126,7 @@ export function findTransferringNodes({ transfers, find }: RequesterContext): Ma
 
 /** The error code of each volunteer that has a problem with the campaign, and could otherwise work for it. */
 export function listProblems(
-  { mesh, admission, loop }: RequesterContext,
+  { mesh, admission, loop, clock, mayWork }: RequesterContext,
   campaign: Campaign,
 ): [NodeId, string][] {
   // Without its journal, the requester sends no task that could show whether a problem has gone.
@@ -135,10 +135,19 @@ export function listProblems(
     campaign.state.leases.ofNode(node).some(({ stage, progress }) => stage === 'live' && progress)
   const isPaused = (node: NodeId): boolean =>
     campaign.state.nodes[node]?.paused === true || campaign.turnedAway.get(node) === 'paused'
+  const isExcluded = (node: NodeId): boolean =>
+    mayWork?.(node) === false || Boolean(campaign.state.nodes[node]?.accused)
+  // A refused offer still matters, because it may come with a new consent.
+  const failedUnderEndedConsent = (node: NodeId): boolean => {
+    const { unconsented, consentExpires = Number.POSITIVE_INFINITY } = campaign.state.nodes[node] ?? {}
+    return campaign.problems.stageOf(node) === 'task' && (unconsented || consentExpires <= clock.now())
+  }
   return [...campaign.problems.codes()].filter(
     ([node]) =>
       mesh.isConnected(node) &&
       isAdmitted(admission, campaign, node) &&
+      !isExcluded(node) &&
+      !failedUnderEndedConsent(node) &&
       !isPaused(node) &&
       !hasRecovered(node),
   )
