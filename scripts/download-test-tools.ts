@@ -5,7 +5,8 @@
 import { findRuntime } from '@askee/jobs'
 import { findZig } from '../packages/toolchain/src/zig.ts'
 import { obtainTestElectron } from '../test/fixtures/desktop/electron.ts'
-import { findReleasedPython, installReleasedDependencies } from '../test/fixtures/released.ts'
+import { installOlderNode } from '../test/fixtures/older-node.ts'
+import { installReleasedDependencies } from '../test/fixtures/released.ts'
 import { installScientificPython } from '../test/fixtures/scientific-python.ts'
 import { bootstrapStockSystem } from '../test/platform/stock/computer.ts'
 import { installPythonTools } from './python-rust.ts'
@@ -13,11 +14,10 @@ import { prepareTlc } from './tlc.ts'
 
 const ignore = (): void => undefined
 const DOWNLOADS: Readonly<Record<string, () => unknown>> = {
-  'the dependencies of 0.4.0': () => installReleasedDependencies('0.4.0'),
-  'the dependencies of 0.6.0': () => installReleasedDependencies('0.6.0'),
+  'the dependencies of the last release': installReleasedDependencies,
+  'an older Node': installOlderNode,
   'the Python runtime': () => findRuntime(undefined, { emit: ignore, root: '.', usesStdio: false }),
   'scientific Python': installScientificPython,
-  'scientific Python for 0.6.0': () => installScientificPython(findReleasedPython()),
   Electron: obtainTestElectron,
   TLC: prepareTlc,
   Zig: () => findZig({ note: ignore, stdout: ignore, stderr: ignore }),

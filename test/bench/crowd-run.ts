@@ -17,8 +17,6 @@ const LOG_PERIOD_MS = 20_000
 export interface CrowdRunInit extends Pick<CrowdInit, 'count' | 'kind' | 'taskSeconds'> {
   /** With `relay`, the requester is behind a router too, and no direct connection is possible. */
   readonly path: 'direct' | 'relay'
-  /** The `askee` command of the requester's agent. Default: this checkout's. */
-  readonly command?: string
 }
 
 /** What one agent's process used during a measurement. */
@@ -132,12 +130,6 @@ export class CrowdRun {
     }
   }
 
-  /** Wastes the requester's CPU time with one status request after another. */
-  async pollStatus(seconds: number): Promise<void> {
-    const end = performance.now() + seconds * 1000
-    while (performance.now() < end) await this.#requester.client.status()
-  }
-
   async stop(): Promise<void> {
     await this.#crowd?.stop()
     await this.#agents.remove()
@@ -149,7 +141,7 @@ export class CrowdRun {
       this.#relay === undefined
         ? ['--listen', '/ip4/0.0.0.0/tcp/4001', '--announce', '/ip4/20.0.0.1/tcp/4001']
         : ['--bootstrap', `/ip4/20.0.0.1/tcp/4001/p2p/${this.#relay.node}`]
-    this.#requester = await this.#agents.start(this.#host, [...reach, ...options], {}, this.#init.command)
+    this.#requester = await this.#agents.start(this.#host, [...reach, ...options])
     const isReachable = async (): Promise<boolean> =>
       (await this.#requester.client.status()).addresses.some((address) => address.startsWith('/ip4/20.'))
     await waitForCondition('a public address of the requester', isReachable)

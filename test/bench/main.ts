@@ -16,7 +16,6 @@ import {
 } from './containment.ts'
 import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordination.ts'
 import { measureCrowd } from './crowd.ts'
-import { measureCrowdCpu } from './crowd-released.ts'
 import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDataFlow } from './data-flow.ts'
@@ -25,7 +24,6 @@ import { measureDishonesty } from './dishonesty.ts'
 import { describeSetup, formatMarkdownTable, writeFigures } from './documentation.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
-import { measureHistory } from './history.ts'
 import { measureIdleTraffic } from './idle-traffic.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
@@ -47,7 +45,6 @@ import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measurePeers } from './peers.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
 import { measurePythonTasks } from './python.ts'
-import { measurePythonPreparation } from './python-preparation.ts'
 import { measureRealJobs } from './real-jobs.ts'
 import { measureSharedCrowd } from './shared-crowd.ts'
 import { measureSimulator } from './simulator.ts'
@@ -76,7 +73,7 @@ const {
     nodes: { type: 'string', default: benchmarkSize('200', '20') },
     // M-17 and CMP-10: size of the campaign.
     tasks: { type: 'string', default: benchmarkSize('10000', '4') },
-    // M-19, M-23, M-33 and M-35: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
+    // M-19, M-23 and M-33: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: benchmarkSize('3', '1') },
     scale: { type: 'string', default: benchmarkSize('1', '0.01') },
     programs: { type: 'string' },
@@ -103,7 +100,7 @@ const measurePython: Benchmark = (log) => measurePythonTasks(log, rounds)
 
 /**
  * The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once.
- * `M-24` selects both `M-24/crowd` and `M-24/cpu`.
+ * `M-24` selects `M-24/crowd`.
  */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-1': [measureCoordinatorThroughput],
@@ -131,7 +128,6 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-23': [measurePython],
   'M-26': [measurePython],
   'M-24/crowd': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
-  'M-24/cpu': [measureCrowdCpu],
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
   'M-30': [measureRealJobs, measureUnevenJob],
@@ -139,8 +135,6 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'M-33': [(log) => measureLinearAlgebra(log, rounds)],
   'M-34': [(log) => measureIdleTraffic(log, positiveNumber('idle-minutes'))],
-  'M-35': [(log) => measurePythonPreparation(log, rounds)],
-  'M-36': [measureHistory],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],

@@ -18,12 +18,6 @@ def fit(seed):
     return float(RandomForestClassifier(20, random_state=seed).fit(x[:300], y[:300]).score(x[300:], y[300:]))
 
 
-def norm(seed):
-    import numpy as np
-
-    return float(np.linalg.norm(np.random.default_rng(seed).normal(size=(50, 50))))
-
-
 def sphere(x):
     return float((x[0] - 1) ** 2 + (x[1] + 2) ** 2)
 
@@ -85,14 +79,10 @@ def main(system, work, *args):
         print(executor.submit(fit, 0).result())
     elif work == "spin":
         executor.submit(spin).result()
-    elif work == "norms" and system == "askee":
-        print(sum(askee.map(norm, range(4), f=0, resume=False).values()))
-    elif work == "norms":
-        print(sum(executor.map(norm, range(4))))
     elif work == "optimize":
         optimize(executor)
     else:
-        call_repeatedly(executor, {"calls": increment, "fits": fit}[work])
+        call_repeatedly(executor, increment)
     executor.shutdown()
 
 

@@ -41,16 +41,14 @@ function numbersOf({ first, count }: ProgramRuns): string[] {
 export async function startAskee(
   mesh: AgentMeshFixture,
   python: string,
-  main: string = ASKEE_BIN_PATH,
-  bandwidthMbpsMax = 1000,
 ): Promise<Scheduler & Readonly<Record<'researcher' | 'machine', ControlClient>>> {
-  const researcher = await mesh.start('requester', [], [], main)
-  const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'], main)
+  const researcher = await mesh.start('requester')
+  const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'])
   const terms = { purpose: 'benchmark', kinds: ['scientific-compute' as const], private: { own: true } }
-  const { link } = await researcher.client.createInvitation({ ...terms, bandwidthMbpsMax })
+  const { link } = await researcher.client.createInvitation({ ...terms, bandwidthMbpsMax: 1000 })
   const { id } = await machine.client.join(link)
   await machine.client.agree(id, (await machine.client.review(id, {})).textDigest)
-  const run = [process.execPath, main, 'run', 'fifths.wasm', '--data', 'requester']
+  const run = [process.execPath, ASKEE_BIN_PATH, 'run', 'fifths.wasm', '--data', 'requester']
   return {
     name: 'Askee',
     researcher: researcher.client,

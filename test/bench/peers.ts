@@ -28,7 +28,6 @@ import {
   startDask,
   useParallel,
 } from './peers-systems.ts'
-import { measurePythonVolunteer } from './python-released.ts'
 
 const INPUT_BYTES = benchmarkSize(50_000_000, 1_000_000)
 const LARGE_TASKS = benchmarkSize(20, 2)
@@ -47,7 +46,7 @@ interface Cost {
 type Costs = Map<string, Cost>
 
 const PYTHON_RUNS = ['first', 'warm', 'optimizer', 'memory']
-const RUNS = ['trivial', 'large', ...PYTHON_RUNS, 'volunteer']
+const RUNS = ['trivial', 'large', ...PYTHON_RUNS]
 /** The comparisons that users see, with the title of each one's row. */
 const USER_ROWS: Readonly<Record<string, string>> = {
   'a trivial task': 'a trivial task among 1,000',
@@ -58,7 +57,7 @@ const USER_ROWS: Readonly<Record<string, string>> = {
 }
 
 /**
- * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run. The run `volunteer` compares with 0.4.0.
+ * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run.
  * @param runs a subset of `RUNS`. A smoke run leaves Python functions out
  */
 export async function measurePeers(
@@ -67,11 +66,7 @@ export async function measurePeers(
 ): Promise<BenchmarkReport> {
   const unknown = runs.find((run) => !RUNS.includes(run))
   if (unknown !== undefined) throw new Error(`expected any of ${RUNS.join(', ')}, received ${unknown}`)
-  const report = runs.some((run) => run !== 'volunteer')
-    ? await compareSchedulers(log, runs)
-    : { results: [] }
-  const volunteer = runs.includes('volunteer') ? await measurePythonVolunteer(log) : []
-  return { ...report, results: [...report.results, ...volunteer] }
+  return compareSchedulers(log, runs)
 }
 
 function tabulate(comparisons: ReadonlyMap<string, Costs>): Table {

@@ -16,8 +16,7 @@ export function drawAdmission({
 }: Scenario): AdmissionPlan | undefined {
   const random = new SeededRandom((seed ^ STREAM) >>> 0)
   if (!random.happens(SHARE_OF_SCENARIOS)) return undefined
-  // A released worker can join only open projects.
-  const isOpen = volunteers.some(({ isReleased }) => isReleased) || random.happens(0.2)
+  const isOpen = random.happens(0.2)
   const mode = isOpen ? 'anyone' : random.pick(['invited', 'approved'] as const)
   const honest = [...volunteers.keys()].filter((index) => volunteers[index]?.cheats === undefined)
   const span = 4 * tick + Math.min(jobs[0]?.timeLimit ?? 0, 3 * (jobs[0]?.tasks[0]?.cpuTime ?? 0))

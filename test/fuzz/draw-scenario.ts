@@ -158,9 +158,9 @@ function drawSteady(random: SeededRandom): Volunteer {
   }
 }
 
-/** Honest volunteers that are slow, browser tabs, or run the released worker. */
+/** Honest volunteers that are slow, browser tabs, or have only one slot. */
 function drawUnsteady(random: SeededRandom, { cpuTime }: Scale, profile: Profile): Volunteer[] {
-  const kinds = [{ slots: random.pick([1, 6, 64]), cpuPercent: 1 }, { isTab: true }, { isReleased: true }]
+  const kinds = [{ slots: random.pick([1, 6, 64]), cpuPercent: 1 }, { isTab: true }, {}]
   const kind = random.pick(kinds)
   const length = random.pick(profile === 'backlog' ? [1, 3, 4] : [0, 0, 1, 1, 3])
   return Array.from({ length }, () => ({

@@ -2,7 +2,6 @@ import { runScenario, type ScenarioOptions } from '../../packages/simulator/src/
 import { type BoundSample, sampleBound } from './bound-check.ts'
 import { type Cost, findExcess, measureCost } from './cost.ts'
 import { drawRun } from './draw-run.ts'
-import { loadReleasedWorker } from './released-worker.ts'
 
 export interface SeedResult {
   readonly seed: number
@@ -16,14 +15,10 @@ export interface SeedResult {
 }
 
 /** Draws the scenario of a seed, and runs the product's requester and workers through it. */
-export async function runSeed(
-  seed: number,
-  options: Pick<ScenarioOptions, 'onEvent'> = {},
-): Promise<SeedResult> {
-  const createReleasedWorker = await loadReleasedWorker()
+export async function runSeed(seed: number, options: ScenarioOptions = {}): Promise<SeedResult> {
   const usage = process.cpuUsage()
   const scenario = drawRun(seed)
-  const result = await runScenario(scenario, { ...options, createReleasedWorker })
+  const result = await runScenario(scenario, options)
   const { world, jobs } = result
   const cost = world.violation ? undefined : measureCost(scenario, result)
   const excess = cost && findExcess(cost)

@@ -1,18 +1,9 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { startAskee, waitForCommandExit } from '../../fixtures/askee.ts'
 import { measureTaskRoundTrip, SimulatedInternetAgents } from '../../fixtures/internet/agents.ts'
 import { SimulatedInternet } from '../../fixtures/internet/internet.ts'
-import {
-  AgentMeshFixture,
-  grantTestConsent,
-  type RunningAgent,
-  TEST_CONSENT_PURPOSE,
-  waitForCondition,
-} from '../../fixtures/mesh.ts'
+import { type RunningAgent, TEST_CONSENT_PURPOSE, waitForCondition } from '../../fixtures/mesh.ts'
 import { type CompiledTestModules, compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 let modules: CompiledTestModules
 beforeAll(async () => {
@@ -44,30 +35,5 @@ it.skipIf(SimulatedInternet.skipReason() !== undefined)(
     await computeOneTask(lab)
     await lab.client.changeVolunteer(node, { decision: 'removed' })
     await expect.poll(async () => (await client.participation()).projects[0]?.status).toBe('removed')
-  },
-)
-
-it.skipIf(releasedVersionSkipReason() !== undefined)(
-  'CMP-16 release 0.2.0 shows why it gets nothing from a closed project, and works once the project is open',
-  async () => {
-    const released = buildReleasedVersion(RECENT_RELEASES['0.2.0'])
-    const mesh = new AgentMeshFixture()
-    onTestFinished(() => mesh.stop())
-    const lab = await mesh.start('lab')
-    const old = await mesh.start('old', lab.addresses, [], released.main)
-    const askee = (...args: string[]) =>
-      waitForCommandExit(startAskee([...args, '--data', join(mesh.directory, 'old')], released.main))
-    const { link, code } = await invite(lab)
-    for (const text of [link, code])
-      expect((await askee('join', text, '--json')).stdout).toContain('Install the newest version')
-
-    await grantTestConsent(old, lab)
-    const computed = computeOneTask(lab)
-    await waitForCondition('the reason', async () =>
-      (await askee('why')).stdout.includes('is for another purpose'),
-    )
-    expect((await old.client.status()).worker.completed).toBe(0)
-    await lab.client.setAdmission({ mode: 'anyone' })
-    await computed
   },
 )

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { HOUR } from '@askee/core/units'
 import type { Executor } from '@askee/sandbox'
-import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, expect, it } from 'vitest'
 import { NO_OPERATION } from '../../../apps/cli/src/simulate/design/tasks.ts'
 import { withOutcome } from '../../../apps/cli/src/simulate/faults/executor.ts'
 import { describeWorkState, getMessages } from '../../../apps/dashboard/src/i18n/all.ts'
@@ -13,7 +13,6 @@ import {
 } from '../../fixtures/browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from '../../fixtures/browser/window.ts'
 import { AgentMeshFixture, type InProcessAgent } from '../../fixtures/mesh.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const TERMS = { name: 'Reef Atlas', purpose: 'Map reefs', kinds: ['scientific-compute' as const] }
 const mesh = new AgentMeshFixture()
@@ -191,39 +190,3 @@ it.skipIf(!isChromiumInstalled)(
   },
   480_000,
 )
-
-describe.skipIf(releasedVersionSkipReason() !== undefined)('version 0.3.0', () => {
-  it('CON-9 PER-7 works as either peer, and its duplicates end and its members move', async () => {
-    const released = buildReleasedVersion(RECENT_RELEASES['0.3.0'])
-    try {
-      let project: InProcessAgent = await mesh.start('old-project', [], [], released.main)
-      let old: InProcessAgent = await mesh.start('old-machine', [], [], released.main)
-      const { link } = await project.client.createInvitation({ ...TERMS, private: { own: true } })
-      const duplicates = [await agree(old, link), await agree(old, link)]
-      const shares = await old.client.splitPersonality({ total: 5, threshold: 3 })
-      await expectRightResults(project, await submit(project, 30))
-      await project.client.changeVolunteer(old.node, { label: 'bench' })
-
-      await old.stop()
-      old = await mesh.host('old-machine')
-      await expectRightResults(project, await submit(project, 30))
-      expect((await old.client.participation()).projects).toMatchObject([
-        { standing: { status: 'admitted' } },
-      ])
-      const { consents } = await old.client.revoke(duplicates[0] as string, 'enough')
-      expect(consents.map(({ id }) => id)).toEqual(duplicates)
-      await Promise.all([old.stop(), project.stop()])
-
-      project = await mesh.host('old-project')
-      const next = await mesh.start('restored-machine', [], [], released.main)
-      await next.client.restorePersonality(shares.slice(0, 3))
-      await agree(next, (await project.client.createInvitation(TERMS)).link)
-      await expectRightResults(project, await submit(project, 30))
-      expect((await project.client.volunteers()).volunteers).toMatchObject([
-        { node: next.node, own: true, label: 'bench' },
-      ])
-    } finally {
-      await mesh.stopAgents()
-    }
-  })
-})

@@ -1,16 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { AgentMeshFixture, waitForCondition } from '../../fixtures/mesh.ts'
-import {
-  buildReleasedVersion,
-  isReleaseSince,
-  RELEASES_TO_TRY,
-  releasedVersionSkipReason,
-} from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
-it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
-  "NET-9 %s and an agent with a STUN server accept each other's links and codes",
-  async ([release, commit]) => {
-    const released = buildReleasedVersion(commit)
+it.skipIf(releasedVersionSkipReason() !== undefined)(
+  "NET-9 the last release and an agent with a STUN server accept each other's links and codes",
+  async () => {
+    const released = await buildReleasedVersion()
     const mesh = new AgentMeshFixture()
     onTestFinished(() => mesh.stop())
     const older = await mesh.start('older', [], [], released.main)
@@ -31,11 +26,10 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES_TO_TRY)(
           (await client.status()).peers.includes(researcher.node),
         )
       }
-      if (researcher === newer && isReleaseSince(release, '0.3.0'))
+      if (researcher === newer)
         await waitForCondition('the volunteer before any job', async () =>
           (await newer.client.volunteers()).volunteers.some(({ node }) => node === older.node),
         )
-      if (!isReleaseSince(release, '0.5.0')) continue
       const { code } = await researcher.client.startPairing({})
       const port = researcher.addresses[0]?.split('/')[4]
       const { link } = await client.redeemPairingCode({ code: `${code}@127.0.0.1:${port}` })

@@ -13,11 +13,7 @@ import {
   waitForCondition,
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import {
-  buildReleasedVersion,
-  installReleasedNode,
-  releasedVersionSkipReason,
-} from '../../fixtures/released.ts'
+import { buildReleasedVersion } from '../../fixtures/released.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -27,8 +23,7 @@ const PROGRAMS = globSync('*/*', { cwd: FOLDER }).sort()
 const INTERPRETERS: Readonly<Record<string, string>> = {
   '.sh': 'bash',
   '.py': 'python3',
-  // The manual of 0.6.0 told these programs to use its Node.
-  '.mts': releasedVersionSkipReason() === undefined ? installReleasedNode() : process.execPath,
+  '.mts': process.execPath,
 }
 
 it('OPS-7 the current version has programs', () => {
@@ -42,8 +37,8 @@ describe('programs of each release', () => {
   let env: NodeJS.ProcessEnv
 
   beforeAll(async () => {
-    const release = process.env.ASKEE_RELEASE
-    const main = release === undefined ? ASKEE_BIN_PATH : buildReleasedVersion(release).main
+    const isReleased = process.env.ASKEE_RELEASED === '1'
+    const main = isReleased ? (await buildReleasedVersion()).main : ASKEE_BIN_PATH
     const checkout = join(main, '../../../..')
     for (const name of ['bin', 'node_modules', 'files']) mkdirSync(at(name))
     writeFileSync(at('bin/askee'), `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 })
@@ -60,7 +55,7 @@ describe('programs of each release', () => {
       // Without bytecode, each start of Python compiles the standard library and scikit-learn.
       PYTHONDONTWRITEBYTECODE: undefined,
       PYTHONPYCACHEPREFIX: join(python, '../bytecode'),
-      ASKEE_CACHE: release === undefined ? CACHE : join(CACHE, `programs-${release}`),
+      ASKEE_CACHE: isReleased ? join(CACHE, 'programs-released') : CACHE,
       XDG_DATA_HOME: mesh.directory,
       PURPOSE: TEST_CONSENT_PURPOSE,
       VOLUNTEER: at('volunteer'),

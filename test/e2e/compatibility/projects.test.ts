@@ -7,18 +7,18 @@ import {
   TEST_CONSENT_PURPOSE,
 } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 it.skipIf(releasedVersionSkipReason() !== undefined)(
-  'DSK-10 OPS-7 a volunteer follows a project’s job if either of them runs 0.5.0',
+  'DSK-10 OPS-7 a volunteer follows a project’s job if either of them runs the last release',
   async () => {
     const mesh = new AgentMeshFixture()
     const modules = await compileModules(['echo'])
     onTestFinished(() => mesh.stop().then(modules.remove))
-    const { main } = buildReleasedVersion(RECENT_RELEASES['0.5.0'])
+    const { main } = await buildReleasedVersion()
     const released = await mesh.start('released', [], ['--unattended', '--executor', 'portable'], main)
     const current = await mesh.host('current', released.addresses, { executor: 'portable' })
-    const help = async (volunteer: InProcessAgent, project: InProcessAgent): Promise<string> => {
+    const help = async (volunteer: InProcessAgent, project: InProcessAgent): Promise<void> => {
       const consent = await grantTestConsent(volunteer, project)
       const { id } = await project.client.submit({
         purpose: TEST_CONSENT_PURPOSE,
@@ -34,16 +34,12 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
       await expect
         .poll(() => volunteer.client.refreshProjects(), { interval: 1000, timeout: 120_000 })
         .toMatchObject([{ jobs: [{ progress: { state: 'finished', done: 1 } }] }])
-      return consent
+      await expect
+        .poll(() => volunteer.client.projects(), { timeout: 120_000 })
+        .toMatchObject([{ lastVote: { index: 0, verdict: 'accepted' } }])
+      const named = await volunteer.client.setCreditName(consent, { name: 'Ada' })
+      expect(named).toEqual({ name: 'Ada', isDelivered: true })
     }
-    const [, consent] = await Promise.all([help(released, current), help(current, released)])
-    await expect
-      .poll(() => current.client.projects(), { timeout: 120_000 })
-      .toMatchObject([{ rating: 'unsupported', lastVote: { index: 0, verdict: 'accepted', others: null } }])
-    // 0.5.0 cannot thank anybody by name, and the volunteer learns that.
-    expect(await current.client.setCreditName(consent, { name: 'Ada' })).toEqual({
-      name: 'Ada',
-      isDelivered: false,
-    })
+    await Promise.all([help(released, current), help(current, released)])
   },
 )

@@ -1,6 +1,6 @@
 """
-Prints what identifies each of several function jobs, for python-keys.test.ts. It runs with 0.6.0 too, so it
-uses that release's module names. A stand-in for the agent records the submissions, and nothing is computed.
+Prints what identifies each of several function jobs, for python-keys.test.ts. It runs with the last release too.
+A stand-in for the agent records the submissions, and nothing is computed.
 """
 
 import base64
@@ -25,7 +25,9 @@ import pandas as pd
 from sklearn.linear_model import Ridge
 
 import askee
-from askee import _agent, _codec, _guest, _runtime
+from askee import _agent, _guest
+from askee._client import runtime
+from askee._guest import codec
 
 warnings.simplefilter("ignore")
 logging.disable()
@@ -44,7 +46,7 @@ def ask(agent, method, path, body=None):
     return []
 
 
-class StoredRuntime(_runtime.Runtime):
+class StoredRuntime(runtime.Runtime):
     def store(self, *arguments):
         return {"module": "", "shared": ""}
 
@@ -54,7 +56,7 @@ STANDARD = (
 )
 MODULES = frozenset([*STANDARD.split(), "numba", "numpy", "pandas", "sklearn"])
 _agent.Agent.ask = ask
-_runtime._runtimes[None] = StoredRuntime([], ["python"], {"A": "1"}, MODULES, {"scikit_learn": "0.1"})
+runtime._runtimes[None] = StoredRuntime([], ["python"], {"A": "1"}, MODULES, {"scikit_learn": "0.1"})
 
 pathlib.Path("data.txt").write_text("7")
 pathlib.Path("helper.py").write_text(
@@ -156,7 +158,7 @@ print_job("cache and dispatch", fibonacci, [describe, DeprecationWarning, askee.
 print_job("modules", use_modules, [1, 2, 3], files=["data.txt"], initializer=identity, initargs=[1], f=1)
 print_job("files", identity, [askee.File("data.txt"), pathlib.Path("a/b")], time="1h")
 print_job("tables", identity, [TABLE, TABLE, pd.DataFrame({"a": [1, 2]}), pd.Series(TABLE)])
-print_job("returned values", identity, [_codec.Bunch(a=1), _codec.Record([1]), askee.Model.from_bytes(b"1")])
+print_job("returned values", identity, [codec.Bunch(a=1), codec.Record([1]), askee.Model.from_bytes(b"1")])
 print_job("the class Model", identity, [askee.Model])
 print_job("joblib", _guest.call_all, [[(identity, (1,), {})]])
 print_job("estimator", identity, [Ridge(alpha=2.0, tol=1e-4)], files=["data.txt"])

@@ -1,4 +1,4 @@
-/** Compares the keys, seeds and pickled calls of Python functions with those of the real 0.6.0. */
+/** Compares the keys, seeds and pickled calls of Python functions with those of the last release. */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,21 +6,16 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import { PYTHON_PACKAGE_PATH } from '../../fixtures/python-folder.ts'
-import {
-  buildReleasedVersion,
-  findReleasedPython,
-  RELEASE_0_6_0,
-  releasedVersionSkipReason,
-} from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 import { installScientificPython } from '../../fixtures/scientific-python.ts'
 
 it.skipIf(releasedVersionSkipReason() !== undefined)(
-  'OPS-7 the calls of Python functions have the same keys and seeds as with 0.6.0',
+  'OPS-7 the calls of Python functions have the same keys and seeds as with the last release',
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), 'askee-keys-'))
     onTestFinished(() => rmSync(cwd, { recursive: true }))
     cpSync(join(import.meta.dirname, 'python-keys.py'), join(cwd, 'jobs.py'))
-    const bin = installScientificPython(findReleasedPython())
+    const bin = installScientificPython()
     const listJobs = async (source: string): Promise<unknown[]> => {
       const env = {
         PYTHONPATH: join(source, 'src'),
@@ -32,9 +27,7 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
       const { stdout } = await promisify(execFile)(join(bin, 'python3'), ['jobs.py'], { cwd, env })
       return JSON.parse(`[${stdout.trim().replaceAll('\n', ',')}]`)
     }
-    const released = await listJobs(
-      join(buildReleasedVersion(RELEASE_0_6_0).main, '../../../../packages/python'),
-    )
+    const released = await listJobs(join((await buildReleasedVersion()).main, '../../../../packages/python'))
     expect(released).toContainEqual(expect.objectContaining({ name: 'settings' }))
     expect(await listJobs(PYTHON_PACKAGE_PATH)).toEqual(released)
   },

@@ -1,4 +1,4 @@
-/** Python jobs that the real 0.6.0 has begun, on the real runtime. Every later version must continue them. */
+/** Python jobs that the last release has begun, on the real runtime. */
 import { spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,12 +11,7 @@ import {
   TEST_CONSENT_PURPOSE,
 } from '../../fixtures/mesh.ts'
 import { verifyOffline } from '../../fixtures/records.ts'
-import {
-  buildReleasedVersion,
-  findReleasedPython,
-  RELEASE_0_6_0,
-  releasedVersionSkipReason,
-} from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const FILES = {
   'helper.py': 'def square(n):\n    return n * n\n',
@@ -38,7 +33,7 @@ print(json.dumps([[one.input for one in results], results.values(), type(results
   'b.txt': '4',
 }
 
-describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from 0.6.0', () => {
+describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from the last release', () => {
   const mesh = new AgentMeshFixture()
   const project = join(mesh.directory, 'project')
   let requester: RunningAgent
@@ -63,7 +58,7 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
   }
 
   async function runFunction(main: string, items: number): Promise<typeof firstRun> {
-    return JSON.parse((await run(main, findReleasedPython(), 'function.py', String(items))).stdout)
+    return JSON.parse((await run(main, 'python3', 'function.py', String(items))).stdout)
   }
 
   /** Runs the action, and returns the number of tasks that it has sent. */
@@ -77,7 +72,7 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
   beforeAll(async () => {
     mkdirSync(project)
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(project, name), text)
-    const { main } = buildReleasedVersion(RELEASE_0_6_0)
+    const { main } = await buildReleasedVersion()
     const released = await mesh.start('requester', [], [], main)
     const volunteer = await mesh.start('volunteer', released.addresses, [], main)
     await grantTestConsent(volunteer, released, { ramMbMax: 4096, storageGbMax: 2 })
@@ -117,8 +112,8 @@ describe.skipIf(releasedVersionSkipReason() !== undefined)('after an update from
     expect(stderr).toContain('Nothing was replayed')
   })
 
-  it("OPS-7 CMP-24 the command of 0.6.0 saves and verifies the updated agent's record", async () => {
-    const { main } = buildReleasedVersion(RELEASE_0_6_0)
+  it("OPS-7 CMP-24 the released command saves and verifies the updated agent's record", async () => {
+    const { main } = await buildReleasedVersion()
     const released = (...words: string[]) => run(main, process.execPath, main, ...words)
     await released('record', firstRun.id, '--output', 'again.zip', '--data', '../requester')
     expect((await released('verify', 'again.zip', '--sample', '0')).stdout).toContain('nothing differs')

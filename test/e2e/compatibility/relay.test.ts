@@ -4,12 +4,12 @@ import { measureTaskRoundTrip, SimulatedInternetAgents } from '../../fixtures/in
 import { SimulatedInternet } from '../../fixtures/internet/internet.ts'
 import { grantTestConsent, TEST_CONSENT_PURPOSE } from '../../fixtures/mesh.ts'
 import { compileModules } from '../../fixtures/modules.ts'
-import { buildReleasedVersion, RELEASES_TO_TRY, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
-it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== undefined).for(RELEASES_TO_TRY)(
-  'NET-1 CMP-2 %s and this version compute for each other, over a relay of either version',
-  async ([, commit]) => {
-    const released = buildReleasedVersion(commit)
+it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== undefined)(
+  'NET-1 CMP-2 the last release and this version compute for each other, over a relay of either version',
+  async () => {
+    const released = await buildReleasedVersion()
     const modules = await compileModules(['echo'])
     // Symmetric NAT allows no direct connection.
     const internet = new SimulatedInternetAgents({ routers: 'symmetric' })

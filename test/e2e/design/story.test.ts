@@ -6,7 +6,7 @@ import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/suppo
 import { SimulatedInternet } from '../../fixtures/internet/internet.ts'
 import { compileModules } from '../../fixtures/modules.ts'
 import { installPackage } from '../../fixtures/package.ts'
-import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 import { canAdvance } from './story/model.ts'
 import { KINDS, listOpeningSteps, updateModel } from './story/steps.ts'
 import { drawStory, listKinds, runStory, SHORT_SEED, type StoryOptions } from './story/story.ts'
@@ -42,7 +42,7 @@ describe.skipIf(SimulatedInternet.skipReason() ?? releasedVersionSkipReason())('
     options = {
       echo: readFileSync(modules.path('echo')),
       current: join(installPackage(), 'bin/askee'),
-      released: buildReleasedVersion(RECENT_RELEASES['0.5.0']).main,
+      released: (await buildReleasedVersion()).main,
     }
     modules.remove()
     stopRaising = raiseNestedSandboxPriority(1000)

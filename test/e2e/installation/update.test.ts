@@ -17,7 +17,7 @@ import {
   TEST_CONSENT_PURPOSE,
   waitForCondition,
 } from '../../fixtures/mesh.ts'
-import { buildReleasedVersion, RELEASE_0_6_0, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { buildReleasedVersion, releasedVersionSkipReason } from '../../fixtures/released.ts'
 
 const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
@@ -124,7 +124,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     it(
       'UPD-1 STO-2 a running campaign continues after an update from the released version',
       async () => {
-        const released = buildReleasedVersion()
+        const released = await buildReleasedVersion()
         const before = await mesh.start('requester', [], [], released.main)
         const old = await mesh.start('worker', before.addresses, [], released.main)
         await grantTestConsent(old, before)
@@ -254,12 +254,12 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     )
 
     it(
-      'UPD-1 the command of 0.6.0 accepts a release with upgrade steps, and shows them',
+      'UPD-1 the released command accepts a release with upgrade steps, and shows them',
       async () => {
         offer(newer(5))
         const root = join(repository, 'metadata/1.root.json')
         const args = ['update', '--check', '--root', root, '--data', join(home, 'released')]
-        const { stdout } = await run(process.execPath, [buildReleasedVersion(RELEASE_0_6_0).main, ...args])
+        const { stdout } = await run(process.execPath, [(await buildReleasedVersion()).main, ...args])
         expect(stdout).toMatch(/is ready.*Finish your jobs.*askee help changelog/s)
       },
       TIMEOUT_MS,

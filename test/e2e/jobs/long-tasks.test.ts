@@ -3,11 +3,6 @@ import { overrideMethods } from '@askee/core/testing'
 import { i32 } from '@askee/wasm/testing'
 import { afterEach, describe, expect, it } from 'vitest'
 import { AgentMeshFixture, grantTestConsent, waitForCondition } from '../../fixtures/mesh.ts'
-import {
-  buildReleasedVersion,
-  releasedVersionSkipReason,
-  SECOND_RELEASE_COMMIT,
-} from '../../fixtures/released.ts'
 import { burn, program, submit } from './long-tasks.ts'
 
 const TIMEOUT_MS = 600_000
@@ -62,14 +57,13 @@ describe('long tasks on real agents', () => {
     TIMEOUT_MS,
   )
 
-  it.skipIf(releasedVersionSkipReason() !== undefined)(
-    'CMP-2 a task that needs more memory than a volunteer with an older Askee allows moves to another volunteer',
+  it(
+    'CMP-2 a task that needs more memory than a volunteer allows moves to another volunteer',
     async () => {
       mesh = new AgentMeshFixture()
-      const released = buildReleasedVersion(SECOND_RELEASE_COMMIT)
       const requester = await mesh.host('requester')
-      const older = await mesh.start('older', requester.addresses, ['--executor', 'portable'], released.main)
-      await grantTestConsent(older, requester, { ramMbMax: 256 })
+      const modest = await mesh.host('modest', requester.addresses, { executor: 'portable' })
+      await grantTestConsent(modest, requester, { ramMbMax: 256 })
       const small = await requester.client.wait(await submit(requester, await program(burn(10)), {}))
       expect(small.tasks).toMatchObject([{ state: 'accepted', result: { trap: null } }])
 
@@ -82,7 +76,7 @@ describe('long tasks on real agents', () => {
       const cause = async () => (await requester.client.overview(id)).tasks[0]?.failure?.cause
       await waitForCondition('the failure', async () => (await cause()) === 'volunteer-memory')
       await grantTestConsent(
-        await mesh.host('newer', requester.addresses, { executor: 'portable' }),
+        await mesh.host('generous', requester.addresses, { executor: 'portable' }),
         requester,
         {
           ramMbMax: 2048,

@@ -24,7 +24,7 @@ import {
 import { formatTwoColumns, OutcomeTally } from '../../../packages/sandbox/test/support/tally.ts'
 import { runGeneratedTasksInV8, V8_COMPILERS } from '../../../packages/sandbox/test/support/v8-compilers.ts'
 import { compileWat, generateThrowingTask } from '../../../packages/wasm/test/support/exceptions.ts'
-import { installReleasedNode, releasedVersionSkipReason } from '../../fixtures/released.ts'
+import { installOlderNode } from '../../fixtures/older-node.ts'
 
 const binaries = locateNativeBinaries()
 /** Seed of the first generated module. Set another to search for new differences between engines. */
@@ -131,12 +131,9 @@ describe.skipIf('missing' in binaries)('differential testing of engines', () => 
     },
   )
 
-  it('WSM-1 control: only instrumentation makes the V8 of 0.6.0 agree with the present one', async ({
-    skip,
-  }) => {
-    const reason = releasedVersionSkipReason()
-    if (reason !== undefined) skip(reason)
-    const node = installReleasedNode()
+  it('WSM-1 control: only instrumentation makes an older V8 agree with the present one', async ({ skip }) => {
+    if (process.platform !== 'linux') skip('only for Linux')
+    const node = await installOlderNode()
     const compare = async (isRaw: boolean): Promise<string[]> => {
       const [liftoff, turbofan, present] = await Promise.all([
         runGeneratedTasksInV8(V8_COMPILERS.liftoff, 100_000, 400, { isRaw, node }),

@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process'
 import { chooseCaseCount } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { waitForCommandExit } from '../../fixtures/askee.ts'
-import { releasedVersionSkipReason } from '../../fixtures/released.ts'
 import { CI_SEEDS, KNOWN_FAULTS } from '../../fuzz/known-faults.ts'
 
 /** The kind of scenario that finds each fault. Skipping the other seeds only saves time. */
@@ -50,7 +49,7 @@ async function fuzz(...args: readonly string[]) {
   return waitForCommandExit(spawn(process.execPath, ['test/fuzz/main.ts', ...args]))
 }
 
-describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
+describe('the fuzzer', () => {
   it.for(chooseCaseCount(FOUND_IN_CI, Object.keys(KNOWN_FAULTS)))(
     'SIM-3 finds the fault %s when it is put back',
     async (fault) => {

@@ -57,7 +57,7 @@ export const FURTHER_STEPS: readonly Step[] = [
     network: 'host',
   },
   { name: 'compute with that installation', script: 'askee simulate --nodes 3 --workload primes' },
-  { name: 'update from 0.4.0', script: '. test/platform/stock/update.sh', network: 'host' },
+  { name: 'update from 0.7.0', script: '. test/platform/stock/update.sh', network: 'host' },
 ]
 
 /** Returns a page's commands that match a pattern. */

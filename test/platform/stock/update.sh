@@ -1,9 +1,9 @@
-# Installs release 0.4.0, and lets it update itself to this checkout under a higher version number.
+# Installs release 0.7.0, and lets it update itself to this checkout under a higher version number.
 git clone --quiet --no-checkout . ~/released
 (
   cd ~/released
-  git checkout --quiet 3255629b
-  # That release builds only on its own Node, and without install scripts.
+  git checkout --quiet b997e1f31
+  # The release builds on its own Node.
   npm ci --ignore-scripts --prefer-offline
   PATH=$(echo "$PWD"/node_modules/node-linux-*/bin):$PATH npm run pack -- ~/released.tgz
 )

@@ -1,4 +1,3 @@
-import type { createWorker } from '@askee/compute'
 import { errorText, type Milliseconds } from '@askee/core'
 import { type AdmissionPlan, MEMBERS_SECRET, SITE_SECRET, SimulatedAdmission } from './admission.ts'
 import type { Computer, Service } from './computer.ts'
@@ -48,10 +47,7 @@ export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
   readonly admission?: AdmissionPlan
 }
 
-export interface ScenarioOptions extends Pick<WorldInit, 'onEvent'> {
-  /** The worker of the volunteers that are marked `isReleased`. Default: today's. */
-  readonly createReleasedWorker?: typeof createWorker
-}
+export type ScenarioOptions = Pick<WorldInit, 'onEvent'>
 
 export interface ScenarioResult {
   readonly world: World
@@ -75,12 +71,10 @@ export async function runScenario(
   const secrets = plan?.mode === 'invited' ? [MEMBERS_SECRET] : []
   const volunteers = scenario.volunteers.map(
     (init, index) =>
-      new SimulatedVolunteer(
-        requester,
-        `v${index}`,
-        { ...init, secrets: init.knownBy === 'site' ? [SITE_SECRET] : secrets },
-        options.createReleasedWorker,
-      ),
+      new SimulatedVolunteer(requester, `v${index}`, {
+        ...init,
+        secrets: init.knownBy === 'site' ? [SITE_SECRET] : secrets,
+      }),
   )
   if (scenario.lines) {
     const lines = [scenario.lines.requester, ...scenario.lines.volunteers]

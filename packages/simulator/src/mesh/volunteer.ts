@@ -29,8 +29,6 @@ export interface VolunteerInit extends VolunteerLimits {
   readonly cheats?: readonly Cheat[]
   /** Whether the worker has the options of a browser tab. */
   readonly isTab?: boolean
-  /** Whether it runs the worker of a released version. That one cannot use the simulated disk for its ledger. */
-  readonly isReleased?: boolean
   /** The secrets of the private invitations that it presents. Default: none. */
   readonly secrets?: readonly string[]
   /** What connects its identities: it is a host of the project's site, or its owner restores its personality. Default: nothing. */
@@ -41,34 +39,27 @@ export interface VolunteerInit extends VolunteerLimits {
 export class SimulatedVolunteer extends Computer<Worker> {
   readonly init: VolunteerInit
   readonly cheater: Cheater | undefined
-  /** Undefined for a cheater, and for a released worker with its known faults. */
+  /** Undefined for a cheater. */
   readonly checks: VolunteerChecks | undefined
   protected readonly role = 'volunteer'
   readonly #requester: SimulatedRequester
   /** The owner's current pauses. The strictest applies. */
   readonly #pauses = new Set<{ readonly level: AllowedWorkLevel }>()
-  readonly #createWorker: typeof createWorker
   #revocations = 0
   #hasComputed = false
   #installedAt: Timestamp = 0
 
-  constructor(
-    requester: SimulatedRequester,
-    name: string,
-    init: VolunteerInit,
-    createReleasedWorker = createWorker,
-  ) {
+  constructor(requester: SimulatedRequester, name: string, init: VolunteerInit) {
     super(requester.world, requester.network, name)
     const { cheats = [] } = init
     this.init = init
     this.cheater = cheats.length > 0 ? new Cheater(cheats, this.random, requester.coalition) : undefined
-    const isChecked = this.cheater === undefined && !init.isReleased
-    this.checks = isChecked
-      ? new VolunteerChecks(this.world, this, init, (id) =>
-          requester.projects.map((one) => one.taskOf(id)).find(Boolean),
-        )
-      : undefined
-    this.#createWorker = init.isReleased ? createReleasedWorker : createWorker
+    this.checks =
+      this.cheater === undefined
+        ? new VolunteerChecks(this.world, this, init, (id) =>
+            requester.projects.map((one) => one.taskOf(id)).find(Boolean),
+          )
+        : undefined
     this.#requester = requester
     if (this.cheater?.has('renamer')) this.#renameLater()
   }
@@ -144,12 +135,12 @@ export class SimulatedVolunteer extends Computer<Worker> {
   protected createService(parts: AgentParts, executor: SimulatedSandbox): Worker {
     const { consents, database, mesh } = parts
     const { tick } = this.world
-    const { slots, isTab, isReleased, knownBy, secrets = [] } = this.init
+    const { slots, isTab, knownBy, secrets = [] } = this.init
     const claim = { personality: this.name, node: mesh.self, since: this.#installedAt }
     const options: WorkerInit = isTab ? { queue: 2 * slots, share: 1 } : {}
     const checkpointPeriod = Math.max(MINUTE, CHECKPOINT_TICKS * tick)
     this.#requester.volunteers.set(mesh.self, this)
-    const worker = this.#createWorker(
+    const worker = createWorker(
       {
         ...parts,
         mesh: this.cheater?.wrapMesh(mesh) ?? mesh,
@@ -166,7 +157,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
         }),
       },
       {
-        journal: isReleased ? ':memory:' : 'ledger',
+        journal: 'ledger',
         slots,
         processors: slots,
         memoryBytes: 12 * GIB,

@@ -13,7 +13,7 @@ function listRequiredAlarms(owner: VolunteerName): [Name, string][] {
   ]
 }
 
-/** Reads the alarms from the status, which heads the window and `askee status`. 0.5.0 has none. */
+/** Reads the alarms from the status, which heads the window and `askee status`. */
 async function readAlarms(world: World, name: Name): Promise<AlarmView[]> {
   return (await world.client(name).status(undefined, 0)).alarms ?? []
 }

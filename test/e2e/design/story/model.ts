@@ -10,7 +10,7 @@ export type Name = ProjectName | VolunteerName | 'friend'
 
 export interface Computer {
   readonly name: Name
-  /** Whether it still runs 0.5.0. */
+  /** Whether it still runs the last release. */
   isOld: boolean
   isDiskFull: boolean
 }

@@ -32,7 +32,7 @@ const GENERATIONS_FILES = ['generations', 'generations.copy']
 
 const computersOf = ({ lab, volunteers }: Model): Computer[] => [lab, ...volunteers]
 const hasJoined = ({ saved }: Volunteer): boolean => saved.size > 0
-/** The faults of 0.5.0 cannot be mended, so only upgraded computers get into trouble. */
+/** The faults of a release cannot be mended, so only upgraded computers get into trouble. */
 const isSound = ({ isOld, isDiskFull }: Computer): boolean => !isOld && !isDiskFull
 /** Whether it can give or resume a consent. */
 const canAgree = (one: Volunteer): boolean => !one.isDiskFull && !isAlarmed(one)
@@ -310,7 +310,7 @@ function fillDisk(one: Computer): Step {
 
 function upgrade(one: Computer): Step {
   return {
-    text: `${one.name} upgrades from 0.5.0`,
+    text: `${one.name} upgrades`,
     update: () => Object.assign(one, { isOld: false }),
     perform: (world) => world.restart(one.name, 'stop'),
   }

@@ -132,7 +132,7 @@ export async function runStory(seed: number, { echo, onStep, ...programs }: Stor
     for (const step of joins) await take(step)
     await assertEventually(story, 'A backup is missing', checkBackups)
     for (const step of preparations) await take(step)
-    // A quarantine by 0.5.0 must outlast the upgrade. The present version meets the liar among the other steps.
+    // A quarantine by the last release must outlast the upgrade. The present version meets the liar among the other steps.
     while (model.lab.isOld && !story.isLiarCaught) {
       if (story.job.batches.length === MAX_FIRST_BATCHES) throw new Error('The liar was not caught.')
       await addWork(story)

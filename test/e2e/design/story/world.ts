@@ -96,7 +96,6 @@ export class World {
         kinds: ['scientific-compute'],
         ...(name === 'lab' && lab.isPrivate && { private: {} }),
       })
-      // The codes of 0.5.0 have a private address in place of a DNS name.
       this.#invitations.set(name, name === 'lab' && lab.hasName ? link : code)
     }
     for (const { name } of volunteers) await this.#setTraffic(name, TRAFFIC_GB)
